@@ -265,7 +265,7 @@ module.exports = {
       consoleBorrows,
       [
         "^src/(console|sequence|number-lists)/",
-        "^src/api/setting-names\\.ts$",
+        "^src/api/wire/setting-names\\.ts$",
         "^src/cli/(audit-pages|diagnosis|handed-out|import-packs|node-look|safety-lines|sequence-forms)\\.ts$",
         "^docs/operations/alerts\\.md$",
       ],
@@ -285,7 +285,7 @@ module.exports = {
       [
         "^src/shop/",
         "^src/(sequence|inventory|orders|machine|replica)/",
-        "^src/api/(port|authors|orders/port|inventory/(port|store-port|fault))\\.ts$",
+        "^src/api/(port|wire/authors|orders/port|inventory/(port|store-port|fault))\\.ts$",
         "^src/storage/",
         "^src/generated/folio/",
         "^src/(assert|failure|replica-calls|system-ports)\\.ts$",

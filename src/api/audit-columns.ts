@@ -1,5 +1,5 @@
 import { AUDIT_FIELDS } from "../sequence/audit-trail.js";
-import { snakeCase } from "./problem.js";
+import { snakeCase } from "./wire/problem.js";
 
 const FIRST = ["time", "kind", "prefix", "first_full_number", "last_full_number", "count", "document_ref", "reason"];
 const AUTHORS = ["principal", "client_id", "generated_by", "correlation_id", "request_id", "message_id"];

@@ -1,6 +1,6 @@
 import { type ApiKeys, type Authorisation, tokenIn } from "../access/api-keys.js";
 import type { Role } from "../access/roles.js";
-import { ownBudgetSpent, Problem, refusedCall } from "./problem.js";
+import { ownBudgetSpent, Problem, refusedCall } from "./wire/problem.js";
 
 /** What of a call says who makes it. */
 interface Credentials {

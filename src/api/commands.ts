@@ -7,7 +7,7 @@ import { RELEASE } from "./commands/release.js";
 import { RESET } from "./commands/reset.js";
 import { VOID } from "./commands/void.js";
 import type { CommandPort, EdgeCommand } from "./edge-command.js";
-import type { RpcNamed } from "./grpc/rpc.js";
+import type { RpcNamed } from "./wire/rpc.js";
 
 /** What a node gives by itself, and no caller. */
 type Internal = "seedSettings" | "noteMember";

@@ -1,7 +1,7 @@
 import type { AuditFilter, AuditRecord } from "../sequence/query.js";
 import { DrawTally } from "./draw-tally.js";
 import type { Backend } from "./port.js";
-import { answerOf } from "./results.js";
+import { answerOf } from "./wire/results.js";
 
 const PAGE = 1000;
 /** What one caller waits for; whoever asks again gets more. */

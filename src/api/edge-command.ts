@@ -1,7 +1,7 @@
-import type { DrawAnswers } from "./answers.js";
-import type { RpcName, RpcNamed } from "./grpc/rpc.js";
 import type { Backend } from "./port.js";
 import type { RestApp } from "./rest/edge.js";
+import type { DrawAnswers } from "./wire/answers.js";
+import type { RpcName, RpcNamed } from "./wire/rpc.js";
 
 /** What the edges need to carry out commands; one for each edge. */
 export interface CommandPort {

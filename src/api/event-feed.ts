@@ -2,8 +2,8 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import { type EventsAnswer, type EventsQuery, LATEST } from "../sequence/query.js";
 import type { Backend, Consistency } from "./port.js";
-import { invalidField, Problem } from "./problem.js";
-import { answerOf } from "./results.js";
+import { invalidField, Problem } from "./wire/problem.js";
+import { answerOf } from "./wire/results.js";
 
 /** How often the node looks whether its journal has grown, while anybody waits for that: what came together is read together. */
 const LOOK_EVERY_MS = 25;

@@ -3,8 +3,8 @@ import { CLUSTER_KINDS } from "../sequence/audit-trail.js";
 import type { Definition } from "../sequence/definition/definition.js";
 import type { DefinitionsQuery } from "../sequence/query.js";
 import type { Backend, Consistency } from "./port.js";
-import { Problem } from "./problem.js";
-import { answerOf } from "./results.js";
+import { Problem } from "./wire/problem.js";
+import { answerOf } from "./wire/results.js";
 
 /** Who calls, as far as it matters what about. */
 interface HeldCaller {

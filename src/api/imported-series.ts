@@ -1,8 +1,8 @@
 import { type Static, Type } from "typebox";
 import { invariant } from "../assert.js";
-import { numberRenderer } from "../sequence/draws/number-renderer.js";
-import { scopeKeyOf } from "../sequence/draws/series-identity.js";
+import { numberRenderer } from "../sequence/format/number-renderer.js";
 import type { CommandResult, NumberRange } from "../sequence/result.js";
+import { scopeKeyOf } from "../sequence/state/series-identity.js";
 
 export type Taken = Extract<CommandResult, { readonly kind: "takenOver" }>;
 

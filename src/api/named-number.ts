@@ -1,12 +1,12 @@
 import type { Provenance } from "../sequence/command.js";
-import { withPlainBlanks } from "../sequence/draws/equal-text.js";
 import type { AuditRecord, FoundNumber } from "../sequence/query.js";
-import type { NumberNamed } from "../sequence/slots/settle-number.js";
-import { scopeValues } from "./authors.js";
+import type { NumberNamed } from "../sequence/settling/settle-number.js";
+import { withPlainBlanks } from "../sequence/state/equal-text.js";
 import type { Backend } from "./port.js";
-import { invalidField, Problem } from "./problem.js";
-import { scopeFieldsOf } from "./rest/callers.js";
-import { answerOf } from "./results.js";
+import { scopeValues } from "./wire/authors.js";
+import { scopeFieldsOf } from "./wire/callers.js";
+import { invalidField, Problem } from "./wire/problem.js";
+import { answerOf } from "./wire/results.js";
 
 /** How a caller names a number that was drawn, or a reservation. */
 export interface NamingFields {

@@ -1,7 +1,7 @@
 import { daysFromCivil, parseCivilDate } from "../sequence/definition/civil-date.js";
 import type { Definition } from "../sequence/definition/definition.js";
 import { localDate } from "../sequence/definition/zone.js";
-import { replaceSlots, type SlotRange, sizeOf } from "../sequence/slots/slot-ranges.js";
+import { replaceSlots, type SlotRange, sizeOf } from "../sequence/state/slot-ranges.js";
 
 /** A line of an export. */
 type ExportedRecord = Readonly<Record<string, unknown>>;

@@ -4,9 +4,9 @@ import type { Definition } from "../sequence/definition/definition.js";
 import { dayOfPeriod, periodOf } from "../sequence/definition/period.js";
 import { localDate } from "../sequence/definition/zone.js";
 import { type PlacedCounter, placeReader } from "../sequence/draws/number-place.js";
-import { NumberRenderers } from "../sequence/draws/number-renderer.js";
-import { invalidField } from "./problem.js";
-import { DAY_EXPECTED } from "./request-fields.js";
+import { NumberRenderers } from "../sequence/format/number-renderer.js";
+import { invalidField } from "./wire/problem.js";
+import { DAY_EXPECTED } from "./wire/request-fields.js";
 
 /** One that another system issued, or several in a row, as callers name them. */
 export interface ListedNumber {

@@ -1,11 +1,11 @@
 import type { Static, TObject, TProperties, TSchema } from "typebox";
 import type { Role } from "../access/roles.js";
-import type { Caller } from "./authors.js";
 import type { DrawActivity } from "./draw-activity.js";
 import type { CommandPort } from "./edge-command.js";
-import type { RpcName } from "./grpc/rpc.js";
 import type { Administration, CheckpointSigner, ProposeOptions } from "./port.js";
 import type { RecordExports } from "./record-pages.js";
+import type { Caller } from "./wire/authors.js";
+import type { RpcName } from "./wire/rpc.js";
 
 /** What calls may use, whichever way they came. */
 export interface CallPort extends CommandPort {

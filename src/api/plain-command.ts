@@ -1,15 +1,15 @@
 import type { Static, TObject, TProperties, TSchema } from "typebox";
 import type { Command, CommandResult, Provenance } from "../sequence/command.js";
 import type { Refused } from "../sequence/result.js";
-import type { DrawAnswers } from "./answers.js";
-import { provenance } from "./authors.js";
-import type { RpcName } from "./grpc/rpc.js";
 import type { DescribedCall, PlainCall } from "./plain-call.js";
-import { snakeCase } from "./problem.js";
-import { prefixField } from "./request-fields.js";
-import { authorFieldsOf } from "./rest/callers.js";
-import { authorProperties } from "./rest/request-schemas.js";
-import { resultOf } from "./results.js";
+import type { DrawAnswers } from "./wire/answers.js";
+import { provenance } from "./wire/authors.js";
+import { authorFieldsOf } from "./wire/callers.js";
+import { snakeCase } from "./wire/problem.js";
+import { prefixField } from "./wire/request-fields.js";
+import { authorProperties } from "./wire/request-schemas.js";
+import { resultOf } from "./wire/results.js";
+import type { RpcName } from "./wire/rpc.js";
 
 type ResultKind = Exclude<CommandResult, Refused>["kind"];
 

@@ -5,12 +5,12 @@ import type { TrustedProxies } from "../access/trusted-proxies.js";
 import type { CallerSecurity } from "../tls/secure-server.js";
 import type { ConnectionCap } from "./connection-cap.js";
 import type { RequestLog } from "./request-log.js";
-import { addressOf } from "./rest/callers.js";
 import { endConnectionsOnClose } from "./rest/closing.js";
 import { documentation } from "./rest/documentation.js";
 import type { RestApp } from "./rest/edge.js";
 import { listenEverywhere } from "./rest/listening.js";
 import { speakTls } from "./rest/speak-tls.js";
+import { addressOf } from "./wire/callers.js";
 
 /** What the ports for callers of older systems have in common: stock, stores, users and orders. */
 

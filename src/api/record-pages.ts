@@ -4,8 +4,8 @@ import { dayStart } from "../sequence/definition/zone.js";
 import type { ExportQuery } from "../sequence/query.js";
 import { NumbersByDocument } from "./numbers-by-document.js";
 import type { Backend, Consistency, ProposeOptions } from "./port.js";
-import { invalidField, Problem } from "./problem.js";
-import { answerOf } from "./results.js";
+import { invalidField, Problem } from "./wire/problem.js";
+import { answerOf } from "./wire/results.js";
 
 /** ms since the epoch, inclusive / exclusive. */
 export interface ExportedTimes {

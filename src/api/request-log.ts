@@ -2,8 +2,8 @@ import type { Logger } from "pino";
 import type { Role } from "../access/roles.js";
 import type { AnsweredCall, RequestMetrics } from "../telemetry/request-metrics.js";
 import type { CallSpan, SpanAttributes, Tracing } from "../telemetry/tracing.js";
-import type { Problem } from "./problem.js";
 import { RefusalLog } from "./refusal-log.js";
+import type { Problem } from "./wire/problem.js";
 
 export interface RequestLogOptions {
   readonly logger: Logger;

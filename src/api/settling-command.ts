@@ -1,16 +1,18 @@
 import { type Static, type TObject, type TProperties, Type } from "typebox";
 import { invariant } from "../assert.js";
 import type { Command, CommandResult, Provenance } from "../sequence/command.js";
-import type { NumberNamed } from "../sequence/slots/settle-number.js";
-import type { DrawAnswers } from "./answers.js";
-import { type Caller, provenance } from "./authors.js";
+import type { NumberNamed } from "../sequence/settling/settle-number.js";
 import type { CommandPort, EdgeCommand } from "./edge-command.js";
-import { type FieldCheck, fieldCheck } from "./field-check.js";
-import type { Rpc, RpcNamed } from "./grpc/rpc.js";
 import { reservedPrefix } from "./held-callers.js";
 import { type NamingFields, namedNumber } from "./named-number.js";
 import type { ProposeOptions } from "./port.js";
-import { invalidFields, snakeCase } from "./problem.js";
+import { withoutBody } from "./rest/request-validator.js";
+import { nullableInteger, nullableText, problemResponses } from "./wire/answer-schemas.js";
+import type { DrawAnswers } from "./wire/answers.js";
+import { type Caller, provenance } from "./wire/authors.js";
+import { authorFieldsOf, callerOf, proposeOptionsOf } from "./wire/callers.js";
+import { type FieldCheck, fieldCheck } from "./wire/field-check.js";
+import { invalidFields, snakeCase } from "./wire/problem.js";
 import {
   counterField,
   fullNumberField,
@@ -18,13 +20,11 @@ import {
   periodField,
   prefixField,
   reservationIdField,
-} from "./request-fields.js";
-import { nullableInteger, nullableText, problemResponses } from "./rest/answer-schemas.js";
-import { authorFieldsOf, callerOf, proposeOptionsOf } from "./rest/callers.js";
-import { authorProperties, closed, scopeProperties } from "./rest/request-schemas.js";
-import { withoutBody } from "./rest/request-validator.js";
-import { resultOf } from "./results.js";
-import { fieldsOf, messageOf, requireMessages } from "./wire-fields.js";
+} from "./wire/request-fields.js";
+import { authorProperties, closed, scopeProperties } from "./wire/request-schemas.js";
+import { resultOf } from "./wire/results.js";
+import type { Rpc, RpcNamed } from "./wire/rpc.js";
+import { fieldsOf, messageOf, requireMessages } from "./wire/wire-fields.js";
 
 type Rpcs = "confirm" | "release" | "void";
 type ResultKind = "confirmed" | "released" | "voided";

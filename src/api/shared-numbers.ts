@@ -1,12 +1,12 @@
 import type { Configure } from "../sequence/command.js";
 import type { Definition } from "../sequence/definition/definition.js";
-import { changeDefinition } from "../sequence/definition/definition-rules.js";
 import type { SharedNumber } from "../sequence/definition/numbers-in-use.js";
-import type { Caller } from "./authors.js";
+import { changeDefinition } from "../sequence/definition-checks/definition-rules.js";
 import { mayRead } from "./held-callers.js";
 import type { Backend, ProposeOptions } from "./port.js";
-import { Problem } from "./problem.js";
-import { answerOf } from "./results.js";
+import type { Caller } from "./wire/authors.js";
+import { Problem } from "./wire/problem.js";
+import { answerOf } from "./wire/results.js";
 
 /**
  * Two sequences may write the same text. Whoever defines the second one is told.

@@ -1,6 +1,6 @@
 import { invariant } from "../assert.js";
 import type { ZoneTransition } from "../sequence/definition/definition.js";
-import { invalidField } from "./problem.js";
+import { invalidField } from "./wire/problem.js";
 
 /**
  * A time zone as data: apply derives periods from this table and never asks the platform, whose

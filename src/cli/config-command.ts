@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { EDGE_NAMES } from "../api/setting-names.js";
+import { EDGE_NAMES } from "../api/wire/setting-names.js";
 import { FolioError } from "../client/error.js";
 import { segment } from "../client/path-segment.js";
 import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../sequence/definition/definition.js";

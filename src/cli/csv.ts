@@ -1,4 +1,4 @@
-import { BYTE_ORDER_MARK, csvLine } from "../api/csv-table.js";
+import { BYTE_ORDER_MARK, csvLine } from "../api/wire/csv-table.js";
 import { property } from "./json-body.js";
 
 /**

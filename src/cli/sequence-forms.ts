@@ -1,4 +1,4 @@
-import { changeOf } from "../api/setting-names.js";
+import { changeOf } from "../api/wire/setting-names.js";
 import { segment } from "../client/path-segment.js";
 import {
   type Definition,
@@ -6,7 +6,7 @@ import {
   defaultDefinition,
   hasKnownWords,
 } from "../sequence/definition/definition.js";
-import { changeDefinition } from "../sequence/definition/definition-rules.js";
+import { changeDefinition } from "../sequence/definition-checks/definition-rules.js";
 import { auditRecords, type Reader } from "./audit-pages.js";
 import { CommandFailure } from "./command-failure.js";
 import { exitCode } from "./exit-code.js";

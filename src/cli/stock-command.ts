@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { BYTE_ORDER_MARK, csvLine } from "../api/csv-table.js";
+import { BYTE_ORDER_MARK, csvLine } from "../api/wire/csv-table.js";
 import type { ListedProduct } from "../number-lists/product-list.js";
 import { allotCommand, allotmentsCommand } from "./allotment-commands.js";
 import { BackupTarget } from "./backup-target.js";

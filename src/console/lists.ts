@@ -8,7 +8,7 @@ import { listQuestion } from "../number-lists/list-question.js";
 import { type NumberList, readNumberList } from "../number-lists/number-list.js";
 import { type Finding, Reconciliation } from "../number-lists/reconciliation.js";
 import type { Definition } from "../sequence/definition/definition.js";
-import { numberRenderer } from "../sequence/draws/number-renderer.js";
+import { numberRenderer } from "../sequence/format/number-renderer.js";
 import type { Connection } from "./connection.js";
 
 // What only some dialogs need, and the page loads when one of them opens: the rules by which Folio writes numbers and reads lists.

@@ -1,9 +1,9 @@
-import { DrawAnswers } from "../api/answers.js";
 import { EventFeed } from "../api/event-feed.js";
-import type { Rpc, StreamingRpc } from "../api/grpc/rpc.js";
 import { sequenceRpcs } from "../api/grpc/sequence-rpcs.js";
 import type { Backend, CheckpointSigner } from "../api/port.js";
-import { problemOf } from "../api/problem.js";
+import { DrawAnswers } from "../api/wire/answers.js";
+import { problemOf } from "../api/wire/problem.js";
+import type { Rpc, StreamingRpc } from "../api/wire/rpc.js";
 import type { FolioErrorCode } from "../client/error.js";
 
 /** Whom the audit trail names for calls of the program that the node runs in. */

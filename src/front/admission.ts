@@ -1,9 +1,9 @@
 import type { Logger } from "pino";
 import { ANONYMOUS, type Authorisation, type CallerAccess } from "../access/api-keys.js";
-import { type Caller, provenance } from "../api/authors.js";
 import { requireAdmitted } from "../api/grpc/call-context.js";
 import type { Backend } from "../api/port.js";
-import { ownBudgetSpent, type Problem, problemOf } from "../api/problem.js";
+import { type Caller, provenance } from "../api/wire/authors.js";
+import { ownBudgetSpent, type Problem, problemOf } from "../api/wire/problem.js";
 import { InvariantViolation } from "../assert.js";
 import type { Draw } from "../sequence/command.js";
 import type { Credentials } from "./credentials.js";

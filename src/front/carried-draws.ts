@@ -1,5 +1,5 @@
 import type { Backend, ProposeOptions } from "../api/port.js";
-import { Problem } from "../api/problem.js";
+import { Problem } from "../api/wire/problem.js";
 import { invariant } from "../assert.js";
 import type { CommandResult } from "../sequence/result.js";
 import type { AnsweredCall } from "../telemetry/request-metrics.js";

@@ -1,7 +1,6 @@
 import { Server, type UntypedHandleCall } from "@grpc/grpc-js";
 import { service as healthService } from "grpc-health-check";
 import type { CallerAccess } from "../access/api-keys.js";
-import { DrawAnswers } from "../api/answers.js";
 import { DRAW } from "../api/commands/draw.js";
 import { olderDefinition, sequentialIdDefinition, stockDefinition } from "../api/grpc/definition.js";
 import { drawStream } from "../api/grpc/draw-stream.js";
@@ -12,6 +11,7 @@ import { serverOptions } from "../api/grpc/server-options.js";
 import { type UnaryEdge, unary } from "../api/grpc/unary.js";
 import type { Backend } from "../api/port.js";
 import { RequestLog, type RequestLogOptions } from "../api/request-log.js";
+import { DrawAnswers } from "../api/wire/answers.js";
 import { GrpcRelay } from "./grpc-relay.js";
 
 export interface GrpcFrontOptions

@@ -1,8 +1,8 @@
 import { Agent, type ClientRequest, type IncomingMessage, request as requestOf, type ServerResponse } from "node:http";
 import type { TrustedProxies } from "../access/trusted-proxies.js";
-import { Problem } from "../api/problem.js";
 import { comeAgain, EVENT_STREAM } from "../api/rest/event-stream.js";
 import { documentOf, MEDIA_TYPE } from "../api/rest/problem-reply.js";
+import { Problem } from "../api/wire/problem.js";
 
 /** They are about one connection, and there are two (RFC 9110 §7.6.1): Node makes those of the other one. */
 const OF_ONE_CONNECTION: ReadonlySet<string> = new Set([

@@ -1,4 +1,4 @@
-import type { FieldError, ProblemCode } from "../api/problem.js";
+import type { FieldError, ProblemCode } from "../api/wire/problem.js";
 import type { Draw } from "../sequence/command.js";
 import type { CommandResult } from "../sequence/result.js";
 import type { AnsweredCall } from "../telemetry/request-metrics.js";

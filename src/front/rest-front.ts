@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { CallerAccess } from "../access/api-keys.js";
-import { DrawAnswers } from "../api/answers.js";
 import { DRAW } from "../api/commands/draw.js";
 import type { Backend } from "../api/port.js";
 import { controlAccess } from "../api/rest/access-control.js";
@@ -9,6 +8,7 @@ import type { RestApp } from "../api/rest/edge.js";
 import { SENT_FOR_PAGES } from "../api/rest/page-origins.js";
 import { refuseUnknownQueries } from "../api/rest/request-validator.js";
 import { answerInOrder, openServer, type ServerOptions } from "../api/rest/server.js";
+import { DrawAnswers } from "../api/wire/answers.js";
 import { httpRelay } from "./http-relay.js";
 
 export interface RestFrontOptions extends ServerOptions {

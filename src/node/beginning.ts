@@ -1,7 +1,7 @@
 import { configureCommand } from "../api/commands/configure.js";
-import { Problem, problemOfRefusal } from "../api/problem.js";
-import { restName } from "../api/rest/field-names.js";
 import { sharedSentence } from "../api/shared-numbers.js";
+import { restName } from "../api/wire/field-names.js";
+import { Problem, problemOfRefusal } from "../api/wire/problem.js";
 import { zoneExpander } from "../api/zone-transitions.js";
 import type { NodeConfig } from "../config/config.js";
 import { ConfigError } from "../config/config-values.js";

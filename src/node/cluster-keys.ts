@@ -1,5 +1,5 @@
 import type { ClusterKeys } from "../access/api-keys.js";
-import { type KeyRing, keyIdOf } from "../sequence/key-ring.js";
+import { type KeyRing, keyIdOf } from "../sequence/state/key-ring.js";
 
 /** The keys that the cluster holds, for this node's edges. Whatever they let in too long, apply refuses (key-ring.ts). */
 export class HeldKeys implements ClusterKeys {

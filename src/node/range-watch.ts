@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import { rangeUse } from "../sequence/draws/range-end.js";
-import { scopeKeyOf } from "../sequence/draws/series-identity.js";
 import type { Drawn } from "../sequence/result.js";
+import { scopeKeyOf } from "../sequence/state/series-identity.js";
 import type { RangeMetrics } from "../telemetry/range-metrics.js";
 
 /** Whoever is not told again after so many other counters can bear it. */

@@ -1,10 +1,10 @@
 import type { Logger } from "pino";
-import { Problem } from "../api/problem.js";
+import { Problem } from "../api/wire/problem.js";
 import { type ExpandedZone, expandZone } from "../api/zone-transitions.js";
 import type { NodeConfig } from "../config/config.js";
 import { ConfigError, quoted } from "../config/config-values.js";
 import type { SeedSettings } from "../sequence/command.js";
-import { RETENTION_MS_MAX } from "../sequence/settings.js";
+import { RETENTION_MS_MAX } from "../sequence/state/settings.js";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,7 +1,7 @@
 import type { Definition } from "../sequence/definition/definition.js";
 import { templateOf } from "../sequence/definition/definition-template.js";
 import { type PlacedCounter, placeReader } from "../sequence/draws/number-place.js";
-import { numberRenderer } from "../sequence/draws/number-renderer.js";
+import { numberRenderer } from "../sequence/format/number-renderer.js";
 import type { ListOptions } from "./number-list.js";
 
 /**

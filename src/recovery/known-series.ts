@@ -2,9 +2,9 @@ import { civilFromDays, daysFromCivil } from "../sequence/definition/civil-date.
 import type { Definition } from "../sequence/definition/definition.js";
 import { dayOfPeriod, periodOf } from "../sequence/definition/period.js";
 import { localDate } from "../sequence/definition/zone.js";
-import { scopeValuesOf } from "../sequence/draws/series-identity.js";
 import { definitionRange, seriesRange } from "../sequence/machine/keys.js";
 import { decodeDefinition, seriesOfRow } from "../sequence/machine/rows.js";
+import { scopeValuesOf } from "../sequence/state/series-identity.js";
 import type { StateStore } from "../storage/state-store.js";
 import { RecoveryRefused, rowsOf } from "./stores.js";
 

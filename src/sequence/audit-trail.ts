@@ -1,6 +1,6 @@
 import { COMMANDS } from "./command.js";
 import type { CommandKind, Told } from "./command-kind.js";
-import type { Provenance } from "./provenance.js";
+import type { Provenance } from "./state/provenance.js";
 
 /** What the audit trail tells, put together from the files of the commands. */
 

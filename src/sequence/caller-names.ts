@@ -1,4 +1,4 @@
-import type { Draw } from "./draws/draw-request.js";
+import type { Draw } from "./state/draw-request.js";
 
 /**
  * Before this level idempotency keys belong to the API key that they came with. From it on they belong to the caller,

@@ -1,13 +1,13 @@
 import type * as stored from "../generated/folio/sequence/v1/sequence.js";
 import type { CommandContext, CommandPlace } from "./apply-context.js";
 import type { Definition } from "./definition/definition.js";
-import type { EarlierPrincipals } from "./draws/draw-request.js";
-import type { NormalForms } from "./draws/equal-text.js";
-import type { NumberRenderers } from "./draws/number-renderer.js";
-import type { NumberRange } from "./draws/series.js";
-import type { Provenance } from "./provenance.js";
+import type { NumberRenderers } from "./format/number-renderer.js";
 import type { Refused } from "./refusal.js";
-import type { SequenceState } from "./state.js";
+import type { EarlierPrincipals } from "./state/draw-request.js";
+import type { NormalForms } from "./state/equal-text.js";
+import type { Provenance } from "./state/provenance.js";
+import type { NumberRange } from "./state/series.js";
+import type { SequenceState } from "./state/state.js";
 
 /** Every command that the log can carry, and every outcome that the journal can keep. */
 export type CommandMessage = NonNullable<stored.Command["body"]>;

@@ -17,11 +17,11 @@ import { SEED_SETTINGS } from "./commands/seed-settings.js";
 import { SET_CLOCK_BACK } from "./commands/set-clock-back.js";
 import { TAKE_OVER } from "./commands/take-over.js";
 import { VOID } from "./commands/void.js";
-import { equalScope } from "./draws/equal-text.js";
-import { scopeValuesOf } from "./draws/series-identity.js";
-import { keylessProblem, keyProblem } from "./key-ring.js";
 import { type Refused, refused } from "./refusal.js";
-import type { SequenceState } from "./state.js";
+import { equalScope } from "./state/equal-text.js";
+import { keylessProblem, keyProblem } from "./state/key-ring.js";
+import { scopeValuesOf } from "./state/series-identity.js";
+import type { SequenceState } from "./state/state.js";
 
 export type { ChangeKey } from "./commands/change-key.js";
 export type { ClosePeriod } from "./commands/close-period.js";
@@ -34,8 +34,8 @@ export type { SeedSettings } from "./commands/seed-settings.js";
 export type { TakeOver } from "./commands/take-over.js";
 export type { Void } from "./commands/void.js";
 export type { ScopeValues } from "./definition/template.js";
-export type { Draw } from "./draws/draw-request.js";
-export type { Provenance } from "./provenance.js";
+export type { Draw } from "./state/draw-request.js";
+export type { Provenance } from "./state/provenance.js";
 
 /** Every command that there is: a message of the log without its line here does not compile. */
 export const COMMANDS = {

@@ -2,8 +2,8 @@ import { AUDIT_KINDS, type AuditKind } from "./audit-trail.js";
 import { kindOfResult } from "./command.js";
 import type { AuditValues } from "./command-kind.js";
 import { calledSetting, SETTING_NAMES } from "./definition/definition.js";
-import type { NumberRange } from "./draws/series.js";
-import type { Provenance } from "./provenance.js";
+import type { Provenance } from "./state/provenance.js";
+import type { NumberRange } from "./state/series.js";
 
 /** What the audit trail tells of a command, before it is a record. */
 export interface ToldCommand {

@@ -6,12 +6,12 @@ import type { Closing } from "./definition/closings.js";
 import type { Definition } from "./definition/definition.js";
 import type { SharedNumber } from "./definition/numbers-in-use.js";
 import type { ScopeValues } from "./definition/template.js";
-import type { Drawn } from "./draws/draw-request.js";
-import type { NumberSlot } from "./draws/number-reading.js";
-import type { KeyHoldersAnswer } from "./key-ring.js";
+import type { NumberSlot } from "./format/number-reading.js";
 import type { Refused } from "./refusal.js";
-import type { GapsAnswer, GapsQuery, ValidationAnswer, ValidationQuery } from "./slots/slot-query.js";
-import type { SlotState } from "./slots/slot-states.js";
+import type { GapsAnswer, GapsQuery, ValidationAnswer, ValidationQuery } from "./slot-query.js";
+import type { Drawn } from "./state/draw-request.js";
+import type { KeyHoldersAnswer } from "./state/key-ring.js";
+import type { SlotState } from "./state/slot-states.js";
 
 export type { AuditKind, AuditRecord } from "./audit-trail.js";
 

@@ -1,16 +1,16 @@
 import { createHash } from "node:crypto";
 import { Type } from "typebox";
-import { fieldCheck } from "../api/field-check.js";
-import { flagField } from "../api/request-fields.js";
-import { settingProperties } from "../api/rest/definitions.js";
-import { changeOf, EDGE_NAMES } from "../api/setting-names.js";
+import { settingProperties } from "../api/wire/definitions.js";
+import { fieldCheck } from "../api/wire/field-check.js";
+import { flagField } from "../api/wire/request-fields.js";
+import { changeOf, EDGE_NAMES } from "../api/wire/setting-names.js";
 import {
   DEFINITION_SETTINGS,
   SETTING_NAMES,
   type SettingChange,
   type SettingName,
 } from "../sequence/definition/definition.js";
-import { prefixProblem } from "../sequence/draws/draw-request.js";
+import { prefixProblem } from "../sequence/state/draw-request.js";
 import { SequencesFileFault } from "./fault.js";
 import { textOfFile } from "./file-text.js";
 import { readYaml, type YamlText } from "./yaml-text.js";

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
-import { provenance } from "../api/authors.js";
 import type { Author } from "../api/orders/port.js";
 import type { Backend } from "../api/port.js";
+import { provenance } from "../api/wire/authors.js";
 import type { Change } from "../generated/folio/inventory/v1/inventory.js";
 import { ORDER_STOCK_LEVEL, type StockCommand } from "../inventory/command.js";
 import { encodeCommand as encodeStockCommand, INVENTORY_MACHINE_ID } from "../inventory/machine/inventory-machine.js";

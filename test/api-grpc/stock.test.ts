@@ -4,7 +4,7 @@ import t, { type Test } from "tap";
 import { ApiKeys } from "../../src/access/api-keys.js";
 import { type ItemsResponse, StockServiceClient, type WatchStockResponse } from "../../src/generated/stock/stock.js";
 import { NEWEST_LEVEL } from "../../src/machine/levels.js";
-import { KeyRing } from "../../src/sequence/key-ring.js";
+import { KeyRing } from "../../src/sequence/state/key-ring.js";
 import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 import { detailsOf, errorOf, responseOf, startEdge } from "./edge.js";
 

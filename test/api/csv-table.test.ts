@@ -1,5 +1,5 @@
 import t from "tap";
-import { csvField } from "../../src/api/csv-table.js";
+import { csvField } from "../../src/api/wire/csv-table.js";
 
 t.test("values are quoted as RFC 4180 has it", (t) => {
   t.equal(csvField("plain text"), "plain text");

@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import t from "tap";
-import { PROBLEM_CODES, Problem, problemOf } from "../../src/api/problem.js";
+import { PROBLEM_CODES, Problem, problemOf } from "../../src/api/wire/problem.js";
 import { InvariantViolation } from "../../src/assert.js";
 import { OperatingFailure } from "../../src/failure.js";
 import type { RefusalCode } from "../../src/sequence/result.js";

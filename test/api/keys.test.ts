@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import t from "tap";
-import { type KeyHolder, KeyRing, keyIdOf, NO_LIMITS } from "../../src/sequence/key-ring.js";
 import { decodeKeyRing } from "../../src/sequence/machine/rows.js";
+import { type KeyHolder, KeyRing, keyIdOf, NO_LIMITS } from "../../src/sequence/state/key-ring.js";
 import { draw, NOBODY } from "../sequence/world.js";
 import { keyedEdge } from "./keyed-edge.js";
 import { call } from "./rest-edge.js";

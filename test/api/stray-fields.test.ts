@@ -1,6 +1,6 @@
 import t from "tap";
 import { Type } from "typebox";
-import { lostChanges, strayCheck, strayLog, withStrays } from "../../src/api/stray-fields.js";
+import { lostChanges, strayCheck, strayLog, withStrays } from "../../src/api/wire/stray-fields.js";
 
 const item = () =>
   withStrays(Type.Object({ productId: Type.String(), delta: Type.Integer() }), { instead: { quantity: "delta" } });

@@ -2,7 +2,7 @@ import t from "tap";
 import { ApiKeys } from "../../src/access/api-keys.js";
 import type { Backend } from "../../src/api/port.js";
 import type { RestApp } from "../../src/api/rest/edge.js";
-import { FIELD_PURPOSES, OWN_PURPOSES } from "../../src/api/rest/field-purposes.js";
+import { FIELD_PURPOSES, OWN_PURPOSES } from "../../src/api/wire/field-purposes.js";
 import { domainBackend } from "./domain-backend.js";
 import { ADMIN, call, postText, startEdge } from "./rest-edge.js";
 

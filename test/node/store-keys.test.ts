@@ -4,7 +4,7 @@ import { ApiKeys } from "../../src/access/api-keys.js";
 import { ClusterCallers } from "../../src/api/cluster-callers.js";
 import { StockAccess } from "../../src/api/inventory/access.js";
 import { HeldKeys } from "../../src/node/cluster-keys.js";
-import { KeyRing, NO_LIMITS } from "../../src/sequence/key-ring.js";
+import { KeyRing, NO_LIMITS } from "../../src/sequence/state/key-ring.js";
 import { until } from "../cluster/waiting.js";
 import { centreWith, openStore } from "./lone-store.js";
 

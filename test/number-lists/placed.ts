@@ -3,7 +3,7 @@ import { type ListOptions, readNumberList } from "../../src/number-lists/number-
 import { type Misfit, type PlacedNumber, placeNumbers } from "../../src/number-lists/placing.js";
 import { type Definition, defaultDefinition } from "../../src/sequence/definition/definition.js";
 import { placeReader } from "../../src/sequence/draws/number-place.js";
-import { numberRenderer } from "../../src/sequence/draws/number-renderer.js";
+import { numberRenderer } from "../../src/sequence/format/number-renderer.js";
 
 export const INV: Definition = {
   ...defaultDefinition("INV", 0),

@@ -4,7 +4,7 @@ import { type Issue, Reconciliation } from "../../src/number-lists/reconciliatio
 import { civilFromDays } from "../../src/sequence/definition/civil-date.js";
 import { type Definition, defaultDefinition } from "../../src/sequence/definition/definition.js";
 import { placeReader } from "../../src/sequence/draws/number-place.js";
-import { numberRenderer } from "../../src/sequence/draws/number-renderer.js";
+import { numberRenderer } from "../../src/sequence/format/number-renderer.js";
 
 const PLAIN: Definition = defaultDefinition("INV", 0);
 const YEARLY: Definition = { ...PLAIN, template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" };

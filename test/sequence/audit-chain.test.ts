@@ -2,7 +2,7 @@ import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import t from "tap";
-import { EDGE_NAMES } from "../../src/api/setting-names.js";
+import { EDGE_NAMES } from "../../src/api/wire/setting-names.js";
 import { readJournal } from "../../src/machine/journal.js";
 import { SETTING_NAMES } from "../../src/sequence/definition/definition.js";
 import { toldOf } from "../../src/sequence/machine/audit-record.js";

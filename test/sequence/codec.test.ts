@@ -3,9 +3,9 @@ import t from "tap";
 import { COMMANDS, type Command, type Provenance, type ScopeValues } from "../../src/sequence/command.js";
 import type { Whole } from "../../src/sequence/command-kind.js";
 import { DEFINITION_SETTINGS, type DefinitionChange, SETTING_NAMES } from "../../src/sequence/definition/definition.js";
-import { normalForms } from "../../src/sequence/draws/equal-text.js";
 import { decodeCommand, encodeCommand, prefixOfCommand } from "../../src/sequence/machine/command-codec.js";
 import { decodeResult, encodeResult, recordOf } from "../../src/sequence/machine/result-codec.js";
+import { normalForms } from "../../src/sequence/state/equal-text.js";
 import { holds } from "./holds.js";
 import { batch, configure, draw, NOBODY, NOWHERE, reset, seed, World } from "./world.js";
 

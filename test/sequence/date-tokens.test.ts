@@ -8,12 +8,12 @@ import {
 } from "../../src/sequence/definition/civil-date.js";
 import { dateText, dateTextProblem } from "../../src/sequence/definition/date-text.js";
 import type { Definition, DefinitionChange, ResetRule } from "../../src/sequence/definition/definition.js";
-import { changeDefinition } from "../../src/sequence/definition/definition-rules.js";
 import { periodOf } from "../../src/sequence/definition/period.js";
 import { assembleTemplate, DATE_WIDTHS, type DateToken } from "../../src/sequence/definition/template.js";
-import { readNumber } from "../../src/sequence/draws/number-reading.js";
-import { numberRenderer } from "../../src/sequence/draws/number-renderer.js";
-import { seriesProblem } from "../../src/sequence/draws/series-identity.js";
+import { changeDefinition } from "../../src/sequence/definition-checks/definition-rules.js";
+import { readNumber } from "../../src/sequence/format/number-reading.js";
+import { numberRenderer } from "../../src/sequence/format/number-renderer.js";
+import { seriesProblem } from "../../src/sequence/state/series-identity.js";
 import { holds } from "./holds.js";
 import { NOWHERE } from "./world.js";
 

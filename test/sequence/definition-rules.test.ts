@@ -1,6 +1,6 @@
 import t from "tap";
 import { type Definition, type DefinitionChange, defaultDefinition } from "../../src/sequence/definition/definition.js";
-import { changeDefinition } from "../../src/sequence/definition/definition-rules.js";
+import { changeDefinition } from "../../src/sequence/definition-checks/definition-rules.js";
 import type { Refused } from "../../src/sequence/result.js";
 
 function changed(change: DefinitionChange, current?: Definition): Definition {

@@ -1,6 +1,6 @@
 import t from "tap";
-import type { Draw } from "../../src/sequence/draws/draw-request.js";
 import type { AuditQuery, AuditRecord, EventsAnswer, EventsQuery, QueryAnswer } from "../../src/sequence/query.js";
+import type { Draw } from "../../src/sequence/state/draw-request.js";
 import {
   batch,
   configure,

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { KeyRing, keyIdOf, NO_LIMITS } from "../../src/sequence/key-ring.js";
+import { KeyRing, keyIdOf, NO_LIMITS } from "../../src/sequence/state/key-ring.js";
 import { DAY_MS, draw, NOBODY, NOVEMBER, World } from "./world.js";
 
 const DIGEST = "ab".repeat(32);

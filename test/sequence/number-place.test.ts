@@ -3,7 +3,7 @@ import { parseCivilDate } from "../../src/sequence/definition/civil-date.js";
 import { type DefinitionChange, defaultDefinition } from "../../src/sequence/definition/definition.js";
 import { periodOf } from "../../src/sequence/definition/period.js";
 import { placeReader } from "../../src/sequence/draws/number-place.js";
-import { numberRenderer } from "../../src/sequence/draws/number-renderer.js";
+import { numberRenderer } from "../../src/sequence/format/number-renderer.js";
 
 const NOWHERE = { site: "", partition: "", documentType: "" };
 

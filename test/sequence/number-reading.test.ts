@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
-import { slotsOfNumber } from "../../src/sequence/draws/number-reading.js";
-import { scopeKeyOf } from "../../src/sequence/draws/series-identity.js";
+import { slotsOfNumber } from "../../src/sequence/format/number-reading.js";
+import { scopeKeyOf } from "../../src/sequence/state/series-identity.js";
 import { holds } from "./holds.js";
 import { configure, draw, fullNumbers, NOWHERE, World } from "./world.js";
 

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import t from "tap";
 import type { Command, ScopeValues } from "../../src/sequence/command.js";
 import type { DefinitionChange } from "../../src/sequence/definition/definition.js";
-import { changeDefinition } from "../../src/sequence/definition/definition-rules.js";
+import { changeDefinition } from "../../src/sequence/definition-checks/definition-rules.js";
 import { holds } from "./holds.js";
 import { batch, configure, DAY_MS, draw, fullNumbers, reset, World } from "./world.js";
 

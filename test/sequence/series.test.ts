@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { runOf } from "../../src/sequence/slots/slots.js";
 import {
   currentCounter,
   enterRange,
@@ -12,8 +13,7 @@ import {
   type Segment,
   type Series,
   takeUpFloor,
-} from "../../src/sequence/draws/series.js";
-import { runOf } from "../../src/sequence/slots/slots.js";
+} from "../../src/sequence/state/series.js";
 import { holds } from "./holds.js";
 
 const LAST = Number.MAX_SAFE_INTEGER;

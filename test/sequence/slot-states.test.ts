@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { SLOT_STATES } from "../../src/sequence/slots/slot-states.js";
+import { SLOT_STATES } from "../../src/sequence/state/slot-states.js";
 
 t.test("docs/gaps.md has the table of transitions that the code goes by", (t) => {
   const page = readFileSync(join(import.meta.dirname, "../../../docs/gaps.md"), "utf8");

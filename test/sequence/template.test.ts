@@ -2,9 +2,9 @@ import fc from "fast-check";
 import t from "tap";
 import { checkDigits } from "../../src/sequence/definition/check-digits.js";
 import type { Definition, DefinitionChange } from "../../src/sequence/definition/definition.js";
-import { changeDefinition } from "../../src/sequence/definition/definition-rules.js";
 import { readTemplate } from "../../src/sequence/definition/definition-template.js";
-import { NumberRenderers, numberRenderer } from "../../src/sequence/draws/number-renderer.js";
+import { changeDefinition } from "../../src/sequence/definition-checks/definition-rules.js";
+import { NumberRenderers, numberRenderer } from "../../src/sequence/format/number-renderer.js";
 import { holds } from "./holds.js";
 import { NOWHERE } from "./world.js";
 

@@ -16,7 +16,7 @@ import type {
   Void,
 } from "../../src/sequence/command.js";
 import type { DefinitionChange } from "../../src/sequence/definition/definition.js";
-import { numberRenderer } from "../../src/sequence/draws/number-renderer.js";
+import { numberRenderer } from "../../src/sequence/format/number-renderer.js";
 import { encodeCommand } from "../../src/sequence/machine/command-codec.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries.js";
 import { SEQUENCE_MACHINE_ID, SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";

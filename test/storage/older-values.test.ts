@@ -1,6 +1,5 @@
 import t from "tap";
 import { journalKey } from "../../src/machine/journal.js";
-import { newSeries } from "../../src/sequence/draws/series.js";
 import {
   auditKey,
   definitionKey,
@@ -13,6 +12,7 @@ import {
   slotKey,
   versionKey,
 } from "../../src/sequence/machine/keys.js";
+import { newSeries } from "../../src/sequence/state/series.js";
 import { CheckpointTrail, MARKER_RANGE } from "../../src/storage/checkpoint-trail.js";
 import { MemoryDisk } from "../../src/storage/memory-disk.js";
 import { openMemoryStateStore } from "../../src/storage/memory-state-store.js";

@@ -1,7 +1,9 @@
 import { type Static, Type } from "typebox";
 import { type Asked, plainCall } from "../plain-call.js";
 import type { Administration, MembershipChange, MembershipOutcome } from "../port.js";
-import { invalidField, Problem } from "../problem.js";
+import { nullableInteger } from "../wire/answer-schemas.js";
+import { memberExample, membershipExample } from "../wire/examples.js";
+import { invalidField, Problem } from "../wire/problem.js";
 import {
   flagField,
   NODE_ID_EXPECTED,
@@ -10,9 +12,7 @@ import {
   nodeIdText,
   PEER_ADDRESS_EXPECTED,
   peerAddressField,
-} from "../request-fields.js";
-import { nullableInteger } from "../rest/answer-schemas.js";
-import { memberExample, membershipExample } from "../rest/examples.js";
+} from "../wire/request-fields.js";
 
 /** Who belongs to the cluster, and who leads it. */
 

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { plainCommand } from "../plain-command.js";
-import { closedPeriodField, periodModeField, reasonField } from "../request-fields.js";
+import { closedPeriodField, periodModeField, reasonField } from "../wire/request-fields.js";
 
 const WHAT_IT_MEANS: Readonly<Record<string, string>> = {
   soft: "only administrators draw numbers for documents of these days",

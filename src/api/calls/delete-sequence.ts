@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { plainCommand } from "../plain-command.js";
-import { flagField, reasonField, versionField } from "../request-fields.js";
+import { flagField, reasonField, versionField } from "../wire/request-fields.js";
 
 /** Takes a sequence away that was founded by mistake. */
 export const DELETE = plainCommand({

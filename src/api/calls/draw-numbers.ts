@@ -1,10 +1,10 @@
 import { type Static, Type } from "typebox";
 import type { Drawn } from "../../sequence/result.js";
-import { type DrawAnswers, drawnEnds, remainingField } from "../answers.js";
-import { countField, documentDateField, flagField, textField } from "../request-fields.js";
-import { instant } from "../rest/answer-schemas.js";
-import { batchDrawnExample, drawnExample } from "../rest/examples.js";
-import { authorProperties, scopeProperties } from "../rest/request-schemas.js";
+import { instant } from "../wire/answer-schemas.js";
+import { type DrawAnswers, drawnEnds, remainingField } from "../wire/answers.js";
+import { batchDrawnExample, drawnExample } from "../wire/examples.js";
+import { countField, documentDateField, flagField, textField } from "../wire/request-fields.js";
+import { authorProperties, scopeProperties } from "../wire/request-schemas.js";
 
 /** What draws take and answer. Both edges carry them out by code of their own, for speed (../commands/draw.ts). */
 

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { plainCommand } from "../plain-command.js";
-import { reasonField, textField } from "../request-fields.js";
+import { reasonField, textField } from "../wire/request-fields.js";
 
 /** Adds what readers of the records should know, such as why a number is missing. */
 export const EXPLAIN = plainCommand({

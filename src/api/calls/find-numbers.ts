@@ -1,14 +1,14 @@
 import { type Static, Type } from "typebox";
 import type { FoundNumber, NumberQuery } from "../../sequence/query.js";
-import { instantText } from "../answers.js";
 import { type CallPort, plainCall } from "../plain-call.js";
 import type { ProposeOptions } from "../port.js";
-import { invalidField, Problem } from "../problem.js";
-import { FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../request-fields.js";
-import { instant } from "../rest/answer-schemas.js";
-import { recordOf, recordSchema } from "../rest/audit-record.js";
-import { foundNumberExample } from "../rest/examples.js";
-import { answerOf } from "../results.js";
+import { instant } from "../wire/answer-schemas.js";
+import { instantText } from "../wire/answers.js";
+import { recordOf, recordSchema } from "../wire/audit-record.js";
+import { foundNumberExample } from "../wire/examples.js";
+import { invalidField, Problem } from "../wire/problem.js";
+import { FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
 import { answerOfBatch, batchAnswer } from "./draw-numbers.js";
 
 const foundNumber = Type.Object({

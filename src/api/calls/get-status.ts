@@ -1,14 +1,14 @@
 import { Type } from "typebox";
 import { numbersLeft } from "../../sequence/draws/range-end.js";
-import { instantText } from "../answers.js";
-import { scopeValues } from "../authors.js";
 import { plainCall } from "../plain-call.js";
-import { consistencyField, prefixField } from "../request-fields.js";
-import { instant, nullable, nullableInteger, nullableText } from "../rest/answer-schemas.js";
-import { scopeFieldsOf } from "../rest/callers.js";
-import { statusExample } from "../rest/examples.js";
-import { scopeProperties } from "../rest/request-schemas.js";
-import { answerOf } from "../results.js";
+import { instant, nullable, nullableInteger, nullableText } from "../wire/answer-schemas.js";
+import { instantText } from "../wire/answers.js";
+import { scopeValues } from "../wire/authors.js";
+import { scopeFieldsOf } from "../wire/callers.js";
+import { statusExample } from "../wire/examples.js";
+import { consistencyField, prefixField } from "../wire/request-fields.js";
+import { scopeProperties } from "../wire/request-schemas.js";
+import { answerOf } from "../wire/results.js";
 
 const replicatedLog = { description: "As cluster_healthy: the replicated log is queue, store and audit trail in one" };
 

@@ -1,11 +1,11 @@
 import { Type } from "typebox";
-import { instantText } from "../answers.js";
 import { TALLIED_HOURS } from "../draw-tally.js";
 import { definitionsFor } from "../held-callers.js";
 import { plainCall } from "../plain-call.js";
-import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../request-fields.js";
-import { instant, nullableText } from "../rest/answer-schemas.js";
-import { activityExample } from "../rest/examples.js";
+import { instant, nullableText } from "../wire/answer-schemas.js";
+import { instantText } from "../wire/answers.js";
+import { activityExample } from "../wire/examples.js";
+import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../wire/request-fields.js";
 
 const activityAnswer = Type.Object({
   prefix: Type.String(),

@@ -3,10 +3,10 @@ import { type Checkpoint, checkpointText } from "../../sequence/checkpoint-text.
 import type { ChainHead } from "../../sequence/query.js";
 import { plainCall } from "../plain-call.js";
 import type { CheckpointSigner } from "../port.js";
-import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../request-fields.js";
-import { instant, nextPage } from "../rest/answer-schemas.js";
-import { checkpointsExample } from "../rest/examples.js";
-import { answerOf } from "../results.js";
+import { instant, nextPage } from "../wire/answer-schemas.js";
+import { checkpointsExample } from "../wire/examples.js";
+import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
 
 const checkpointSchema = Type.Object({
   cluster_id: Type.String(),

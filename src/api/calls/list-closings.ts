@@ -1,8 +1,8 @@
 import { Type } from "typebox";
 import { dayText } from "../../sequence/definition/closings.js";
 import { plainCall } from "../plain-call.js";
-import { prefixField } from "../request-fields.js";
-import { answerOf } from "../results.js";
+import { prefixField } from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
 
 const closing = Type.Object({
   first_day: Type.String(),

@@ -1,11 +1,13 @@
 import { type Static, Type } from "typebox";
 import type { Definition } from "../../sequence/definition/definition.js";
-import { declareUnusedBy } from "../../sequence/definition/profiles.js";
-import type { Gap, GapPlace } from "../../sequence/slots/slot-query.js";
-import type { SlotState } from "../../sequence/slots/slot-states.js";
-import { instantText } from "../answers.js";
+import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
+import type { Gap, GapPlace } from "../../sequence/slot-query.js";
+import type { SlotState } from "../../sequence/state/slot-states.js";
 import { plainCall } from "../plain-call.js";
-import { invalidField } from "../problem.js";
+import { nextPage, nullableText } from "../wire/answer-schemas.js";
+import { instantText } from "../wire/answers.js";
+import { gapsExample } from "../wire/examples.js";
+import { invalidField } from "../wire/problem.js";
 import {
   gapStateField,
   LATER_PAGE_EXPECTED,
@@ -13,10 +15,8 @@ import {
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
   prefixField,
-} from "../request-fields.js";
-import { nextPage, nullableText } from "../rest/answer-schemas.js";
-import { gapsExample } from "../rest/examples.js";
-import { answerOf } from "../results.js";
+} from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
 
 const gapSchema = Type.Object({
   state: Type.String(),

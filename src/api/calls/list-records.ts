@@ -1,12 +1,12 @@
 import { type Static, Type } from "typebox";
 import type { AuditQuery } from "../../sequence/query.js";
 import { type Asked, plainCall } from "../plain-call.js";
-import { messageIdField, orderField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../request-fields.js";
-import { nextPage } from "../rest/answer-schemas.js";
-import { auditFilter, filterProperties } from "../rest/audit-filter.js";
-import { recordOf, recordSchema } from "../rest/audit-record.js";
-import { auditExample } from "../rest/examples.js";
-import { answerOf } from "../results.js";
+import { nextPage } from "../wire/answer-schemas.js";
+import { auditFilter, filterProperties } from "../wire/audit-filter.js";
+import { recordOf, recordSchema } from "../wire/audit-record.js";
+import { auditExample } from "../wire/examples.js";
+import { messageIdField, orderField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
 
 const pageFields = {
   after: Type.Optional(messageIdField),

@@ -1,13 +1,13 @@
 import { Type } from "typebox";
-import { scopeValues } from "../authors.js";
 import { definitionsFor } from "../held-callers.js";
 import { plainCall } from "../plain-call.js";
 import type { Backend } from "../port.js";
-import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../request-fields.js";
-import { nullableText } from "../rest/answer-schemas.js";
-import { definitionAnswer, definitionOf } from "../rest/definitions.js";
-import { definitionExample } from "../rest/examples.js";
-import { answerOf } from "../results.js";
+import { nullableText } from "../wire/answer-schemas.js";
+import { scopeValues } from "../wire/authors.js";
+import { definitionAnswer, definitionOf } from "../wire/definitions.js";
+import { definitionExample } from "../wire/examples.js";
+import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
 
 const listed = Type.Object({
   ...definitionAnswer.properties,

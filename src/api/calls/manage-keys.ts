@@ -3,17 +3,17 @@ import { type Static, Type } from "typebox";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../../access/caller-name.js";
 import { ROLE_MEANINGS, ROLES } from "../../access/roles.js";
 import type { ChangeKey } from "../../sequence/command.js";
-import { withPlainBlanks } from "../../sequence/draws/equal-text.js";
-import { type KeyLimits, limitsProblem } from "../../sequence/key-ring.js";
-import { instantText } from "../answers.js";
-import { provenance } from "../authors.js";
+import { withPlainBlanks } from "../../sequence/state/equal-text.js";
+import { type KeyLimits, limitsProblem } from "../../sequence/state/key-ring.js";
 import { type Asked, plainCall } from "../plain-call.js";
-import { invalidField, problemOfRefusal, snakeCase } from "../problem.js";
-import { integer, prefixField, textField, word } from "../request-fields.js";
-import { instant, nullable } from "../rest/answer-schemas.js";
-import { authorFieldsOf } from "../rest/callers.js";
-import { authorProperties } from "../rest/request-schemas.js";
-import { answerOf, resultOf } from "../results.js";
+import { instant, nullable } from "../wire/answer-schemas.js";
+import { instantText } from "../wire/answers.js";
+import { provenance } from "../wire/authors.js";
+import { authorFieldsOf } from "../wire/callers.js";
+import { invalidField, problemOfRefusal, snakeCase } from "../wire/problem.js";
+import { integer, prefixField, textField, word } from "../wire/request-fields.js";
+import { authorProperties } from "../wire/request-schemas.js";
+import { answerOf, resultOf } from "../wire/results.js";
 
 /** Who has an API key, and what it may do. Like all that concerns the cluster itself, it is for REST only. */
 

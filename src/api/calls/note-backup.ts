@@ -1,11 +1,11 @@
 import { Type } from "typebox";
-import { instantText } from "../answers.js";
-import { provenance } from "../authors.js";
 import { plainCall } from "../plain-call.js";
-import { instant } from "../rest/answer-schemas.js";
-import { authorFieldsOf } from "../rest/callers.js";
-import { authorProperties } from "../rest/request-schemas.js";
-import { resultOf } from "../results.js";
+import { instant } from "../wire/answer-schemas.js";
+import { instantText } from "../wire/answers.js";
+import { provenance } from "../wire/authors.js";
+import { authorFieldsOf } from "../wire/callers.js";
+import { authorProperties } from "../wire/request-schemas.js";
+import { resultOf } from "../wire/results.js";
 
 const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 

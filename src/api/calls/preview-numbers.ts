@@ -1,10 +1,10 @@
 import { Type } from "typebox";
-import { scopeValues } from "../authors.js";
 import { plainCall } from "../plain-call.js";
-import { prefixField, previewCountField } from "../request-fields.js";
-import { scopeFieldsOf } from "../rest/callers.js";
-import { scopeProperties } from "../rest/request-schemas.js";
-import { answerOf } from "../results.js";
+import { scopeValues } from "../wire/authors.js";
+import { scopeFieldsOf } from "../wire/callers.js";
+import { prefixField, previewCountField } from "../wire/request-fields.js";
+import { scopeProperties } from "../wire/request-schemas.js";
+import { answerOf } from "../wire/results.js";
 
 const COUNT_DEFAULT = 10;
 

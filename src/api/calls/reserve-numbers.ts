@@ -1,13 +1,13 @@
 import { Type } from "typebox";
-import { instantText } from "../answers.js";
-import { scopeValues } from "../authors.js";
-import { isDay } from "../calendar-day.js";
 import { plainCommand } from "../plain-command.js";
-import { invalidField } from "../problem.js";
-import { bindingField, DAY_EXPECTED, documentDateField, reservedCountField, ttlField } from "../request-fields.js";
-import { instant, nullableInteger, nullableText } from "../rest/answer-schemas.js";
-import { scopeFieldsOf } from "../rest/callers.js";
-import { scopeProperties } from "../rest/request-schemas.js";
+import { instant, nullableInteger, nullableText } from "../wire/answer-schemas.js";
+import { instantText } from "../wire/answers.js";
+import { scopeValues } from "../wire/authors.js";
+import { isDay } from "../wire/calendar-day.js";
+import { scopeFieldsOf } from "../wire/callers.js";
+import { invalidField } from "../wire/problem.js";
+import { bindingField, DAY_EXPECTED, documentDateField, reservedCountField, ttlField } from "../wire/request-fields.js";
+import { scopeProperties } from "../wire/request-schemas.js";
 
 /** Numbers for a while: confirmed in time, or released by themselves. */
 export const RESERVE = plainCommand({

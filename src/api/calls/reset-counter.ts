@@ -1,9 +1,13 @@
 import { type Static, type TObject, Type } from "typebox";
 import type { Reset } from "../../sequence/command.js";
 import type { ResetDone } from "../../sequence/result.js";
-import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../authors.js";
 import { type Asked, plainCall } from "../plain-call.js";
-import { invalidField } from "../problem.js";
+import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../wire/authors.js";
+import { authorFieldsOf, scopeFieldsOf } from "../wire/callers.js";
+import { resetDoneExample, resetFieldsExample } from "../wire/examples.js";
+import { restName } from "../wire/field-names.js";
+import { olderAuthorProperties, underOneName } from "../wire/older-names.js";
+import { invalidField } from "../wire/problem.js";
 import {
   counterField,
   flagField,
@@ -12,13 +16,9 @@ import {
   reasonField,
   SAFE_INTEGER,
   versionField,
-} from "../request-fields.js";
-import { authorFieldsOf, scopeFieldsOf } from "../rest/callers.js";
-import { resetDoneExample, resetFieldsExample } from "../rest/examples.js";
-import { restName } from "../rest/field-names.js";
-import { olderAuthorProperties, underOneName } from "../rest/older-names.js";
-import { authorProperties, scopeProperties } from "../rest/request-schemas.js";
-import { resultOf } from "../results.js";
+} from "../wire/request-fields.js";
+import { authorProperties, scopeProperties } from "../wire/request-schemas.js";
+import { resultOf } from "../wire/results.js";
 
 const fields = {
   prefix: prefixField,

@@ -1,13 +1,13 @@
 import { Type } from "typebox";
 import type { ClockSetBack } from "../../sequence/result.js";
-import { instantText } from "../answers.js";
-import { provenance } from "../authors.js";
 import { plainCall } from "../plain-call.js";
-import { reasonField } from "../request-fields.js";
-import { instant } from "../rest/answer-schemas.js";
-import { authorFieldsOf } from "../rest/callers.js";
-import { authorProperties } from "../rest/request-schemas.js";
-import { resultOf } from "../results.js";
+import { instant } from "../wire/answer-schemas.js";
+import { instantText } from "../wire/answers.js";
+import { provenance } from "../wire/authors.js";
+import { authorFieldsOf } from "../wire/callers.js";
+import { reasonField } from "../wire/request-fields.js";
+import { authorProperties } from "../wire/request-schemas.js";
+import { resultOf } from "../wire/results.js";
 
 /** Like all that concerns the cluster itself, it is for REST only. */
 export const SET_CLOCK_BACK = plainCall({

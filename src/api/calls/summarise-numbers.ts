@@ -4,9 +4,9 @@ import { type DocumentCount, NumbersByDocument } from "../numbers-by-document.js
 import { plainCall } from "../plain-call.js";
 import type { Backend, ProposeOptions } from "../port.js";
 import { daysChosen } from "../record-pages.js";
-import { closedPeriodField, prefixField } from "../request-fields.js";
-import { summaryExample } from "../rest/examples.js";
-import { answerOf } from "../results.js";
+import { summaryExample } from "../wire/examples.js";
+import { closedPeriodField, prefixField } from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
 
 const countSchema = Type.Object({
   month: Type.String({ description: "Of the documents" }),

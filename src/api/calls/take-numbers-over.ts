@@ -2,12 +2,13 @@ import { type Static, Type } from "typebox";
 import { OperatingFailure } from "../../failure.js";
 import type { TakeOver } from "../../sequence/command.js";
 import type { CommandResult } from "../../sequence/result.js";
-import { provenance } from "../authors.js";
 import { importedSeriesOf, importedSeriesSchema, type Taken } from "../imported-series.js";
 import { oldNumbers } from "../old-numbers.js";
 import { plainCall } from "../plain-call.js";
 import type { Backend, ProposeOptions } from "../port.js";
-import { invalidField, Problem, problemOf } from "../problem.js";
+import { provenance } from "../wire/authors.js";
+import { authorFieldsOf } from "../wire/callers.js";
+import { invalidField, Problem, problemOf } from "../wire/problem.js";
 import {
   countField,
   documentDateField,
@@ -16,10 +17,9 @@ import {
   prefixField,
   reasonField,
   textField,
-} from "../request-fields.js";
-import { authorFieldsOf } from "../rest/callers.js";
-import { authorProperties, closed } from "../rest/request-schemas.js";
-import { answerOf, resultOf } from "../results.js";
+} from "../wire/request-fields.js";
+import { authorProperties, closed } from "../wire/request-schemas.js";
+import { answerOf, resultOf } from "../wire/results.js";
 
 const TAKE_OVER_MAX = 1000;
 /** So many of a call's numbers are on their way at once: whoever draws meanwhile waits behind no more. */

@@ -1,7 +1,9 @@
 import { type Static, Type } from "typebox";
-import type { SeriesCount, SeriesPlace } from "../../sequence/slots/slot-query.js";
+import type { SeriesCount, SeriesPlace } from "../../sequence/slot-query.js";
 import { plainCall } from "../plain-call.js";
-import { invalidField } from "../problem.js";
+import { nextPage, nullableInteger } from "../wire/answer-schemas.js";
+import { validationExample } from "../wire/examples.js";
+import { invalidField } from "../wire/problem.js";
 import {
   flagField,
   LATER_PAGE_EXPECTED,
@@ -9,10 +11,8 @@ import {
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
   prefixField,
-} from "../request-fields.js";
-import { nextPage, nullableInteger } from "../rest/answer-schemas.js";
-import { validationExample } from "../rest/examples.js";
-import { answerOf } from "../results.js";
+} from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
 
 const countSchema = Type.Object({
   prefix: Type.String(),

@@ -5,21 +5,14 @@ import type { Configure } from "../../sequence/command.js";
 import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequence/definition/definition.js";
 import { definitionWarning } from "../../sequence/definition/definition-warning.js";
 import type { Configured } from "../../sequence/result.js";
-import { type AuthorFields, type Caller, provenance } from "../authors.js";
 import type { EdgeCommand } from "../edge-command.js";
-import { configInfoOf } from "../grpc/config-info.js";
-import {
-  optionalSafeNumber,
-  prefixRule,
-  safeNumber,
-  settingRules,
-  textRule,
-  versionRule,
-} from "../grpc/field-rules.js";
 import type { Backend } from "../port.js";
-import { invalidField, Problem, snakeCase } from "../problem.js";
-import { problemResponses } from "../rest/answer-schemas.js";
-import { authorFieldsOf, callerOf, proposeOptionsOf } from "../rest/callers.js";
+import type { RestApp } from "../rest/edge.js";
+import { requireOwnNumbers } from "../shared-numbers.js";
+import { startHint } from "../start-hint.js";
+import { problemResponses } from "../wire/answer-schemas.js";
+import { type AuthorFields, type Caller, provenance } from "../wire/authors.js";
+import { authorFieldsOf, callerOf, proposeOptionsOf } from "../wire/callers.js";
 import {
   conditionHeaders,
   conditionOf,
@@ -28,18 +21,25 @@ import {
   readingHeaders,
   requireWanted,
   versionTag,
-} from "../rest/conditions.js";
-import { definitionAnswer, definitionOf, settingProperties } from "../rest/definitions.js";
-import type { RestApp } from "../rest/edge.js";
-import { definitionExample, settingsExample } from "../rest/examples.js";
-import { restName } from "../rest/field-names.js";
-import { olderAuthorProperties, olderConfigProperties, requireExisting } from "../rest/older-names.js";
-import { prefixAgain, prefixOf, prefixParams } from "../rest/path-prefix.js";
-import { authorProperties, closed } from "../rest/request-schemas.js";
-import { answerOf, resultOf } from "../results.js";
-import { changeOf, EDGE_NAMES } from "../setting-names.js";
-import { requireOwnNumbers } from "../shared-numbers.js";
-import { startHint } from "../start-hint.js";
+} from "../wire/conditions.js";
+import { configInfoOf } from "../wire/config-info.js";
+import { definitionAnswer, definitionOf, settingProperties } from "../wire/definitions.js";
+import { definitionExample, settingsExample } from "../wire/examples.js";
+import { restName } from "../wire/field-names.js";
+import {
+  optionalSafeNumber,
+  prefixRule,
+  safeNumber,
+  settingRules,
+  textRule,
+  versionRule,
+} from "../wire/field-rules.js";
+import { olderAuthorProperties, olderConfigProperties, requireExisting } from "../wire/older-names.js";
+import { prefixAgain, prefixOf, prefixParams } from "../wire/path-prefix.js";
+import { invalidField, Problem, snakeCase } from "../wire/problem.js";
+import { authorProperties, closed } from "../wire/request-schemas.js";
+import { answerOf, resultOf } from "../wire/results.js";
+import { changeOf, EDGE_NAMES } from "../wire/setting-names.js";
 import { type expandZone, zoneExpander } from "../zone-transitions.js";
 
 export const overlapField = Type.Boolean({ description: "Also where another sequence could write the same numbers" });

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import { textField } from "../request-fields.js";
 import { settlingCommand } from "../settling-command.js";
+import { textField } from "../wire/request-fields.js";
 
 const fields = { document_ref: Type.Optional(textField) };
 

@@ -8,22 +8,22 @@ import type {
 } from "../../generated/sequentialid/sequential_id.js";
 import type { Draw } from "../../sequence/command.js";
 import type { Drawn } from "../../sequence/result.js";
-import { type DrawAnswers, drawnEnds, remainingField, remainingInt64 } from "../answers.js";
-import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../authors.js";
-import { isDay } from "../calendar-day.js";
 import { answerOfBatch, batchAnswer, batchProperties, drawnAnswer, drawProperties } from "../calls/draw-numbers.js";
 import type { DrawPort, EdgeCommand } from "../edge-command.js";
-import { countRule, documentDateRule, idempotencyKeyRule, prefixRule, textRule } from "../grpc/field-rules.js";
-import { invalidField, snakeCase } from "../problem.js";
-import { DAY_EXPECTED, FULL_NUMBERS_MAX, prefixField } from "../request-fields.js";
-import { problemResponses } from "../rest/answer-schemas.js";
-import { callerOf, idempotencyKeyOf, KEY_HEADER, proposeOptionsOf } from "../rest/callers.js";
 import type { RestApp } from "../rest/edge.js";
-import { batchExample, batchFieldsExample, drawExample } from "../rest/examples.js";
-import { restName } from "../rest/field-names.js";
-import { prefixAgain, prefixOf, prefixParams } from "../rest/path-prefix.js";
-import { closed, idempotencyHeaders } from "../rest/request-schemas.js";
-import { resultOf } from "../results.js";
+import { problemResponses } from "../wire/answer-schemas.js";
+import { type DrawAnswers, drawnEnds, remainingField, remainingInt64 } from "../wire/answers.js";
+import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../wire/authors.js";
+import { isDay } from "../wire/calendar-day.js";
+import { callerOf, idempotencyKeyOf, KEY_HEADER, proposeOptionsOf } from "../wire/callers.js";
+import { batchExample, batchFieldsExample, drawExample } from "../wire/examples.js";
+import { restName } from "../wire/field-names.js";
+import { countRule, documentDateRule, idempotencyKeyRule, prefixRule, textRule } from "../wire/field-rules.js";
+import { prefixAgain, prefixOf, prefixParams } from "../wire/path-prefix.js";
+import { invalidField, snakeCase } from "../wire/problem.js";
+import { DAY_EXPECTED, FULL_NUMBERS_MAX, prefixField } from "../wire/request-fields.js";
+import { closed, idempotencyHeaders } from "../wire/request-schemas.js";
+import { resultOf } from "../wire/results.js";
 
 /** One number, or a batch of them. */
 export const DRAW = {

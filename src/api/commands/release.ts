@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import { reasonField } from "../request-fields.js";
 import { settlingCommand } from "../settling-command.js";
+import { reasonField } from "../wire/request-fields.js";
 
 /** Numbers that nobody uses go back. */
 export const RELEASE = settlingCommand({

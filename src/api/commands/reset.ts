@@ -10,9 +10,9 @@ import {
   safeNumber,
   textRule,
   versionRule,
-} from "../grpc/field-rules.js";
-import { snakeCase } from "../problem.js";
-import { resultOf } from "../results.js";
+} from "../wire/field-rules.js";
+import { snakeCase } from "../wire/problem.js";
+import { resultOf } from "../wire/results.js";
 
 /** Its routes are plain calls. */
 export const RESET: EdgeCommand<"resetCounter"> = {

@@ -1,5 +1,5 @@
-import { reasonField } from "../request-fields.js";
 import { settlingCommand } from "../settling-command.js";
+import { reasonField } from "../wire/request-fields.js";
 
 /** A number becomes a gap for good, with a reason. */
 export const VOID = settlingCommand({

@@ -1,11 +1,11 @@
 import type { AuditRequest } from "../../generated/sequentialid/sequential_id.js";
 import type { AuditQuery } from "../../sequence/query.js";
 import type { Backend } from "../port.js";
-import { PAGE_LIMIT_DEFAULT } from "../request-fields.js";
-import { answerOf } from "../results.js";
+import { messageIdRule, optionalPrefixRule, pageLimitRule } from "../wire/field-rules.js";
+import { PAGE_LIMIT_DEFAULT } from "../wire/request-fields.js";
+import { answerOf } from "../wire/results.js";
+import type { RpcNamed } from "../wire/rpc.js";
 import { eventOf, filterOf } from "./event-messages.js";
-import { messageIdRule, optionalPrefixRule, pageLimitRule } from "./field-rules.js";
-import type { RpcNamed } from "./rpc.js";
 
 export function auditRpc(backend: Backend): RpcNamed<"audit"> {
   return {

@@ -5,11 +5,11 @@ import type { RateLimiter } from "../../access/rate-limit.js";
 import type { Role } from "../../access/roles.js";
 import type { Bearer } from "../../access/tokens.js";
 import type { TrustedProxies } from "../../access/trusted-proxies.js";
-import type { Caller } from "../authors.js";
 import { heldProblem, reservedPrefix } from "../held-callers.js";
 import type { ProposeOptions } from "../port.js";
-import { invalidField, ownBudgetSpent, Problem, refusedCall } from "../problem.js";
-import type { Rpc } from "./rpc.js";
+import type { Caller } from "../wire/authors.js";
+import { invalidField, ownBudgetSpent, Problem, refusedCall } from "../wire/problem.js";
+import type { Rpc } from "../wire/rpc.js";
 
 /** Who may call, and how often. */
 export interface Gate {

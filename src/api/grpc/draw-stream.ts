@@ -7,7 +7,8 @@ import type {
   StreamNextRequest,
   StreamNextResponse,
 } from "../../generated/sequentialid/sequential_id.js";
-import { invalidField, Problem, problemOf } from "../problem.js";
+import { invalidField, Problem, problemOf } from "../wire/problem.js";
+import type { CallContext, DrawStreamRpc } from "../wire/rpc.js";
 import {
   admitAs,
   authorisationOf,
@@ -18,7 +19,6 @@ import {
   timeLeftMs,
 } from "./call-context.js";
 import type { Malformed } from "./malformed.js";
-import type { CallContext, DrawStreamRpc } from "./rpc.js";
 import { StreamedDraws } from "./streamed-draws.js";
 import { answered, fail, problemFor, type ToldCall, type UnaryEdge, wellFormed } from "./unary.js";
 

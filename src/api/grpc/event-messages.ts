@@ -1,9 +1,9 @@
 import { Event, type WatchRequest } from "../../generated/sequentialid/sequential_id.js";
 import type { AuditFilter, EventRecord } from "../../sequence/query.js";
-import { snakeCase } from "../problem.js";
-import { auditFilter, timeOf } from "../rest/audit-filter.js";
-import { type AuditedEvent, recordOf } from "../rest/audit-record.js";
-import { auditKindRule, instantRule, textRule } from "./field-rules.js";
+import { auditFilter, timeOf } from "../wire/audit-filter.js";
+import { type AuditedEvent, recordOf } from "../wire/audit-record.js";
+import { auditKindRule, instantRule, textRule } from "../wire/field-rules.js";
+import { snakeCase } from "../wire/problem.js";
 
 /** What requests for events and for the audit trail have in common, and what both answer. */
 

@@ -1,13 +1,13 @@
 import { Type } from "typebox";
 import type { ExportRecordsResponse } from "../../generated/sequentialid/sequential_id.js";
 import type { Backend } from "../port.js";
-import { invalidField } from "../problem.js";
 import { type ExportPlace, RecordExports, timesOfPeriod } from "../record-pages.js";
-import { closedPeriodField, instantField, prefixField } from "../request-fields.js";
-import { closed } from "../rest/request-schemas.js";
+import { invalidField } from "../wire/problem.js";
+import { closedPeriodField, instantField, prefixField } from "../wire/request-fields.js";
+import { closed } from "../wire/request-schemas.js";
+import type { StreamingRpcNamed } from "../wire/rpc.js";
 import { timesOf } from "./event-messages.js";
 import { requestReader } from "./request-reader.js";
-import type { StreamingRpcNamed } from "./rpc.js";
 
 const PLACE = /^([1-9][0-9]{0,14})-([1-9][0-9]{0,14})$/;
 const exportRequest = requestReader(

@@ -1,16 +1,16 @@
 import { Server, type ServiceDefinition, type UntypedServiceImplementation } from "@grpc/grpc-js";
-import { DrawAnswers } from "../answers.js";
 import { EventFeed } from "../event-feed.js";
 import type { StockPort } from "../inventory/port.js";
 import type { Backend, CheckpointSigner } from "../port.js";
 import { RequestLog, type RequestLogOptions } from "../request-log.js";
+import { DrawAnswers } from "../wire/answers.js";
+import type { DrawStreamRpc, Rpc, StreamingRpc } from "../wire/rpc.js";
 import { olderDefinition, sequentialIdDefinition, stockDefinition } from "./definition.js";
 import { drawStream } from "./draw-stream.js";
 import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "./grpc-port.js";
 import { olderRpcs } from "./older-rpcs.js";
 import { addReflection } from "./reflection.js";
 import { RequestIds } from "./request-ids.js";
-import type { DrawStreamRpc, Rpc, StreamingRpc } from "./rpc.js";
 import { sequenceRpcs } from "./sequence-rpcs.js";
 import { innerOptions, serverOptions } from "./server-options.js";
 import { ServingStatus } from "./serving-status.js";

@@ -2,13 +2,13 @@ import type * as wire from "../../generated/sequential_id/sequential_id.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { StatusAnswer } from "../../sequence/query.js";
 import type { Drawn } from "../../sequence/result.js";
-import type { DrawAnswers } from "../answers.js";
 import type { ResetFields } from "../calls/reset-counter.js";
 import type { ConfigureFields } from "../commands/configure.js";
 import type { BatchFields, DrawFields } from "../commands/draw.js";
-import { invalidField, snakeCase } from "../problem.js";
-import { FULL_NUMBERS_MAX } from "../request-fields.js";
-import { countRule, prefixRule, reasonRule, safeNumber, settingRules, textRule } from "./field-rules.js";
+import type { DrawAnswers } from "../wire/answers.js";
+import { countRule, prefixRule, reasonRule, safeNumber, settingRules, textRule } from "../wire/field-rules.js";
+import { invalidField, snakeCase } from "../wire/problem.js";
+import { FULL_NUMBERS_MAX } from "../wire/request-fields.js";
 
 /** Messages of the package sequential_id, and the way between them and the domain. */
 

@@ -1,18 +1,18 @@
 import * as wire from "../../generated/sequential_id/sequential_id.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import { DrawAnswers } from "../answers.js";
-import { scopeValues } from "../authors.js";
 import { resetCommand, resetSentence } from "../calls/reset-counter.js";
 import { configureCommand, configuredSentence } from "../commands/configure.js";
 import { batchCommand, drawCommand } from "../commands/draw.js";
 import type { Backend } from "../port.js";
-import { Problem } from "../problem.js";
-import { answerOf, resultOf } from "../results.js";
+import { DrawAnswers } from "../wire/answers.js";
+import { scopeValues } from "../wire/authors.js";
+import { prefixRule } from "../wire/field-rules.js";
+import { Problem } from "../wire/problem.js";
+import { answerOf, resultOf } from "../wire/results.js";
+import type { Rpc } from "../wire/rpc.js";
 import { expandZone } from "../zone-transitions.js";
-import { prefixRule } from "./field-rules.js";
 import * as messages from "./older-messages.js";
 import { healthResponseOf } from "./readings.js";
-import type { Rpc } from "./rpc.js";
 
 export const OLDER_SERVICE = "sequential_id.SequentialIDService";
 

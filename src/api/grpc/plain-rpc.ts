@@ -2,10 +2,10 @@ import { Type } from "typebox";
 import { SequentialIDServiceService } from "../../generated/sequentialid/sequential_id.js";
 import { PLAIN_CALLS, type PlainRpcName } from "../calls.js";
 import type { CallPort, DescribedCall } from "../plain-call.js";
-import { closed } from "../rest/request-schemas.js";
-import { messageOf, requireMessages } from "../wire-fields.js";
+import { closed } from "../wire/request-schemas.js";
+import type { Rpc, RpcName, RpcNamed } from "../wire/rpc.js";
+import { messageOf, requireMessages } from "../wire/wire-fields.js";
 import { requestReader } from "./request-reader.js";
-import type { Rpc, RpcName, RpcNamed } from "./rpc.js";
 
 /** The RPCs of all calls that are described in ../calls. */
 export function plainRpcs(port: CallPort): { readonly [Name in PlainRpcName]: RpcNamed<Name> } {

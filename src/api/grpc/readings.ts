@@ -6,11 +6,11 @@ import {
 } from "../../generated/sequentialid/sequential_id.js";
 import { numbersLeft } from "../../sequence/draws/range-end.js";
 import type { Query, StatusAnswer } from "../../sequence/query.js";
-import { instantText } from "../answers.js";
-import { scopeValues } from "../authors.js";
 import type { ClusterView, Consistency, Reading } from "../port.js";
-import { configInfoOf } from "./config-info.js";
-import { consistencyRule, prefixRule, textRule } from "./field-rules.js";
+import { instantText } from "../wire/answers.js";
+import { scopeValues } from "../wire/authors.js";
+import { configInfoOf } from "../wire/config-info.js";
+import { consistencyRule, prefixRule, textRule } from "../wire/field-rules.js";
 
 /** @throws Problem VALIDATION_ERROR */
 export function statusQueryOf(request: GetStatusRequest): { readonly query: Query; readonly consistency: Consistency } {

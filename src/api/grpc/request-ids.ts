@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Metadata } from "@grpc/grpc-js";
-import { requestIdRule } from "./field-rules.js";
+import { requestIdRule } from "../wire/field-rules.js";
 
 /** Names calls: by x-request-id where the client gave one, else by a name unique to this process. */
 export class RequestIds {

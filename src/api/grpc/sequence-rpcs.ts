@@ -2,14 +2,14 @@ import { commandRpcs } from "../commands.js";
 import type { CommandPort } from "../edge-command.js";
 import type { EventFeed } from "../event-feed.js";
 import type { CheckpointSigner } from "../port.js";
-import { answerOf } from "../results.js";
+import { configInfoOf } from "../wire/config-info.js";
+import { prefixRule } from "../wire/field-rules.js";
+import { answerOf } from "../wire/results.js";
+import type { DrawStreamRpc, RpcName, RpcNamed, StreamingRpcName, StreamingRpcNamed } from "../wire/rpc.js";
 import { auditRpc } from "./audit.js";
-import { configInfoOf } from "./config-info.js";
 import { exportRpc } from "./export.js";
-import { prefixRule } from "./field-rules.js";
 import { plainRpcs } from "./plain-rpc.js";
 import { healthResponseOf, statusQueryOf, statusResponseOf } from "./readings.js";
-import type { DrawStreamRpc, RpcName, RpcNamed, StreamingRpcName, StreamingRpcNamed } from "./rpc.js";
 import { watchRpc } from "./watch.js";
 
 /** An RPC of the .proto file that nobody answers does not compile. */

@@ -1,6 +1,6 @@
 import { type Static, type TObject, type TSchema, Type } from "typebox";
-import { fieldCheck } from "../field-check.js";
-import { invalidFields, snakeCase } from "../problem.js";
+import { fieldCheck } from "../wire/field-check.js";
+import { invalidFields, snakeCase } from "../wire/problem.js";
 
 /** What requests for stock may hold, by the names of the .proto file. */
 

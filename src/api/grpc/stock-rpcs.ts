@@ -3,8 +3,8 @@ import type { StockCommand } from "../../inventory/command.js";
 import type { Outcome } from "../../inventory/outcome.js";
 import type { Product, StockEvent } from "../../inventory/state.js";
 import { offsetProblem, type StockPort } from "../inventory/port.js";
-import { Problem, type ProblemCode } from "../problem.js";
-import type { CallContext, RpcsOf } from "./rpc.js";
+import { Problem, type ProblemCode } from "../wire/problem.js";
+import type { CallContext, RpcsOf } from "../wire/rpc.js";
 import {
   allotmentsRequest,
   batchRequest,

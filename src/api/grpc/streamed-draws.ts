@@ -1,8 +1,8 @@
 import type { StreamedAnswer, StreamedDraw } from "../../generated/sequentialid/sequential_id.js";
-import { invalidField, type Problem } from "../problem.js";
+import { requestIdRule, safeNumber } from "../wire/field-rules.js";
+import { invalidField, type Problem } from "../wire/problem.js";
+import type { CallContext, RpcNamed } from "../wire/rpc.js";
 import { failureOf } from "./error-status.js";
-import { requestIdRule, safeNumber } from "./field-rules.js";
-import type { CallContext, RpcNamed } from "./rpc.js";
 
 /** What a client takes by default is 4 MiB: so many failures with long sentences fit. */
 const ANSWERS_PER_MESSAGE_MAX = 1000;

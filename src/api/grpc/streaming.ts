@@ -1,8 +1,8 @@
 import type { handleServerStreamingCall, ServerWritableStream, StatusObject } from "@grpc/grpc-js";
-import { Problem } from "../problem.js";
+import { Problem } from "../wire/problem.js";
+import type { StreamingRpc } from "../wire/rpc.js";
 import { admit, authorisationOf, bearerOf, requireAdmitted, requireOwn, textOf } from "./call-context.js";
 import type { Malformed } from "./malformed.js";
-import type { StreamingRpc } from "./rpc.js";
 import { answered, fail, nameCall, shownName, type UnaryEdge, wellFormed } from "./unary.js";
 
 /** A caller that takes nothing for that long holds its place no longer. */

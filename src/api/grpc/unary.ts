@@ -11,14 +11,14 @@ import type { Role } from "../../access/roles.js";
 import type { Bearer } from "../../access/tokens.js";
 import { InvariantViolation } from "../../assert.js";
 import type { CallSpan } from "../../telemetry/tracing.js";
-import type { Caller } from "../authors.js";
-import { Problem, problemOf } from "../problem.js";
 import type { RequestLog } from "../request-log.js";
+import type { Caller } from "../wire/authors.js";
+import { Problem, problemOf } from "../wire/problem.js";
+import type { Rpc } from "../wire/rpc.js";
 import { addressOf, admit, bearerOf, type Gate, proposeOptionsOf, requireOwn, textOf } from "./call-context.js";
 import { statusOfProblem } from "./error-status.js";
 import { Malformed } from "./malformed.js";
 import type { RequestIds } from "./request-ids.js";
-import type { Rpc } from "./rpc.js";
 
 export interface UnaryEdge extends Gate {
   readonly logger: Logger;

@@ -1,11 +1,11 @@
 import type { WatchRequest, WatchResponse } from "../../generated/sequentialid/sequential_id.js";
 import type { EventsQuery } from "../../sequence/query.js";
 import type { EventFeed } from "../event-feed.js";
-import { Problem } from "../problem.js";
-import { PAGE_LIMIT_DEFAULT } from "../request-fields.js";
+import { eventsAfterRule, optionalPrefixRule } from "../wire/field-rules.js";
+import { Problem } from "../wire/problem.js";
+import { PAGE_LIMIT_DEFAULT } from "../wire/request-fields.js";
+import type { StreamingRpcNamed } from "../wire/rpc.js";
 import { eventOf, filterOf } from "./event-messages.js";
-import { eventsAfterRule, optionalPrefixRule } from "./field-rules.js";
-import type { StreamingRpcNamed } from "./rpc.js";
 
 /** An empty response tells the caller that the node lives. */
 const QUIET_MS = 10_000;

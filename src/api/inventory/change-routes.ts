@@ -9,12 +9,12 @@ import { CallFault, type FaultCode, sendData } from "../orders/envelope.js";
 import { described, timeText, wholeText } from "../orders/field-schemas.js";
 import { pageQuery, windowOf } from "../orders/paging.js";
 import { authorOf, newProduct } from "../orders/product-routes.js";
-import { INSTANT_EXPECTED, instantField, nameField, reasonField, WAIT_SECONDS_MAX } from "../request-fields.js";
-import { timeOf } from "../rest/audit-filter.js";
-import { idempotencyKeyOf } from "../rest/callers.js";
 import type { RestApp } from "../rest/edge.js";
 import { untilClosed } from "../rest/waiting-caller.js";
-import { withStrays } from "../stray-fields.js";
+import { timeOf } from "../wire/audit-filter.js";
+import { idempotencyKeyOf } from "../wire/callers.js";
+import { INSTANT_EXPECTED, instantField, nameField, reasonField, WAIT_SECONDS_MAX } from "../wire/request-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 import { offsetProblem, type StockPort } from "./port.js";
 
 const { product_id: productId } = newProduct.properties;

@@ -1,6 +1,6 @@
 import { OperatingFailure } from "../../failure.js";
 import { type Outcome, refused } from "../../inventory/outcome.js";
-import { Problem } from "../problem.js";
+import { Problem } from "../wire/problem.js";
 
 /** The callers' page and stores look for these names where nothing was decided, or nobody knows. @throws what is no such failure */
 export function undecided(error: unknown): Outcome {

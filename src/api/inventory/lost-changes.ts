@@ -1,6 +1,6 @@
 import type { Product } from "../../inventory/state.js";
-import type { FieldError } from "../problem.js";
-import { lostChanges } from "../stray-fields.js";
+import type { FieldError } from "../wire/problem.js";
+import { lostChanges } from "../wire/stray-fields.js";
 import { CallFault } from "./fault.js";
 import type { ChangeBody, UpdateBody } from "./request-schemas.js";
 

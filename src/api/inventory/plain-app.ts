@@ -2,11 +2,11 @@ import { randomUUID } from "node:crypto";
 import type { FastifySchemaCompiler, HTTPMethods } from "fastify";
 import type { Logger } from "pino";
 import type { TSchema } from "typebox";
-import { fieldCheck } from "../field-check.js";
 import { whenDue } from "../long-work.js";
 import { portApp } from "../port-app.js";
 import type { RestApp } from "../rest/edge.js";
-import { strayCheck, strayLog } from "../stray-fields.js";
+import { fieldCheck } from "../wire/field-check.js";
+import { strayCheck, strayLog } from "../wire/stray-fields.js";
 import { CallFault } from "./fault.js";
 import { JSON_TYPE } from "./replies.js";
 

@@ -5,9 +5,9 @@ import { ANSWERS } from "../orders/answer-schemas.js";
 import { CallFault, sendData } from "../orders/envelope.js";
 import { described } from "../orders/field-schemas.js";
 import { asNew, authorOf, changeOf, newProduct } from "../orders/product-routes.js";
-import { reasonField } from "../request-fields.js";
 import type { RestApp } from "../rest/edge.js";
-import { withStrays } from "../stray-fields.js";
+import { reasonField } from "../wire/request-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 import type { StockPort } from "./port.js";
 
 const ITEMS_MAX = 100;

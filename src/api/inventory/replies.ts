@@ -3,7 +3,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Outcome } from "../../inventory/outcome.js";
 import type { Product, StockEvent } from "../../inventory/state.js";
 import { ownTurn } from "../long-work.js";
-import { Problem } from "../problem.js";
+import { Problem } from "../wire/problem.js";
 import type { CallFault } from "./fault.js";
 
 export const JSON_TYPE = "application/json";

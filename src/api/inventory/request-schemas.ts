@@ -1,6 +1,6 @@
 import { type Static, type TSchema, Type } from "typebox";
 import { INITIAL_VERSION_MAX } from "../../inventory/products.js";
-import { withStrays } from "../stray-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 
 /**
  * What callers send. An absent field is empty or 0. Unknown ones are passed over, unless they were meant to be one of these. A product

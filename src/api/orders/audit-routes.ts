@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import type { AuditEntry } from "../../orders/audit.js";
 import type { RestApp } from "../rest/edge.js";
-import { withStrays } from "../stray-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 import { ANSWERS } from "./answer-schemas.js";
 import { CallFault, sendData } from "./envelope.js";
 import { described, idParams, timeText } from "./field-schemas.js";

@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
 import { type AskedCart, LINES_MAX } from "../../orders/cart.js";
-import { withStrays } from "../stray-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 import { counted, described, keyFields } from "./field-schemas.js";
 
 /** Far more than anybody orders, and few enough that quantities of all lines are counted exactly. */

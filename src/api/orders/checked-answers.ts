@@ -3,11 +3,11 @@ import type { Logger } from "pino";
 import type { TSchema } from "typebox";
 import { InvariantViolation } from "../../assert.js";
 import { OperatingFailure } from "../../failure.js";
-import { fieldCheck } from "../field-check.js";
-import { Problem } from "../problem.js";
 import type { RestApp } from "../rest/edge.js";
 import { withoutNulls } from "../rest/request-validator.js";
-import { strayCheck, strayLog } from "../stray-fields.js";
+import { fieldCheck } from "../wire/field-check.js";
+import { Problem } from "../wire/problem.js";
+import { strayCheck, strayLog } from "../wire/stray-fields.js";
 import { CallFault, type FaultCode, sendFault } from "./envelope.js";
 import { kindsOf } from "./field-schemas.js";
 

@@ -1,6 +1,6 @@
 import type { FastifyRequest } from "fastify";
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
-import { idempotencyKeyOf, KEY_HEADER } from "../rest/callers.js";
+import { idempotencyKeyOf, KEY_HEADER } from "../wire/callers.js";
 import { CallFault } from "./envelope.js";
 
 /** @param description what is expected; ends the sentence of a refusal */

@@ -1,9 +1,9 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Type } from "typebox";
-import { reasonField } from "../request-fields.js";
-import { requireWanted } from "../rest/conditions.js";
 import type { RestApp } from "../rest/edge.js";
-import { withStrays } from "../stray-fields.js";
+import { requireWanted } from "../wire/conditions.js";
+import { reasonField } from "../wire/request-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 import { ANSWERS, orderAnswers } from "./answer-schemas.js";
 import type { Dialect } from "./dialects.js";
 import { accepted, sendData } from "./envelope.js";

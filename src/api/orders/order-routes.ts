@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import { Type } from "typebox";
-import { instantField } from "../request-fields.js";
-import { timeOf } from "../rest/audit-filter.js";
-import { requireWanted } from "../rest/conditions.js";
 import type { RestApp } from "../rest/edge.js";
-import { withStrays } from "../stray-fields.js";
+import { timeOf } from "../wire/audit-filter.js";
+import { requireWanted } from "../wire/conditions.js";
+import { instantField } from "../wire/request-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 import { orderAnswers } from "./answer-schemas.js";
 import { askedCart, newCart, productId } from "./cart-fields.js";
 import type { Dialect } from "./dialects.js";

@@ -3,7 +3,7 @@ import { type Static, type TSchema, Type } from "typebox";
 import type { Product } from "../../inventory/state.js";
 import type { StockPort } from "../inventory/port.js";
 import type { RestApp } from "../rest/edge.js";
-import { withStrays } from "../stray-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 import { ANSWERS } from "./answer-schemas.js";
 import { CallFault, sendData } from "./envelope.js";
 import { described, timeText } from "./field-schemas.js";

@@ -1,7 +1,7 @@
 import CircuitBreaker from "opossum";
 import { type Static, Type } from "typebox";
 import type { OwnTokens } from "../../access/own-tokens.js";
-import { fieldCheck } from "../field-check.js";
+import { fieldCheck } from "../wire/field-check.js";
 import type { Found, UserDirectory } from "./user-directory.js";
 
 export interface CircuitSettings {

@@ -1,4 +1,4 @@
-import { lostChanges } from "../stray-fields.js";
+import { lostChanges } from "../wire/stray-fields.js";
 import { CallFault } from "./envelope.js";
 
 /**

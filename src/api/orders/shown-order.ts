@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
 import type { Order } from "../../orders/state.js";
-import { versionTag } from "../rest/conditions.js";
+import { versionTag } from "../wire/conditions.js";
 import type { Dialect } from "./dialects.js";
 import { CallFault, sendData } from "./envelope.js";
 import type { OrdersPort } from "./port.js";

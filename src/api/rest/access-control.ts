@@ -5,8 +5,8 @@ import { budgetKey } from "../../access/budget-key.js";
 import type { RateLimiter } from "../../access/rate-limit.js";
 import type { Role } from "../../access/roles.js";
 import { heldProblem } from "../held-callers.js";
-import { ownBudgetSpent, Problem, refusedCall } from "../problem.js";
-import { addressOf } from "./callers.js";
+import { addressOf } from "../wire/callers.js";
+import { ownBudgetSpent, Problem, refusedCall } from "../wire/problem.js";
 import type { RestApp, RestOptions } from "./edge.js";
 
 /**

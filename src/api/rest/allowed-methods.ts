@@ -1,6 +1,6 @@
 import type { FastifyRequest } from "fastify";
 import findMyWay from "find-my-way";
-import { Problem } from "../problem.js";
+import { Problem } from "../wire/problem.js";
 import type { RestApp } from "./edge.js";
 import { type Calls, rightCall } from "./right-call.js";
 

@@ -1,11 +1,11 @@
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { EventTickets } from "../../access/event-tickets.js";
-import { DrawAnswers } from "../answers.js";
 import { PLAIN_CALLS } from "../calls.js";
 import { EDGE_COMMANDS } from "../commands.js";
 import { DrawActivity } from "../draw-activity.js";
 import { ordersScope } from "../orders/rest-scope.js";
 import { RecordExports } from "../record-pages.js";
+import { DrawAnswers } from "../wire/answers.js";
 import { controlAccess } from "./access-control.js";
 import { collectMethods, refuseOtherCalls } from "./allowed-methods.js";
 import { consolePages } from "./console.js";

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import { Problem } from "../problem.js";
+import { Problem } from "../wire/problem.js";
 import type { RestApp } from "./edge.js";
 
 const LOOK_EVERY_MS = 50;

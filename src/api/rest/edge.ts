@@ -21,8 +21,8 @@ import type { CallerSecurity } from "../../tls/secure-server.js";
 import type { Lookup } from "../bindings.js";
 import type { OrdersAtRest } from "../orders/port.js";
 import type { Administration, Backend, CheckpointSigner, SafetyNote } from "../port.js";
-import type { Problem } from "../problem.js";
 import type { RequestLogOptions } from "../request-log.js";
+import type { Problem } from "../wire/problem.js";
 
 /** What demonstrations may do to this node. */
 export interface DemoOptions {

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { EventRecord, EventsAnswer } from "../../sequence/query.js";
-import { numberedRecordOf } from "./audit-record.js";
+import { numberedRecordOf } from "../wire/audit-record.js";
 import { SENT_FOR_PAGES } from "./page-origins.js";
 
 /** Server-sent events, as the HTML standard has them (9.2). */

@@ -1,5 +1,5 @@
-import { TRIED_PARAMETERS } from "./examples.js";
-import { FIELD_PURPOSES, OWN_PURPOSES } from "./field-purposes.js";
+import { TRIED_PARAMETERS } from "../wire/examples.js";
+import { FIELD_PURPOSES, OWN_PURPOSES } from "../wire/field-purposes.js";
 
 /**
  * The schemas of requests say what a field may hold, since that is what an error quotes. Whoever reads the documentation first wants to

@@ -1,5 +1,5 @@
 import { AUDIT_COLUMNS } from "../audit-columns.js";
-import { BYTE_ORDER_MARK, csvLine } from "../csv-table.js";
+import { BYTE_ORDER_MARK, csvLine } from "../wire/csv-table.js";
 
 /** Records as a table for spreadsheets. It cannot be verified: what is signed are the lines of JSON. */
 

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
-import { shownName } from "../field-check.js";
 import { whenDue } from "../long-work.js";
-import { invalidField, type Problem } from "../problem.js";
+import { shownName } from "../wire/field-check.js";
+import { invalidField, type Problem } from "../wire/problem.js";
 import type { RestApp } from "./edge.js";
 import { repeatedMember } from "./repeated-member.js";
 

@@ -1,6 +1,6 @@
 import type { onRequestHookHandler } from "fastify";
 import { type ApiKeys, tokenIn } from "../../access/api-keys.js";
-import { Problem } from "../problem.js";
+import { Problem } from "../wire/problem.js";
 
 /**
  * Lets those read metrics and details of a node's health who have a key for just that. No other key counts here: these calls

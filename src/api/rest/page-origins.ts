@@ -1,6 +1,6 @@
 import cors from "@fastify/cors";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { Problem } from "../problem.js";
+import { Problem } from "../wire/problem.js";
 import type { RestApp, RestOptions } from "./edge.js";
 import { isOriginOfMember, schemeOf } from "./member-origins.js";
 import { isChanging } from "./request-validator.js";

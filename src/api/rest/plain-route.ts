@@ -1,10 +1,10 @@
 import { type TProperties, Type } from "typebox";
 import type { Asked, DescribedCall, RestCallPort } from "../plain-call.js";
-import { problemResponses } from "./answer-schemas.js";
-import { callerOf, proposeOptionsOf } from "./callers.js";
+import { problemResponses } from "../wire/answer-schemas.js";
+import { callerOf, proposeOptionsOf } from "../wire/callers.js";
+import { prefixAgain, prefixOf } from "../wire/path-prefix.js";
+import { closed } from "../wire/request-schemas.js";
 import type { RestApp } from "./edge.js";
-import { prefixAgain, prefixOf } from "./path-prefix.js";
-import { closed } from "./request-schemas.js";
 import { withoutBody } from "./request-validator.js";
 import { whileWaiting } from "./waiting-caller.js";
 

@@ -2,8 +2,8 @@ import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 import { InvariantViolation } from "../../assert.js";
-import { Problem, type ProblemCode, problemOf } from "../problem.js";
-import { addressOf } from "./callers.js";
+import { addressOf } from "../wire/callers.js";
+import { Problem, type ProblemCode, problemOf } from "../wire/problem.js";
 import type { RestApp, RestOptions } from "./edge.js";
 
 export const MEDIA_TYPE = "application/problem+json";

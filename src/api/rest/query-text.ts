@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { invalidField } from "../problem.js";
+import { invalidField } from "../wire/problem.js";
 
 /**
  * onRequest: refuses a query that cannot be decoded. fastify would hand out such a part as it stands, and a

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { invalidField } from "../problem.js";
-import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../request-fields.js";
+import { invalidField } from "../wire/problem.js";
+import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../wire/request-fields.js";
 
 const HEADER = "x-request-id";
 

@@ -1,10 +1,10 @@
 import type { FastifyReply, FastifyRequest, FastifySchemaCompiler, RouteOptions } from "fastify";
 import { type TSchema, Type } from "typebox";
-import { type FieldCheck, fieldCheck } from "../field-check.js";
-import { invalidField, invalidFields, type Problem } from "../problem.js";
-import { strayCheck, type strayLog } from "../stray-fields.js";
+import { type FieldCheck, fieldCheck } from "../wire/field-check.js";
+import { invalidField, invalidFields, type Problem } from "../wire/problem.js";
+import { closed } from "../wire/request-schemas.js";
+import { strayCheck, type strayLog } from "../wire/stray-fields.js";
 import type { RestApp } from "./edge.js";
-import { closed } from "./request-schemas.js";
 
 /** A route that says nothing of a query takes none: a count in the query of a POST must not be lost in silence. */
 export function refuseUnknownQueries(app: RestApp): void {

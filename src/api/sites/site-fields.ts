@@ -1,5 +1,5 @@
 import { type TProperties, type TSchema, Type } from "typebox";
-import { withStrays } from "../stray-fields.js";
+import { withStrays } from "../wire/stray-fields.js";
 
 const DOCUMENT =
   "one number for each document is what POST /api/v1/next gives; here an Idempotency-Key makes a call safe to repeat";

@@ -4,8 +4,8 @@ import type { ScopeValues } from "../../sequence/definition/template.js";
 import { ONE_CALL_LEVEL } from "../../sequence/draws/call-keys.js";
 import type { StatusAnswer } from "../../sequence/query.js";
 import type { Backend, Reading } from "../port.js";
-import { KEY_HEADER } from "../rest/callers.js";
-import { answerOf, resultOf } from "../results.js";
+import { KEY_HEADER } from "../wire/callers.js";
+import { answerOf, resultOf } from "../wire/results.js";
 import { SITES_SEQUENCE } from "./site-shapes.js";
 
 /** Numbers of this type are for bills that may never be sent. */

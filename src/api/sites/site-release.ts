@@ -3,8 +3,8 @@ import type { ScopeValues } from "../../sequence/definition/template.js";
 import type { FoundNumber } from "../../sequence/query.js";
 import { isEqual } from "../named-number.js";
 import type { Backend, ProposeOptions } from "../port.js";
-import { Problem } from "../problem.js";
-import { answerOf, resultOf } from "../results.js";
+import { Problem } from "../wire/problem.js";
+import { answerOf, resultOf } from "../wire/results.js";
 import { fieldName } from "./site-numbers.js";
 
 export interface SiteRelease {

@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { type Problem, problemOf } from "../problem.js";
+import { type Problem, problemOf } from "../wire/problem.js";
 import { exactTime, plainTime } from "./site-shapes.js";
 
 /** What fails is told in the shape of the answer. */

@@ -1,8 +1,8 @@
 import type { ScopeValues } from "../../sequence/definition/template.js";
-import { equalScope, normalForms } from "../../sequence/draws/equal-text.js";
-import { scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/draws/series-identity.js";
+import { equalScope, normalForms } from "../../sequence/state/equal-text.js";
+import { scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/state/series-identity.js";
 import type { Backend } from "../port.js";
-import { answerOf } from "../results.js";
+import { answerOf } from "../wire/results.js";
 import type { SiteStatistics } from "./site-statistics.js";
 
 /** Whoever has more series than that has to name one. */

@@ -1,5 +1,5 @@
 import type { AuditRecord } from "../../sequence/query.js";
-import { instantText } from "../answers.js";
+import { instantText } from "../wire/answers.js";
 
 /** What callers of the older service for several sites read: names and values are its own. */
 

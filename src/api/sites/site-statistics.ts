@@ -1,6 +1,6 @@
 import type { AuditFilter, AuditRecord } from "../../sequence/query.js";
 import type { Backend } from "../port.js";
-import { answerOf } from "../results.js";
+import { answerOf } from "../wire/results.js";
 
 const PAGE = 1000;
 /** What one caller waits for; whoever asks again gets more. */

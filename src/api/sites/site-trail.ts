@@ -1,7 +1,7 @@
 import type { Definition } from "../../sequence/definition/definition.js";
 import { NOWHERE } from "../../sequence/definition/template.js";
-import { scopeValuesOf } from "../../sequence/draws/series-identity.js";
 import type { AuditRecord } from "../../sequence/query.js";
+import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import type { Backend } from "../port.js";
 
 /** What became of a number, with the site that it was drawn for. */

@@ -2,6 +2,7 @@ import type { LimitChanges as LimitChangesMessage } from "../../generated/folio/
 import type { CommandContext } from "../apply-context.js";
 import { CLUSTER } from "../cluster-prefix.js";
 import type { CommandKind } from "../command-kind.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import {
   ADMINISTRATOR,
   type HeldKey,
@@ -12,10 +13,9 @@ import {
   keyIdOf,
   limitsProblem,
   NO_LIMITS,
-} from "../key-ring.js";
-import type { Provenance } from "../provenance.js";
-import { invalid, type Refused, refused } from "../refusal.js";
-import type { SequenceState } from "../state.js";
+} from "../state/key-ring.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Who has an API key, and what it may do. */
 export interface ChangeKey {

@@ -2,9 +2,9 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { CLOSING_MODES, CLOSINGS_MAX, closingIn, daysOfPeriod, dayText, withDays } from "../definition/closings.js";
 import { enterAudit } from "../draws/number-taking.js";
-import type { Provenance } from "../provenance.js";
 import { invalid, type Refused, refused } from "../refusal.js";
-import type { SequenceState } from "../state.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Documents of a period take no more numbers of the sequence, or do so again. */
 export interface ClosePeriod {

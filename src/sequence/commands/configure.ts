@@ -8,18 +8,18 @@ import {
   SETTING_NAMES,
   type SettingName,
 } from "../definition/definition.js";
-import { changeDefinition, versionProblem } from "../definition/definition-rules.js";
 import { templateOf } from "../definition/definition-template.js";
-import { foundedBy, initialDefinition } from "../definition/founding.js";
-import { changeForm, datedYearsOf } from "../definition/numbers-stay-unique.js";
 import { PROFILE_LEVEL } from "../definition/profile-names.js";
-import { profileProblem } from "../definition/profiles.js";
-import { prefixProblem } from "../draws/draw-request.js";
-import type { Sequence } from "../draws/ledger.js";
-import { identityText } from "../draws/series-identity.js";
-import type { Provenance } from "../provenance.js";
+import { changeDefinition, versionProblem } from "../definition-checks/definition-rules.js";
+import { foundedBy, initialDefinition } from "../definition-checks/founding.js";
+import { changeForm, datedYearsOf } from "../definition-checks/numbers-stay-unique.js";
+import { profileProblem } from "../definition-checks/profiles.js";
 import { type Refused, refused } from "../refusal.js";
-import type { SequenceState } from "../state.js";
+import { prefixProblem } from "../state/draw-request.js";
+import type { Sequence } from "../state/ledger.js";
+import type { Provenance } from "../state/provenance.js";
+import { identityText } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Founds a sequence, or changes its definition. */
 export interface Configure {

@@ -1,15 +1,15 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { NOWHERE } from "../definition/template.js";
-import { documentHolder } from "../draws/document-holder.js";
-import { type NormalForms, normalForms } from "../draws/equal-text.js";
-import { stepTold } from "../draws/series.js";
-import type { Provenance } from "../provenance.js";
 import { invalid, type Refused } from "../refusal.js";
-import { type NumberNamed, settleNumber } from "../slots/settle-number.js";
-import { type ReservationNamed, settleReservation } from "../slots/settle-reservation.js";
-import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../slots/settled.js";
-import type { SequenceState } from "../state.js";
+import { documentHolder } from "../settling/document-holder.js";
+import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
+import { type ReservationNamed, settleReservation } from "../settling/settle-reservation.js";
+import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../settling/settled.js";
+import { type NormalForms, normalForms } from "../state/equal-text.js";
+import type { Provenance } from "../state/provenance.js";
+import { stepTold } from "../state/series.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Numbers are in use for good: those of a reservation, one of them, or any number that was drawn. */
 export interface Confirm extends NumberNamed, ReservationNamed, NormalForms {

@@ -1,11 +1,11 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { versionProblem } from "../definition/definition-rules.js";
-import { profiledDeleteProblem } from "../definition/profiles.js";
-import { NOTHING_ISSUED } from "../draws/ledger.js";
-import type { Provenance } from "../provenance.js";
+import { versionProblem } from "../definition-checks/definition-rules.js";
+import { profiledDeleteProblem } from "../definition-checks/profiles.js";
 import { type Refused, refused } from "../refusal.js";
-import type { SequenceState } from "../state.js";
+import { NOTHING_ISSUED } from "../state/ledger.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
 
 /**
  * Takes a sequence away that was founded by mistake. What it did stays readable: audit trail, documents, keys, every

@@ -4,18 +4,18 @@ import type { CommandKind, History, Told } from "../command-kind.js";
 import { formatCivilDate, isSameDay } from "../definition/civil-date.js";
 import { givenScope, isSameScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
 import { fullKeysProblem } from "../draws/call-keys.js";
-import { messageIdOf } from "../draws/draw-memo.js";
 import { dateOf } from "../draws/draw-place.js";
-import { type Draw, type Drawn, drawProblem } from "../draws/draw-request.js";
-import { equalDocument, equalScope, normalForms } from "../draws/equal-text.js";
 import { planTaking, takeNumbers } from "../draws/number-taking.js";
 import { fewLeft } from "../draws/range-end.js";
 import { rememberDraw, repeatedDraw } from "../draws/repeated-draw.js";
-import { stepTold } from "../draws/series.js";
-import { scopeKeyOf } from "../draws/series-identity.js";
 import { invalid, type Refused } from "../refusal.js";
 import type { LastChange } from "../slots/slots.js";
-import type { SequenceState } from "../state.js";
+import { messageIdOf } from "../state/draw-memo.js";
+import { type Draw, type Drawn, drawProblem } from "../state/draw-request.js";
+import { equalDocument, equalScope, normalForms } from "../state/equal-text.js";
+import { stepTold } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
 
 const AUDIT_FIELDS = {
   period: "text",

@@ -1,9 +1,9 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { messageIdOf } from "../draws/draw-memo.js";
-import type { Provenance } from "../provenance.js";
 import { type Refused, refused } from "../refusal.js";
-import type { SequenceState } from "../state.js";
+import { messageIdOf } from "../state/draw-memo.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Adds to the records of a sequence what their readers should know. It changes nothing else. */
 export interface Explain {

@@ -1,8 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import type { Provenance } from "../provenance.js";
 import { invalid, type Refused } from "../refusal.js";
-import type { SequenceState } from "../state.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Whoever made a backup, and found it whole, tells the cluster: its nodes say then how old the last one is. */
 export interface NoteBackup {

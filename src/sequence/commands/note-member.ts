@@ -1,8 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
 import { CLUSTER } from "../cluster-prefix.js";
 import type { CommandKind } from "../command-kind.js";
-import type { Provenance } from "../provenance.js";
-import type { SequenceState } from "../state.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
 
 /** The leader tells who has it change the membership, or hand over: the log's own entries do not say. */
 export interface NoteMember {

@@ -3,12 +3,12 @@ import type { CommandKind } from "../command-kind.js";
 import { NOWHERE } from "../definition/template.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/call-keys.js";
 import { type KeyedNumbers, rememberedCall } from "../draws/repeated-draw.js";
-import type { Provenance } from "../provenance.js";
 import type { Refused } from "../refusal.js";
-import { type NumberNamed, settleNumber } from "../slots/settle-number.js";
-import { type ReservationNamed, settleReservation } from "../slots/settle-reservation.js";
-import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../slots/settled.js";
-import type { SequenceState } from "../state.js";
+import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
+import { type ReservationNamed, settleReservation } from "../settling/settle-reservation.js";
+import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../settling/settled.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Numbers that nobody uses go back: to be drawn again, or as gaps with a reason. */
 export interface Release extends NumberNamed, ReservationNamed {

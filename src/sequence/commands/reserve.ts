@@ -2,14 +2,10 @@ import { invariant } from "../../assert.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { periodOf, periodStartDays } from "../definition/period.js";
-import { profiledReserveProblem } from "../definition/profiles.js";
 import { givenScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
+import { profiledReserveProblem } from "../definition-checks/profiles.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/call-keys.js";
-import { type DrawMemo, messageIdOf } from "../draws/draw-memo.js";
 import { dateOf } from "../draws/draw-place.js";
-import { type Drawn, drawProblem } from "../draws/draw-request.js";
-import { equalScope, type NormalForms, normalForms } from "../draws/equal-text.js";
-import { reuseFloor } from "../draws/ledger.js";
 import {
   enterAudit,
   foundSequence,
@@ -19,13 +15,17 @@ import {
   type Wanted,
 } from "../draws/number-taking.js";
 import { type KeyedNumbers, rememberedCall } from "../draws/repeated-draw.js";
-import { stepTold } from "../draws/series.js";
-import { scopeKeyOf } from "../draws/series-identity.js";
-import type { Provenance } from "../provenance.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
-import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../slots/reservation.js";
-import type { SequenceState } from "../state.js";
+import { type DrawMemo, messageIdOf } from "../state/draw-memo.js";
+import { type Drawn, drawProblem } from "../state/draw-request.js";
+import { equalScope, type NormalForms, normalForms } from "../state/equal-text.js";
+import { reuseFloor } from "../state/ledger.js";
+import type { Provenance } from "../state/provenance.js";
+import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../state/reservation.js";
+import { stepTold } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Numbers for a while: confirmed in time, or released by themselves. */
 export interface Reserve extends NormalForms {

@@ -3,21 +3,21 @@ import type { CommandKind } from "../command-kind.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import { dayText, isClosedForGood } from "../definition/closings.js";
 import type { Definition } from "../definition/definition.js";
-import { versionProblem } from "../definition/definition-rules.js";
 import { dayOfPeriod, periodEndDays, periodOf, periodStartDays } from "../definition/period.js";
-import { profiledResetProblem } from "../definition/profiles.js";
 import { NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
 import { localDate } from "../definition/zone.js";
+import { versionProblem } from "../definition-checks/definition-rules.js";
+import { profiledResetProblem } from "../definition-checks/profiles.js";
 import { dateProblem, scopeProblem } from "../draws/draw-place.js";
-import { EQUAL_TEXT_LEVEL, equalScope, type NormalForms, normalForms } from "../draws/equal-text.js";
-import { enterReach, floorFor } from "../draws/ledger.js";
-import { enterReset, guardCurrent, type NumberRange, planReset, takeUpFloor } from "../draws/series.js";
-import { scopeKeyOf, seriesFields } from "../draws/series-identity.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
-import type { Provenance } from "../provenance.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { holdBackPool } from "../slots/pool.js";
-import type { SequenceState } from "../state.js";
+import { EQUAL_TEXT_LEVEL, equalScope, type NormalForms, normalForms } from "../state/equal-text.js";
+import { enterReach, floorFor } from "../state/ledger.js";
+import type { Provenance } from "../state/provenance.js";
+import { enterReset, guardCurrent, type NumberRange, planReset, takeUpFloor } from "../state/series.js";
+import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Moves a counter. */
 export interface Reset extends NormalForms {

@@ -1,10 +1,10 @@
 import type { CommandKind } from "../command-kind.js";
 import type { ZoneTransition } from "../definition/definition.js";
 import { transitionsProblem } from "../definition/zone.js";
-import type { Provenance } from "../provenance.js";
 import { invalid, type Refused } from "../refusal.js";
-import { KEYS_MAX, RETENTION_MS_MAX } from "../settings.js";
-import type { SequenceState } from "../state.js";
+import type { Provenance } from "../state/provenance.js";
+import { KEYS_MAX, RETENTION_MS_MAX } from "../state/settings.js";
+import type { SequenceState } from "../state/state.js";
 
 /** The environment's seeds of replicated settings; only the first ever applied counts. */
 export interface SeedSettings {

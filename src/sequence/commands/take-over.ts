@@ -4,26 +4,26 @@ import type { CommandKind } from "../command-kind.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import { closedProblem } from "../definition/closings.js";
 import type { Definition } from "../definition/definition.js";
-import { versionProblem } from "../definition/definition-rules.js";
 import { periodStartDays } from "../definition/period.js";
-import { profiledDrawProblem } from "../definition/profiles.js";
 import { NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
 import { localDate } from "../definition/zone.js";
-import { documentFingerprint, messageIdOf } from "../draws/draw-memo.js";
+import { versionProblem } from "../definition-checks/definition-rules.js";
+import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { type DrawPlace, dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/draw-place.js";
-import { type Drawn, drawProblem } from "../draws/draw-request.js";
-import { equalDocument, equalScope, type NormalForms, normalForms } from "../draws/equal-text.js";
-import { floorFor, type Sequence } from "../draws/ledger.js";
-import { numberRenderer } from "../draws/number-renderer.js";
 import { type Taking, takeNumbers } from "../draws/number-taking.js";
 import { numbersOf } from "../draws/repeated-draw.js";
-import { NO_FLOOR, type NumberRange, nextCounter, type Series, stepTold } from "../draws/series.js";
-import { scopeKeyOf } from "../draws/series-identity.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
-import type { Provenance } from "../provenance.js";
+import { numberRenderer } from "../format/number-renderer.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { runOf } from "../slots/slots.js";
-import type { SequenceState } from "../state.js";
+import { documentFingerprint, messageIdOf } from "../state/draw-memo.js";
+import { type Drawn, drawProblem } from "../state/draw-request.js";
+import { equalDocument, equalScope, type NormalForms, normalForms } from "../state/equal-text.js";
+import { floorFor, type Sequence } from "../state/ledger.js";
+import type { Provenance } from "../state/provenance.js";
+import { NO_FLOOR, type NumberRange, nextCounter, type Series, stepTold } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
 
 /** Numbers that another system issued, one after the other for one document or for none: the series counts on behind them. */
 export interface TakeOver extends NormalForms {

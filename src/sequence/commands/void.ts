@@ -1,10 +1,10 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import type { Provenance } from "../provenance.js";
 import type { Refused } from "../refusal.js";
-import { type NumberNamed, settleNumber } from "../slots/settle-number.js";
-import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../slots/settled.js";
-import type { SequenceState } from "../state.js";
+import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
+import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../settling/settled.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
 
 /** A number becomes a gap for good, with a reason: a spoilt form, a document that was cancelled. */
 export interface Void extends NumberNamed {

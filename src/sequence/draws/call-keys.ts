@@ -1,11 +1,11 @@
 import type { CommandContext } from "../apply-context.js";
-import { countKey, forgetExpired, type KeyUsage, lastExpiry } from "../key-usage.js";
-import type { Provenance } from "../provenance.js";
 import { type Refused, refused } from "../refusal.js";
-import { DEFAULT_SETTINGS } from "../settings.js";
-import type { SequenceState } from "../state.js";
-import type { DrawMemo, KeyScope } from "./draw-memo.js";
-import { rememberedKey, spellingsOf } from "./key-spelling.js";
+import type { DrawMemo, KeyScope } from "../state/draw-memo.js";
+import { rememberedKey, spellingsOf } from "../state/key-spelling.js";
+import { countKey, forgetExpired, type KeyUsage, lastExpiry } from "../state/key-usage.js";
+import type { Provenance } from "../state/provenance.js";
+import { DEFAULT_SETTINGS } from "../state/settings.js";
+import type { SequenceState } from "../state/state.js";
 
 /**
  * From this level on an idempotency key stands for one call of its caller to a sequence, whatever the call does. Before it, single draws

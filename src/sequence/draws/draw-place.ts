@@ -12,9 +12,9 @@ import { periodOf } from "../definition/period.js";
 import type { ScopeField, ScopeValues, Template } from "../definition/template.js";
 import { localDate } from "../definition/zone.js";
 import { invalid, type Refused, refused } from "../refusal.js";
+import type { Series } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
 import { isPrintable } from "../text.js";
-import type { Series } from "./series.js";
-import { scopeKeyOf } from "./series-identity.js";
 
 /** Which series a draw is for. */
 export interface DrawPlace {

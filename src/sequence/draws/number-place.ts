@@ -11,10 +11,10 @@ import { templateOf } from "../definition/definition-template.js";
 import { dayOfPeriod, periodEndDays } from "../definition/period.js";
 import { type DateValues, yearsShown } from "../definition/period-reading.js";
 import type { ScopeValues, Template } from "../definition/template.js";
+import { numberReader, type ReadNumber } from "../format/number-reading.js";
+import { numberRenderer } from "../format/number-renderer.js";
 import type { Refused } from "../refusal.js";
 import { drawPlace } from "./draw-place.js";
-import { numberReader, type ReadNumber } from "./number-reading.js";
-import { numberRenderer } from "./number-renderer.js";
 
 /** What numbers of one series, one day and one site have in common. */
 export interface NumberPlace {

@@ -1,22 +1,22 @@
 import type { CommandContext } from "../apply-context.js";
 import { closedProblem } from "../definition/closings.js";
-import { foundedBy, initialDefinition } from "../definition/founding.js";
 import { periodStartDays } from "../definition/period.js";
-import { profiledDrawProblem } from "../definition/profiles.js";
 import type { ScopeValues } from "../definition/template.js";
-import type { Provenance } from "../provenance.js";
+import { foundedBy, initialDefinition } from "../definition-checks/founding.js";
+import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { type Refused, refused } from "../refusal.js";
-import { DEFAULT_SETTINGS } from "../settings.js";
 import { lowestFree, putIntoPool, type Reuse, takeFromPool } from "../slots/pool.js";
-import type { SlotRange } from "../slots/slot-ranges.js";
 import { markSlots, runOf } from "../slots/slots.js";
-import type { SequenceState } from "../state.js";
-import { messageIdOf } from "./draw-memo.js";
+import { messageIdOf } from "../state/draw-memo.js";
+import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
+import { EQUAL_TEXT_LEVEL, type NormalForms } from "../state/equal-text.js";
+import { enterDraw, floorFor, reuseFloor, type Sequence } from "../state/ledger.js";
+import type { Provenance } from "../state/provenance.js";
+import { enterRange, type NumberRange, nextCounter, roomFrom, type Series, takeUpFloor } from "../state/series.js";
+import { DEFAULT_SETTINGS } from "../state/settings.js";
+import type { SlotRange } from "../state/slot-ranges.js";
+import type { SequenceState } from "../state/state.js";
 import { backdatingProblem, type DrawPlace, drawPlace, farDateProblem, validityProblem } from "./draw-place.js";
-import { type Draw, type Drawn, prefixProblem } from "./draw-request.js";
-import { EQUAL_TEXT_LEVEL, type NormalForms } from "./equal-text.js";
-import { enterDraw, floorFor, reuseFloor, type Sequence } from "./ledger.js";
-import { enterRange, type NumberRange, nextCounter, roomFrom, type Series, takeUpFloor } from "./series.js";
 import { reachedElsewhere } from "./series-spellings.js";
 
 /** What numbers are wanted for, with texts that look equal made equal. */

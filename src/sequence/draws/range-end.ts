@@ -1,5 +1,5 @@
 import type { Definition } from "../definition/definition.js";
-import { profiledMaximum } from "../definition/profiles.js";
+import { profiledMaximum } from "../definition-checks/profiles.js";
 
 /** Once less than this share of its numbers is left, a sequence warns. */
 const WARNING_SHARE = 0.1;

@@ -3,10 +3,9 @@ import type { CommandContext } from "../apply-context.js";
 import { earlierNames } from "../caller-names.js";
 import { periodOf } from "../definition/period.js";
 import { NOWHERE, type ScopeValues } from "../definition/template.js";
+import { numberRenderer } from "../format/number-renderer.js";
 import { type Refused, refused } from "../refusal.js";
 import { type ChangePlace, FIRST_DRAW, isSamePlace, type SlotMark, stretchesOf } from "../slots/slots.js";
-import type { SequenceState } from "../state.js";
-import { type KeyedCall, memosUnder, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "./call-keys.js";
 import {
   type AskedFor,
   askedFor,
@@ -14,9 +13,8 @@ import {
   documentFingerprint,
   keyFingerprint,
   messageIdOf,
-} from "./draw-memo.js";
-import { dateOf } from "./draw-place.js";
-import type { Draw, Drawn } from "./draw-request.js";
+} from "../state/draw-memo.js";
+import type { Draw, Drawn } from "../state/draw-request.js";
 import {
   EQUAL_TEXT_LEVEL,
   equalDocument,
@@ -24,10 +22,12 @@ import {
   type NormalForms,
   normalForms,
   otherSpellings,
-} from "./equal-text.js";
-import { numberRenderer } from "./number-renderer.js";
-import type { NumberRange } from "./series.js";
-import { scopeKeyOf } from "./series-identity.js";
+} from "../state/equal-text.js";
+import type { NumberRange } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
+import { type KeyedCall, memosUnder, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "./call-keys.js";
+import { dateOf } from "./draw-place.js";
 
 /**
  * The answer of a draw that was made before under the same key or for the same document, to the

@@ -1,9 +1,9 @@
 import type { Definition } from "../definition/definition.js";
 import type { ScopeValues } from "../definition/template.js";
-import type { SequenceState } from "../state.js";
-import { EQUAL_TEXT_LEVEL, type NormalForms, otherSpellings } from "./equal-text.js";
-import { NO_FLOOR, type Series } from "./series.js";
-import { scopeKeyOf, seriesFields } from "./series-identity.js";
+import { EQUAL_TEXT_LEVEL, type NormalForms, otherSpellings } from "../state/equal-text.js";
+import { NO_FLOOR, type Series } from "../state/series.js";
+import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
 
 interface Standing {
   readonly definition: Definition;

@@ -1,8 +1,8 @@
 import type { AuditRecord } from "../audit-trail.js";
 import { NOWHERE } from "../definition/template.js";
-import { EQUAL_TEXT_LEVEL, equalDocument, normalForms } from "../draws/equal-text.js";
-import { scopeValuesOf } from "../draws/series-identity.js";
 import type { AuditFilter } from "../query.js";
+import { EQUAL_TEXT_LEVEL, equalDocument, normalForms } from "../state/equal-text.js";
+import { scopeValuesOf } from "../state/series-identity.js";
 
 /** Whether a record has what the filter asks for. */
 export function recordTest(filter: AuditFilter): (record: AuditRecord) => boolean {

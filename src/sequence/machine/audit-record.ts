@@ -5,8 +5,8 @@ import { type AuditKind, type AuditRecord, isOfCluster } from "../audit-trail.js
 import { CLUSTER } from "../cluster-prefix.js";
 import { type Command, kindNamed } from "../command.js";
 import type { History, ResultMessage } from "../command-kind.js";
-import { messageIdOf } from "../draws/draw-memo.js";
 import type { ToldCommand } from "../proven-text.js";
+import { messageIdOf } from "../state/draw-memo.js";
 import { decodeCommand } from "./command-codec.js";
 import { decodeResult } from "./result-codec.js";
 

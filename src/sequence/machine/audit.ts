@@ -2,7 +2,6 @@ import { type JournalEntry, type JournaledCommand, readJournal } from "../../mac
 import type { StateStore } from "../../storage/state-store.js";
 import { isOfCluster } from "../audit-trail.js";
 import { CLUSTER } from "../cluster-prefix.js";
-import { messageIdOf } from "../draws/draw-memo.js";
 import {
   type AuditFilter,
   type AuditQuery,
@@ -11,6 +10,7 @@ import {
   type EventsQuery,
   LATEST,
 } from "../query.js";
+import { messageIdOf } from "../state/draw-memo.js";
 import { recordTest } from "./audit-filter.js";
 import { auditRecord } from "./audit-record.js";
 import { prefixOfCommand } from "./command-codec.js";

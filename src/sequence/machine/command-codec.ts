@@ -3,7 +3,7 @@ import { invariant } from "../../assert.js";
 import { Command as CommandBytes } from "../../generated/folio/sequence/v1/sequence.js";
 import { type Command, kindNamed } from "../command.js";
 import type { CommandMessage } from "../command-kind.js";
-import type { Provenance } from "../provenance.js";
+import type { Provenance } from "../state/provenance.js";
 
 const NOBODY: Provenance = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
 

@@ -1,7 +1,7 @@
 import { journalEntryOf, journalKey, journalLink, readJournal } from "../../machine/journal.js";
 import { scanRows } from "../../machine/row-scan.js";
 import type { StateStore } from "../../storage/state-store.js";
-import { messageIdOf } from "../draws/draw-memo.js";
+import { messageIdOf } from "../state/draw-memo.js";
 
 /** A message id, or the one of a part, and from level 4 on what the journal was up to there. */
 const CURSOR = /^((\d{1,16})-(\d{1,9})(?:-\d{1,9})?)(?:~([0-9a-f]{8}))?$/;

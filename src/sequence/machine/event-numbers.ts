@@ -1,9 +1,9 @@
 import { type JournalEntry, readJournal } from "../../machine/journal.js";
 import type { StateStore } from "../../storage/state-store.js";
-import type { NumberRange } from "../draws/series.js";
 import type { AuditRecord, EventNumber, EventRecord, EventsQuery } from "../query.js";
 import type { CommandResult } from "../result.js";
-import type { Written } from "../slots/settled.js";
+import type { Written } from "../settling/settled.js";
+import type { NumberRange } from "../state/series.js";
 import type { JournalPage } from "./audit.js";
 import type { SequenceMachine } from "./sequence-machine.js";
 

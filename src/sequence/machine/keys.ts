@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { indexKey } from "../../machine/journal.js";
 import type { RowRange } from "../../machine/machine.js";
-import type { KeyScope } from "../draws/draw-memo.js";
-import type { Series } from "../draws/series.js";
+import type { KeyScope } from "../state/draw-memo.js";
+import type { Series } from "../state/series.js";
 
 /**
  * Where the rows of the domain stand. Printable ASCII; parts are set apart by "/", which no escaped

@@ -1,7 +1,7 @@
 import type { StateStore } from "../../storage/state-store.js";
-import { type NumberSlot, readNumber, slotsOfNumber } from "../draws/number-reading.js";
+import { type NumberSlot, readNumber, slotsOfNumber } from "../format/number-reading.js";
 import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../query.js";
-import type { SlotState } from "../slots/slot-states.js";
+import type { SlotState } from "../state/slot-states.js";
 import type { Pause } from "./audit.js";
 import type { SequenceMachine } from "./sequence-machine.js";
 import { type SlotLife, SlotLives } from "./slot-lives.js";

@@ -9,13 +9,9 @@ import { periodOf, periodStartDays } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template.js";
 import { localDate } from "../definition/zone.js";
 import { dateProblem, scopeProblem, validityProblem } from "../draws/draw-place.js";
-import { equalScope, normalForms } from "../draws/equal-text.js";
-import { floorFor, reuseFloor, type Sequence } from "../draws/ledger.js";
-import type { NumberRenderers } from "../draws/number-renderer.js";
 import { numbersOfDocument } from "../draws/repeated-draw.js";
-import { currentCounter, nextCounter, roomFrom, type Series } from "../draws/series.js";
-import { scopeKeyOf } from "../draws/series-identity.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
+import type { NumberRenderers } from "../format/number-renderer.js";
 import type {
   AuditQuery,
   ChainHead,
@@ -31,8 +27,12 @@ import type {
   SharedNumbersQuery,
   TakeOverRehearsalQuery,
 } from "../query.js";
-import { DEFAULT_SETTINGS } from "../settings.js";
 import { lowestFree, poolCounts } from "../slots/pool.js";
+import { equalScope, normalForms } from "../state/equal-text.js";
+import { floorFor, reuseFloor, type Sequence } from "../state/ledger.js";
+import { currentCounter, nextCounter, roomFrom, type Series } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import { DEFAULT_SETTINGS } from "../state/settings.js";
 import { AuditReader, type Pause, type ReadingNode } from "./audit.js";
 import { type AuditChain, chainHead } from "./audit-chain.js";
 import { AuditExport } from "./audit-export.js";

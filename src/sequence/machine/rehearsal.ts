@@ -3,9 +3,9 @@ import type { CommandContext } from "../apply-context.js";
 import { LEVEL_NEEDED } from "../command.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { TAKE_OVER, type TakenOver, type TakeOver } from "../commands/take-over.js";
-import type { Sequence } from "../draws/ledger.js";
 import type { RehearsedConfigure } from "../query.js";
 import { type Refused, refused } from "../refusal.js";
+import type { Sequence } from "../state/ledger.js";
 import { SequenceTables } from "./sequence-tables.js";
 
 type Rows = Pick<StateStore, "get" | "put" | "delete">;

@@ -1,8 +1,8 @@
 import { Segment as StoredSegment } from "../../generated/folio/sequence/v1/sequence.js";
 import { eachRow } from "../../machine/row-scan.js";
 import type { StateStore } from "../../storage/state-store.js";
-import type { NumberRange, Series } from "../draws/series.js";
-import type { RepeatedNumber } from "../slots/slot-query.js";
+import type { RepeatedNumber } from "../slot-query.js";
+import type { NumberRange, Series } from "../state/series.js";
 import { epochOfRow, runsRange } from "./keys.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
 

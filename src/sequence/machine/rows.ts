@@ -13,11 +13,11 @@ import type { StateRow } from "../../storage/state-store.js";
 import type { Closing } from "../definition/closings.js";
 import { DEFINITION_SETTINGS, type Definition, hasKnownWords } from "../definition/definition.js";
 import type { NumberLook } from "../definition/definition-template.js";
-import type { DrawMemo } from "../draws/draw-memo.js";
-import type { FormUse, Ledger } from "../draws/ledger.js";
-import type { Series } from "../draws/series.js";
-import { KeyRing, NO_LIMITS } from "../key-ring.js";
-import type { KeyUsage } from "../key-usage.js";
+import type { DrawMemo } from "../state/draw-memo.js";
+import { KeyRing, NO_LIMITS } from "../state/key-ring.js";
+import type { KeyUsage } from "../state/key-usage.js";
+import type { FormUse, Ledger } from "../state/ledger.js";
+import type { Series } from "../state/series.js";
 import { seriesKey } from "./keys.js";
 
 /**

@@ -14,17 +14,17 @@ import type { StateStore } from "../../storage/state-store.js";
 import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import type { Template } from "../definition/template.js";
-import type { DrawMemo, KeyScope } from "../draws/draw-memo.js";
-import type { FormerSequence, Sequence } from "../draws/ledger.js";
-import { newSeries, type Segment, type Series } from "../draws/series.js";
-import type { KeyRing } from "../key-ring.js";
-import { emptyKeyUsage, type KeyUsage } from "../key-usage.js";
-import type { LastBackup } from "../last-backup.js";
-import type { Settings } from "../settings.js";
 import type { Pool } from "../slots/pool.js";
-import type { Reservation } from "../slots/reservation.js";
 import type { SlotMark } from "../slots/slots.js";
-import type { SequenceState } from "../state.js";
+import type { DrawMemo, KeyScope } from "../state/draw-memo.js";
+import type { KeyRing } from "../state/key-ring.js";
+import { emptyKeyUsage, type KeyUsage } from "../state/key-usage.js";
+import type { LastBackup } from "../state/last-backup.js";
+import type { FormerSequence, Sequence } from "../state/ledger.js";
+import type { Reservation } from "../state/reservation.js";
+import { newSeries, type Segment, type Series } from "../state/series.js";
+import type { Settings } from "../state/settings.js";
+import type { SequenceState } from "../state/state.js";
 import {
   auditKey,
   BACKUP_KEY,

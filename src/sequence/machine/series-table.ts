@@ -1,8 +1,8 @@
 import { Table } from "../../machine/table.js";
 import { WireWriter } from "../../machine/wire-writer.js";
 import type { StateStore } from "../../storage/state-store.js";
-import type { Sequence } from "../draws/ledger.js";
-import type { Series } from "../draws/series.js";
+import type { Sequence } from "../state/ledger.js";
+import type { Series } from "../state/series.js";
 import { type SeriesPlace, seriesKey } from "./keys.js";
 import { decodeSeries, encodeSeries } from "./rows.js";
 

@@ -4,13 +4,13 @@ import type { StateRange, StateRow, StateStore } from "../../storage/state-store
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import type { ScopeValues } from "../definition/template.js";
-import type { NumberSlot } from "../draws/number-reading.js";
-import type { Series } from "../draws/series.js";
-import { scopeKeyOf } from "../draws/series-identity.js";
+import type { NumberSlot } from "../format/number-reading.js";
 import type { AuditRecord } from "../query.js";
 import type { NumberRange } from "../result.js";
-import { replaceSlots, type SlotRange } from "../slots/slot-ranges.js";
 import { type ChangePlace, markOf } from "../slots/slots.js";
+import type { Series } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import { replaceSlots, type SlotRange } from "../state/slot-ranges.js";
 import type { Pause } from "./audit.js";
 import { auditRange, epochOfRow, marksRangeUpTo, slotKey, slotRange, slotRangeUpTo } from "./keys.js";
 import type { SequenceMachine } from "./sequence-machine.js";

@@ -3,9 +3,9 @@ import { invariant } from "../../assert.js";
 import { StoredMarks, StoredPool, StoredReservation } from "../../generated/folio/sequence/v1/sequence.js";
 import { NOWHERE, presentScope } from "../definition/template.js";
 import type { Pool } from "../slots/pool.js";
-import type { Reservation } from "../slots/reservation.js";
-import { MARKED_STATES } from "../slots/slot-states.js";
 import type { SlotMark } from "../slots/slots.js";
+import type { Reservation } from "../state/reservation.js";
+import { MARKED_STATES } from "../state/slot-states.js";
 
 /** What became of numbers, as rows of the state, and back. A `writer` is left empty, to be used again. */
 

@@ -1,7 +1,6 @@
 import { eachRow, scanRows } from "../../machine/row-scan.js";
 import type { StateStore } from "../../storage/state-store.js";
 import type { AuditRecord } from "../audit-trail.js";
-import type { Segment, Series } from "../draws/series.js";
 import type {
   Gap,
   GapPlace,
@@ -10,10 +9,11 @@ import type {
   SeriesCount,
   ValidationAnswer,
   ValidationQuery,
-} from "../slots/slot-query.js";
-import { type SlotRange, sizeOf } from "../slots/slot-ranges.js";
-import type { SlotState } from "../slots/slot-states.js";
+} from "../slot-query.js";
 import { marksOfShortRun, type SlotMark, stateOf } from "../slots/slots.js";
+import type { Segment, Series } from "../state/series.js";
+import { type SlotRange, sizeOf } from "../state/slot-ranges.js";
+import type { SlotState } from "../state/slot-states.js";
 import type { Pause } from "./audit.js";
 import { eachPrefix } from "./each-prefix.js";
 import { marksKey, marksRangeFrom, marksRangeUpTo, seriesKey, seriesRange } from "./keys.js";

@@ -1,10 +1,10 @@
-import { NO_FLOOR, type Series } from "../draws/series.js";
-import type { SequenceState } from "../state.js";
-import type { ChangePlace, LastChange, Pool, PoolRange } from "./slot-mark.js";
-import { placeFrom, replaceSlots, type SlotRange, sizeOf } from "./slot-ranges.js";
+import { NO_FLOOR, type Series } from "../state/series.js";
+import type { ChangePlace, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
+import { placeFrom, replaceSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
+import type { SequenceState } from "../state/state.js";
 import { stretchesOf } from "./slots.js";
 
-export type { Pool, PoolRange } from "./slot-mark.js";
+export type { Pool, PoolRange } from "../state/slot-mark.js";
 
 /** As many ranges may wait in a pool: each draw may look at all of them. */
 export const POOL_RANGES_MAX = 20_000;

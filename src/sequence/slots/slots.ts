@@ -1,11 +1,11 @@
 import { invariant } from "../../assert.js";
-import type { Segment, Series } from "../draws/series.js";
-import type { SequenceState } from "../state.js";
-import type { ChangePlace, SlotMark } from "./slot-mark.js";
-import { placeFrom, replaceSlots, type SlotRange } from "./slot-ranges.js";
-import type { MarkedState, SlotState } from "./slot-states.js";
+import type { Segment, Series } from "../state/series.js";
+import type { ChangePlace, SlotMark } from "../state/slot-mark.js";
+import { placeFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";
+import type { MarkedState, SlotState } from "../state/slot-states.js";
+import type { SequenceState } from "../state/state.js";
 
-export type { ChangePlace, LastChange, SlotMark } from "./slot-mark.js";
+export type { ChangePlace, LastChange, SlotMark } from "../state/slot-mark.js";
 
 /** Slots of one run that have one past. */
 export interface Stretch extends SlotRange {

@@ -6,7 +6,7 @@ import { isRole } from "../../../src/access/roles.js";
 import { ClusterCallers } from "../../../src/api/cluster-callers.js";
 import { RefusalLog } from "../../../src/api/refusal-log.js";
 import { HeldKeys } from "../../../src/node/cluster-keys.js";
-import { KeyRing, NO_LIMITS } from "../../../src/sequence/key-ring.js";
+import { KeyRing, NO_LIMITS } from "../../../src/sequence/state/key-ring.js";
 import { startStockEdge } from "./stock-edge.js";
 
 /** The port for stock, whose callers may come with keys of the cluster called `erp`, `held` and `slow`, and with tokens that are a role's name. */

@@ -4,7 +4,7 @@ import t, { type Test } from "tap";
 import { ApiKeys, type ClusterKeys } from "../../../src/access/api-keys.js";
 import type { OrdersAtRest } from "../../../src/api/orders/port.js";
 import { FolioOrders } from "../../../src/client/folio-orders.js";
-import { KeyRing } from "../../../src/sequence/key-ring.js";
+import { KeyRing } from "../../../src/sequence/state/key-ring.js";
 import { stockOf } from "../inventory/stock-edge.js";
 import { call, startEdge } from "../rest-edge.js";
 import { type Services, startServices } from "./services.js";

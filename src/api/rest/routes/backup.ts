@@ -2,11 +2,11 @@ import { Readable } from "node:stream";
 import type { Logger } from "pino";
 import { Type } from "typebox";
 import type { Administration } from "../../port.js";
-import { Problem } from "../../problem.js";
-import { problemResponses } from "../answer-schemas.js";
+import { problemResponses } from "../../wire/answer-schemas.js";
+import { Problem } from "../../wire/problem.js";
+import { closed } from "../../wire/request-schemas.js";
 import { begun } from "../begun-stream.js";
 import type { RestApp } from "../edge.js";
-import { closed } from "../request-schemas.js";
 
 const MEDIA_TYPE = "application/octet-stream";
 

@@ -1,7 +1,7 @@
 import type { Static } from "typebox";
-import { instantText } from "../../answers.js";
 import type { Backend, ClusterView, MemberView, SafetyNote } from "../../port.js";
-import { clusterAnswer, problemResponses } from "../answer-schemas.js";
+import { clusterAnswer, problemResponses } from "../../wire/answer-schemas.js";
+import { instantText } from "../../wire/answers.js";
 import type { RestApp, RestOptions } from "../edge.js";
 
 /** GET /cluster: the members as the asked node sees them. */

@@ -6,7 +6,12 @@ import { type EventTickets, TICKET_SECONDS } from "../../../access/event-tickets
 import type { EventsAnswer, EventsQuery } from "../../../sequence/query.js";
 import { EventFeed } from "../../event-feed.js";
 import type { Backend } from "../../port.js";
-import { Problem, problemOf } from "../../problem.js";
+import { whileAdmitted } from "../../standing-callers.js";
+import { problemResponses } from "../../wire/answer-schemas.js";
+import { auditFilter, filterProperties } from "../../wire/audit-filter.js";
+import { numberedRecordOf, numberedRecordSchema } from "../../wire/audit-record.js";
+import { eventsExample } from "../../wire/examples.js";
+import { Problem, problemOf } from "../../wire/problem.js";
 import {
   eventsAfterField,
   flagField,
@@ -14,16 +19,11 @@ import {
   pageLimitField,
   prefixField,
   waitSecondsField,
-} from "../../request-fields.js";
-import { whileAdmitted } from "../../standing-callers.js";
-import { problemResponses } from "../answer-schemas.js";
-import { auditFilter, filterProperties } from "../audit-filter.js";
-import { numberedRecordOf, numberedRecordSchema } from "../audit-record.js";
+} from "../../wire/request-fields.js";
+import { closed } from "../../wire/request-schemas.js";
 import { begun } from "../begun-stream.js";
 import type { RestApp } from "../edge.js";
 import { acceptsEventStream, comeAgain, EVENT_STREAM, eventStream, streamedPage } from "../event-stream.js";
-import { eventsExample } from "../examples.js";
-import { closed } from "../request-schemas.js";
 import { untilClosed } from "../waiting-caller.js";
 
 const SECOND_MS = 1000;

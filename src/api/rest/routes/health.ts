@@ -1,6 +1,6 @@
 import type { onRequestHookHandler } from "fastify";
 import { Type } from "typebox";
-import { nullableInteger, problemResponses } from "../answer-schemas.js";
+import { nullableInteger, problemResponses } from "../../wire/answer-schemas.js";
 import type { RestApp, RestOptions } from "../edge.js";
 import { letMonitors } from "../monitoring-access.js";
 

@@ -5,19 +5,19 @@ import { type Definition, defaultDefinition, SETTING_NAMES } from "../../../sequ
 import type { RehearsedConfigure } from "../../../sequence/query.js";
 import { configureCommand, overlapField } from "../../commands/configure.js";
 import type { Backend } from "../../port.js";
-import { problemOfRefusal } from "../../problem.js";
-import { flagField, prefixField } from "../../request-fields.js";
-import { answerOf } from "../../results.js";
-import { changeOf, EDGE_NAMES } from "../../setting-names.js";
 import { sharedNumbers } from "../../shared-numbers.js";
+import { nullableText, problemResponses } from "../../wire/answer-schemas.js";
+import { callerOf } from "../../wire/callers.js";
+import { settingProperties } from "../../wire/definitions.js";
+import { planExample, plannedExample } from "../../wire/examples.js";
+import { restName } from "../../wire/field-names.js";
+import { problemOfRefusal } from "../../wire/problem.js";
+import { flagField, prefixField } from "../../wire/request-fields.js";
+import { closed } from "../../wire/request-schemas.js";
+import { answerOf } from "../../wire/results.js";
+import { changeOf, EDGE_NAMES } from "../../wire/setting-names.js";
 import { zoneExpander } from "../../zone-transitions.js";
-import { nullableText, problemResponses } from "../answer-schemas.js";
-import { callerOf } from "../callers.js";
-import { settingProperties } from "../definitions.js";
 import type { RestApp } from "../edge.js";
-import { planExample, plannedExample } from "../examples.js";
-import { restName } from "../field-names.js";
-import { closed } from "../request-schemas.js";
 
 /** A file of sequences has as many, and may be as large. */
 const SEQUENCES_MAX = 1000;

@@ -2,9 +2,9 @@ import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
 import { ANONYMOUS } from "../../../access/api-keys.js";
 import type { KeyTokens } from "../../../access/key-tokens.js";
-import { invalidField, Problem } from "../../problem.js";
+import { problemResponses } from "../../wire/answer-schemas.js";
+import { invalidField, Problem } from "../../wire/problem.js";
 import { clientCredentialsOf } from "../access-control.js";
-import { problemResponses } from "../answer-schemas.js";
 import type { RestApp } from "../edge.js";
 
 const FORM = "application/x-www-form-urlencoded";

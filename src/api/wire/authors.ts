@@ -1,0 +1,53 @@
+import type { Provenance, ScopeValues } from "../../sequence/command.js";
+
+/** Who asks for a command, on whose behalf and where. Absent and empty mean the same for every text. */
+
+/** Who the edge found the caller to be. */
+export interface Caller {
+  readonly principal: string;
+  /** What it may have been called before; undefined: nothing else. */
+  readonly earlierPrincipals?: readonly string[] | undefined;
+  readonly requestId: string;
+  /** By an administrator's key, whatever the call needs. */
+  readonly isAdministrator?: boolean;
+  /** Which of the keys that the cluster holds it came with; undefined: none of them. */
+  readonly keyId?: string | undefined;
+  /** It may change some sequences only, or numbers of some sites. */
+  readonly isHeld?: boolean | undefined;
+  /** Which sequences; undefined: it reads all. */
+  readonly readsOnly?: readonly string[] | undefined;
+  readonly traceparent?: string | undefined;
+}
+
+export interface AuthorFields {
+  readonly clientId?: string | undefined;
+  readonly generatedBy?: string | undefined;
+  readonly correlationId?: string | undefined;
+}
+
+export interface ScopeFields {
+  readonly site?: string | undefined;
+  readonly partition?: string | undefined;
+  readonly documentType?: string | undefined;
+}
+
+export function scopeValues(fields: ScopeFields): ScopeValues {
+  return {
+    site: fields.site ?? "",
+    partition: fields.partition ?? "",
+    documentType: fields.documentType ?? "",
+  };
+}
+
+export function provenance(fields: AuthorFields, caller: Caller): Provenance {
+  return {
+    principal: caller.principal,
+    clientId: fields.clientId ?? "",
+    generatedBy: fields.generatedBy ?? "",
+    correlationId: fields.correlationId ?? "",
+    requestId: caller.requestId,
+    ...(caller.isAdministrator === true ? { isAdministrator: true } : {}),
+    ...(caller.keyId === undefined ? {} : { keyId: caller.keyId }),
+    ...(caller.traceparent === undefined ? {} : { traceparent: caller.traceparent }),
+  };
+}

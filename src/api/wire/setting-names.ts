@@ -1,0 +1,40 @@
+import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
+import {
+  type CalledSetting,
+  calledSetting,
+  SETTING_NAMES,
+  type SettingChange,
+  type SettingName,
+} from "../../sequence/definition/definition.js";
+
+/** Settings that ConfigInfo has under other names. */
+const OTHERWISE_IN_GRPC = { template: "format", start: "initialValue", maximum: "maxValue" } as const;
+
+export type RestName<Name extends SettingName> = CalledSetting<Name>;
+export type GrpcName<Name extends SettingName> = Name extends keyof typeof OTHERWISE_IN_GRPC
+  ? (typeof OTHERWISE_IN_GRPC)[Name]
+  : Name;
+
+type EdgeNames = {
+  /** In JSON, and in ConfigInfo, which has every setting. */
+  readonly [Name in SettingName]: { readonly rest: RestName<Name>; readonly grpc: GrpcName<Name> & keyof ConfigInfo };
+};
+
+const inGrpc: ReadonlyMap<string, string> = new Map(Object.entries(OTHERWISE_IN_GRPC));
+
+const names: Readonly<Record<string, unknown>> = Object.fromEntries(
+  SETTING_NAMES.map((name) => [name, { rest: calledSetting(name), grpc: inGrpc.get(name) ?? name }]),
+);
+
+/** What callers call the settings of a definition. */
+export const EDGE_NAMES = names as EdgeNames;
+
+export type ByRestName<Value extends Readonly<Record<SettingName, unknown>>> = {
+  [Name in SettingName as RestName<Name>]: Value[Name];
+};
+
+/** A validated body's settings as the domain's change; what is absent stays absent. */
+export function changeOf(body: Readonly<Partial<ByRestName<Required<SettingChange>>>>): SettingChange {
+  const given = SETTING_NAMES.map((name) => [name, body[EDGE_NAMES[name].rest]]);
+  return Object.fromEntries(given.filter(([, value]) => value !== undefined));
+}

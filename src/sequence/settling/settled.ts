@@ -1,0 +1,64 @@
+import { invariant } from "../../assert.js";
+import type { Settled as SettledRecord } from "../../generated/folio/sequence/v1/sequence.js";
+import type { History } from "../command-kind.js";
+import { type CivilDate, formatCivilDate, parseCivilDate } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
+import type { LastChange } from "../slots/slots.js";
+import type { NumberRange } from "../state/series.js";
+
+/** What became of numbers that a caller confirmed, released or declared void. */
+export interface Settlement {
+  readonly prefix: string;
+  readonly period: string;
+  readonly epoch: number;
+  readonly scopeKey: string;
+  readonly ranges: readonly NumberRange[];
+  /** Of a reservation: how its numbers are written. Who names a number by itself knows. */
+  readonly written: Written | undefined;
+  /** It had been done before: the answer is the same, and nothing changed. */
+  readonly repeated: boolean;
+  /** They were drawn by the very command that confirmed them. */
+  readonly drawn: boolean;
+  readonly earlier: readonly LastChange[];
+}
+
+export interface Written {
+  readonly definition: Definition;
+  readonly date: CivilDate;
+  readonly scope: ScopeValues;
+}
+
+export function settledRecord({ written, ranges, earlier, ...settlement }: Settlement): SettledRecord {
+  return {
+    ...settlement,
+    ranges: [...ranges],
+    earlier: [...earlier],
+    definitionVersion: written?.definition.version ?? 0,
+    date: written === undefined ? "" : formatCivilDate(written.date),
+    scope: written && presentScope(written.scope),
+  };
+}
+
+export function settlementOf(record: SettledRecord, history: History): Settlement {
+  const { definitionVersion, date: day, scope = NOWHERE, ...settlement } = record;
+  if (definitionVersion === 0) return { ...settlement, written: undefined };
+  const date = parseCivilDate(day);
+  invariant(date !== undefined, "numbers that are written have a date");
+  return {
+    ...settlement,
+    written: { definition: history.definitionVersion(record.prefix, definitionVersion), date, scope },
+  };
+}
+
+export const SETTLED_FIELDS = {
+  period: "text",
+  epoch: "integer",
+  scopeKey: "text",
+  ranges: "ranges",
+} as const;
+
+/** What the audit trail tells of each; undefined where nothing changed. */
+export function toldOfSettlement({ period, epoch, scopeKey, ranges, repeated }: SettledRecord) {
+  return repeated ? undefined : { period, epoch, scopeKey, ranges };
+}

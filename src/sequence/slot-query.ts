@@ -1,0 +1,83 @@
+import type { AuditRecord } from "./audit-trail.js";
+import type { SlotState } from "./state/slot-states.js";
+
+/** Slots of a sequence that no document carries, in the order of their series and counters. */
+export interface GapsQuery {
+  readonly kind: "gaps";
+  readonly prefix: string;
+  /** Of an earlier page. */
+  readonly after: GapPlace | undefined;
+  readonly limit: number;
+  readonly states: readonly SlotState[];
+}
+
+export interface GapPlace {
+  readonly period: string;
+  readonly scopeKey: string;
+  readonly epoch: number;
+  readonly counter: number;
+}
+
+/** Whether every slot is in one state, and how many are in which. */
+export interface ValidationQuery {
+  readonly kind: "validation";
+  /** undefined: all sequences. */
+  readonly prefix: string | undefined;
+  readonly after: SeriesPlace | undefined;
+  /** How many series. */
+  readonly limit: number;
+  /** Only series that issued a number twice. */
+  readonly onlyRepeated?: boolean;
+}
+
+export interface SeriesPlace {
+  readonly prefix: string;
+  readonly period: string;
+  readonly scopeKey: string;
+}
+
+/** Slots in a row of which the same is to be told. */
+export interface Gap {
+  readonly period: string;
+  readonly scopeKey: string;
+  readonly epoch: number;
+  readonly first: number;
+  readonly last: number;
+  readonly count: number;
+  readonly state: SlotState;
+  /** As they were written; undefined where they never were. */
+  readonly numbers: { readonly first: string; readonly last: string } | undefined;
+  /** Who had them last. */
+  readonly draw: AuditRecord | undefined;
+  /** What happened to them since, oldest first; the last one made them a gap, unless their reservation ran out. */
+  readonly changes: readonly AuditRecord[];
+}
+
+export interface GapsAnswer {
+  readonly kind: "gaps";
+  readonly gaps: readonly Gap[];
+  readonly next: GapPlace | undefined;
+}
+
+export interface SeriesCount extends SeriesPlace {
+  readonly epoch: number;
+  /** Of all slots up to now; undefined before the first. */
+  readonly first: number | undefined;
+  readonly last: number | undefined;
+  readonly states: Readonly<Record<Exclude<SlotState, "unreached">, number>>;
+  /** What must never be, in words. */
+  readonly problems: readonly string[];
+  /** Numbers that were issued twice without a release in between. */
+  readonly repeated: readonly RepeatedNumber[];
+}
+
+export interface RepeatedNumber {
+  readonly counter: number;
+  readonly fullNumber: string;
+}
+
+export interface ValidationAnswer {
+  readonly kind: "validation";
+  readonly series: readonly SeriesCount[];
+  readonly isMore: boolean;
+}

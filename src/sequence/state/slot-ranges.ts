@@ -1,0 +1,60 @@
+import type { NumberRange } from "./series.js";
+
+/** Slots between two counters, in steps. */
+export interface SlotRange extends NumberRange {
+  readonly step: number;
+}
+
+export function sizeOf({ first, last, step }: SlotRange): number {
+  return (last - first) / step + 1;
+}
+
+/** The place of the first range that ends at `counter` or later. Ranges are in order and have no slot in common. */
+export function placeFrom(ranges: readonly NumberRange[], counter: number): number {
+  let low = 0;
+  let high = ranges.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((ranges[middle]?.last ?? 0) < counter) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/**
+ * Takes these slots out of whatever ranges hold them, and puts a range in their place, if one is given. Neighbours that are alike
+ * become one.
+ *
+ * @returns what was taken out
+ */
+export function replaceSlots<Range extends SlotRange>(
+  ranges: Range[],
+  { first, last }: NumberRange,
+  by: Range | undefined,
+  areAlike: (one: Range, other: Range) => boolean,
+): readonly Range[] {
+  const start = placeFrom(ranges, first);
+  let end = start;
+  while (end < ranges.length && (ranges[end]?.first ?? 0) <= last) end++;
+  const cut = ranges.slice(start, end);
+  const parts: Range[] = [];
+  const [left, right] = [cut.at(0), cut.at(-1)];
+  if (left !== undefined && left.first < first) parts.push({ ...left, last: first - left.step });
+  if (by !== undefined) parts.push(by);
+  if (right !== undefined && right.last > last) parts.push({ ...right, first: last + right.step });
+  ranges.splice(start, end - start, ...parts);
+  for (let place = start + parts.length; place >= Math.max(1, start); place--) joinAt(ranges, place, areAlike);
+  return cut.map((range) => ({ ...range, first: Math.max(first, range.first), last: Math.min(last, range.last) }));
+}
+
+/** Makes one of the range at that place and the one before it, if they are alike and nothing lies between. */
+function joinAt<Range extends SlotRange>(
+  ranges: Range[],
+  place: number,
+  areAlike: (one: Range, other: Range) => boolean,
+): void {
+  const [before, after] = [ranges[place - 1], ranges[place]];
+  if (before === undefined || after === undefined || before.step !== after.step) return;
+  if (before.last + before.step !== after.first || !areAlike(before, after)) return;
+  ranges.splice(place - 1, 2, { ...before, last: after.last });
+}
