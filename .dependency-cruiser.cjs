@@ -62,16 +62,16 @@ module.exports = {
     ),
     only(
       "inventory-is-pure",
-      "^src/inventory/",
-      ["^src/inventory/(?!machine/)", "^src/assert\\.ts$", "^src/generated/folio/inventory/"],
-      "The domain imports nothing but itself, its messages and the assertions; its adapter to the log is src/inventory/machine/.",
-      "^src/inventory/machine/",
+      "^src/shop/domain/inventory/",
+      ["^src/shop/domain/inventory/(?!machine/)", "^src/assert\\.ts$", "^src/generated/folio/inventory/"],
+      "The domain imports nothing but itself, its messages and the assertions; its adapter to the log is src/shop/domain/inventory/machine/.",
+      "^src/shop/domain/inventory/machine/",
     ),
     only(
       "inventory-adapter",
-      "^src/inventory/machine/",
+      "^src/shop/domain/inventory/machine/",
       [
-        "^src/inventory/",
+        "^src/shop/domain/inventory/",
         "^src/machine/",
         "^src/assert\\.ts$",
         stateStorePort,
@@ -83,16 +83,16 @@ module.exports = {
     ),
     only(
       "orders-is-pure",
-      "^src/orders/",
-      ["^src/orders/(?!machine/)", "^src/assert\\.ts$", "^src/generated/folio/orders/"],
-      "The domain imports nothing but itself, its messages and the assertions; its adapter to the log is src/orders/machine/.",
-      "^src/orders/machine/",
+      "^src/shop/domain/orders/",
+      ["^src/shop/domain/orders/(?!machine/)", "^src/assert\\.ts$", "^src/generated/folio/orders/"],
+      "The domain imports nothing but itself, its messages and the assertions; its adapter to the log is src/shop/domain/orders/machine/.",
+      "^src/shop/domain/orders/machine/",
     ),
     only(
       "orders-adapter",
-      "^src/orders/machine/",
+      "^src/shop/domain/orders/machine/",
       [
-        "^src/orders/",
+        "^src/shop/domain/orders/",
         "^src/machine/",
         "^src/assert\\.ts$",
         stateStorePort,
@@ -190,14 +190,14 @@ module.exports = {
       name: "api-sees-one-interface",
       comment: "The edges see propose, query and cluster (src/api/port.ts), the pure domain, and never Raft.",
       severity: "error",
-      from: { path: "^src/api/" },
+      from: { path: "^src/(shop/)?api/" },
       to: {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
-          "^src/api/",
-          "^src/(sequence|inventory|orders)/(?!machine/)",
+          "^src/(shop/)?api/",
+          "^src/(sequence|shop/domain/(inventory|orders))/(?!machine/)",
           "^src/access/",
-          "^src/number-lists/",
+          "^src/(number-lists|shop/lists)/",
           "^src/telemetry/",
           "^src/tls/",
           "^src/(failure|assert|near-name)\\.ts$",
@@ -213,8 +213,13 @@ module.exports = {
     ),
     only(
       "number-lists-see-the-domain",
-      "^src/number-lists/",
-      ["^src/number-lists/", "^src/sequence/(?!machine/)", "^node_modules/(csv-parse|fflate|saxen)/", builtIns],
+      "^src/(number-lists|shop/lists)/",
+      [
+        "^src/(number-lists|shop/lists)/",
+        "^src/sequence/(?!machine/)",
+        "^node_modules/(csv-parse|fflate|saxen)/",
+        builtIns,
+      ],
       "Lists that people bring are read with the domain's eyes, and without a server.",
     ),
     only(
@@ -239,6 +244,7 @@ module.exports = {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
           "^src/(access|telemetry)/",
+          "^src/shop/api/inventory/stock-metrics\\.ts$",
           "^src/failure\\.ts$",
           "^src/assert\\.ts$",
           "^src/raft/types\\.ts$",
@@ -249,14 +255,14 @@ module.exports = {
     },
     only(
       "client-stands-alone",
-      "^src/client/",
-      ["^src/client/", "^src/generated/sequentialid/", "^node_modules/", builtIns],
+      "^src/(shop/)?client/",
+      ["^src/(shop/)?client/", "^src/generated/sequentialid/", "^node_modules/", builtIns],
       "Others install the client: it carries nothing of the server.",
     ),
     only(
       "console-stands-alone",
-      "^src/console/",
-      ["^src/console/", "^src/telemetry/visible-text\\.ts$", "^node_modules/(preact|uplot)/"],
+      "^src/(shop/)?console/",
+      ["^src/(shop/)?console/", "^src/telemetry/visible-text\\.ts$", "^node_modules/(preact|uplot)/"],
       "The console runs in a browser: it knows a cluster by its API alone.",
       consoleBorrows,
     ),
@@ -264,7 +270,7 @@ module.exports = {
       "console-borrows-what-is-pure",
       consoleBorrows,
       [
-        "^src/(console|sequence|number-lists)/",
+        "^src/(console|sequence|number-lists|shop/lists)/",
         "^src/api/wire/setting-names\\.ts$",
         "^src/cli/(audit-pages|diagnosis|handed-out|import-packs|node-look|safety-lines|sequence-forms)\\.ts$",
         "^docs/operations/alerts\\.md$",
@@ -276,16 +282,16 @@ module.exports = {
       comment:
         "node/, the command line and embedded/ see everything; joining/ reads the configuration; nothing else sees any of them.",
       severity: "error",
-      from: { path: "^src/", pathNot: ["^src/(node|joining|config|cli|embedded)/", consoleBorrows] },
+      from: { path: "^src/", pathNot: ["^src/(shop/)?(node|joining|config|cli|embedded)/", consoleBorrows] },
       to: { path: ["^src/(node|joining|cli)/", "^src/config/config\\.ts$", "^cluster/", "^bench/"] },
     },
     only(
       "shop-sees-machines-and-ports",
-      "^src/shop/",
+      "^src/shop/backend/",
       [
-        "^src/shop/",
-        "^src/(sequence|inventory|orders|machine|replica)/",
-        "^src/api/(port|wire/authors|orders/port|inventory/(port|store-port|fault))\\.ts$",
+        "^src/shop/backend/",
+        "^src/(sequence|shop/domain|machine|replica)/",
+        "^src/(shop/)?api/(port|wire/authors|orders/port|inventory/(port|store-port|fault))\\.ts$",
         "^src/storage/",
         "^src/generated/folio/",
         "^src/(assert|failure|replica-calls|system-ports)\\.ts$",
@@ -308,10 +314,14 @@ module.exports = {
       name: "config-stands-alone",
       comment: "The configuration is read before anything else exists. It knows what callers may be called.",
       severity: "error",
-      from: { path: "^src/config/" },
+      from: { path: "^src/(config|shop/settings)/" },
       to: {
         path: "^(src|cluster|bench|test)/",
-        pathNot: ["^src/config/", "^src/near-name\\.ts$", "^src/access/(caller-name|tokens|own-tokens)\\.ts$"],
+        pathNot: [
+          "^src/(config|shop/settings)/",
+          "^src/near-name\\.ts$",
+          "^src/access/(caller-name|tokens|own-tokens)\\.ts$",
+        ],
       },
     },
     {
@@ -337,14 +347,14 @@ module.exports = {
       comment:
         "What is installed with --omit=dev, and what .ci/bundle.mjs puts into folio, must be enough to run a cluster.",
       severity: "error",
-      from: { path: "^(src|cluster)/", pathNot: "^src/(client|console)/" },
+      from: { path: "^(src|cluster)/", pathNot: "^src/(shop/)?(client|console)/" },
       to: { dependencyTypes: ["npm-dev"], dependencyTypesNot: ["type-only"], pathNot: bundled },
     },
     {
       name: "client-needs-its-own-libraries",
       comment: "Nothing is bundled into the client: whoever installs the package must get all that it imports.",
       severity: "error",
-      from: { path: "^src/client/" },
+      from: { path: "^src/(shop/)?client/" },
       to: { dependencyTypes: ["npm-dev"] },
     },
     {

@@ -13,7 +13,7 @@ const { metafile } = await build({
   entryPoints: {
     console: join(root, "src/console/main.tsx"),
     lists: join(root, "src/console/lists.ts"),
-    store: join(root, "src/console/store/main.tsx"),
+    store: join(root, "src/shop/console/store/main.tsx"),
   },
   // The page loads it from beside itself, when it needs it.
   external: ["./lists.js"],
@@ -38,5 +38,5 @@ const { metafile } = await build({
   metafile: true,
 });
 cpSync(join(root, "src/console/index.html"), join(outdir, "index.html"));
-cpSync(join(root, "src/console/store/store.html"), join(outdir, "store.html"));
+cpSync(join(root, "src/shop/console/store/store.html"), join(outdir, "store.html"));
 writeFileSync(join(outdir, "LICENSES.txt"), licencesOf(Object.keys(metafile.inputs)));

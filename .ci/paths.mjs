@@ -47,5 +47,5 @@ export const consoleFolder = "src/console";
 export function typescriptSources() {
   return sourceFolders
     .flatMap((folder) => filesUnder(join(root, folder)))
-    .filter((path) => path.endsWith(".ts") && !path.startsWith(`${consoleFolder}/`));
+    .filter((path) => path.endsWith(".ts") && !/^src\/(shop\/)?console\//.test(path));
 }

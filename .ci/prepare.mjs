@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { generate, generatedHash, generationInputs, generator } from "./generate.mjs";
 import { install } from "./install.mjs";
-import { compiler, consoleFolder, filesUnder, hashFiles, root, sourceFolders, typescriptSources } from "./paths.mjs";
+import { compiler, filesUnder, hashFiles, root, sourceFolders, typescriptSources } from "./paths.mjs";
 import { PrepareError, runScript, say } from "./step.mjs";
 
 const stampPath = join(root, "dist/.prepare.json");
@@ -109,7 +109,7 @@ const consolePages = {
   name: "console",
   what: "the console",
   script: ".ci/console.mjs",
-  sources: () => [...filesUnder(join(root, consoleFolder)), ...runningSources(), "docs/operations/alerts.md"],
+  sources: () => [...filesUnder(join(root, "src")), "docs/operations/alerts.md"],
   result: "dist/bin/console/console.js",
   failure: "the console could not be built; the reason is above.",
 };

@@ -1,6 +1,6 @@
-import { InventoryMachine } from "./inventory/machine/inventory-machine.js";
-import { OrdersMachine } from "./orders/machine/orders-machine.js";
 import { SequenceMachine } from "./sequence/machine/sequence-machine.js";
+import { InventoryMachine } from "./shop/domain/inventory/machine/inventory-machine.js";
+import { OrdersMachine } from "./shop/domain/orders/machine/orders-machine.js";
 import type { StateStore } from "./storage/state-store.js";
 
 /**

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { stockCommand } from "../shop/cli/stock-command.js";
 import { auditCommand } from "./audit-command.js";
 import { clockCommand } from "./clock-command.js";
 import { completionCommand } from "./completion-command.js";
@@ -16,7 +17,6 @@ import { loadProcessCommands } from "./process-commands.js";
 import { buildProgram, runProgram } from "./program.js";
 import { resetCommand } from "./reset-command.js";
 import { confirmCommand, releaseCommand, reserveCommand, voidCommand } from "./slot-commands.js";
-import { stockCommand } from "./stock-command.js";
 import { verifyCommand } from "./verify-command.js";
 
 /** Runs `folio` with these parameters. @returns the exit code */

@@ -1,10 +1,6 @@
 // What `import … from "folio-numbers"` gives: the client, and nothing of the server.
 /// <reference types="node" preserve="true" />
-export type { CallOptions } from "./caller.js";
-export { FolioError, type FolioErrorCode, type FolioErrorDetails } from "./error.js";
-export type { EventsOptions } from "./events.js";
-export type { RetryLimits } from "./failover.js";
-export { FolioClient } from "./folio-client.js";
+
 export {
   type Credit,
   FolioOrders,
@@ -21,7 +17,12 @@ export {
   type OrderStatus,
   type Product,
   type User,
-} from "./folio-orders.js";
+} from "../shop/client/folio-orders.js";
+export type { CallOptions } from "./caller.js";
+export { FolioError, type FolioErrorCode, type FolioErrorDetails } from "./error.js";
+export type { EventsOptions } from "./events.js";
+export type { RetryLimits } from "./failover.js";
+export { FolioClient } from "./folio-client.js";
 export type {
   AuditOptions,
   BatchOptions,

@@ -3,6 +3,14 @@ import { type Static, type TSchema, Type } from "typebox";
 import { Check } from "typebox/schema";
 import type { NamedKey } from "../access/caller-name.js";
 import type { TokenSettings } from "../access/tokens.js";
+import { type OrdersConfig, ordersConfig, orderVariables } from "../shop/settings/order-variables.js";
+import {
+  type StockConfig,
+  type StoreConfig,
+  stockConfig,
+  stockVariables,
+  storeConfig,
+} from "../shop/settings/stock-variables.js";
 import {
   ConfigError,
   type Founder,
@@ -18,9 +26,7 @@ import {
 import { parseOrigins, parseProxies } from "./config-web.js";
 import { presetPeers, requireAlone } from "./lone-founder.js";
 import { type Misspelt, misspeltAmong } from "./misspelt-variables.js";
-import { type OrdersConfig, ordersConfig, orderVariables } from "./order-variables.js";
 import { plainEnvironment } from "./plain-text.js";
-import { type StockConfig, type StoreConfig, stockConfig, stockVariables, storeConfig } from "./stock-variables.js";
 import { requireTogether, wildcards } from "./together.js";
 import { tokenConfig, tokenVariables } from "./token-variables.js";
 import { type Described, described, flag, integer, optional, port } from "./variable-schemas.js";

@@ -1,6 +1,6 @@
+import type { OrdersConfig } from "../shop/settings/order-variables.js";
+import type { StockConfig, StoreConfig } from "../shop/settings/stock-variables.js";
 import { ConfigError } from "./config-values.js";
-import type { OrdersConfig } from "./order-variables.js";
-import type { StockConfig, StoreConfig } from "./stock-variables.js";
 
 /** Of a node's configuration: what may contradict each other. */
 interface Related {

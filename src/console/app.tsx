@@ -1,18 +1,18 @@
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { CartPage } from "../shop/console/pages/cart.js";
+import { OrderPage } from "../shop/console/pages/order.js";
+import { OrdersPage } from "../shop/console/pages/orders.js";
+import { StockPage } from "../shop/console/pages/stock.js";
+import { UsersPage } from "../shop/console/pages/users.js";
 import { type Address, linkTo, useAddress } from "./address.js";
 import type { Cluster } from "./answers.js";
 import { CallFailure, type Connection } from "./connection.js";
-import { CartPage } from "./pages/cart.js";
 import { ClusterPage } from "./pages/cluster.js";
 import { DemosPage } from "./pages/demos.js";
 import { LivePage } from "./pages/live.js";
 import { NumbersPage } from "./pages/numbers.js";
-import { OrderPage } from "./pages/order.js";
-import { OrdersPage } from "./pages/orders.js";
 import { SequencePage } from "./pages/sequence.js";
 import { SequencesPage } from "./pages/sequences.js";
-import { StockPage } from "./pages/stock.js";
-import { UsersPage } from "./pages/users.js";
 import { KeyDialog } from "./parts/key-dialog.js";
 import { type Shared, SharedContext, useLoaded } from "./state.js";
 

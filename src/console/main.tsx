@@ -7,7 +7,7 @@ import "./style/frame.css";
 import "./style/content.css";
 import "./style/forms.css";
 import "./style/table.css";
-import "./style/orders.css";
+import "../shop/console/orders.css";
 
 showHiddenCharacters();
 // The page stands at …/console/: the API is beside it, below whatever path a proxy has put the node.

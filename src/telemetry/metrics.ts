@@ -1,11 +1,11 @@
 import { collectDefaultMetrics, Registry } from "prom-client";
+import { StockMetrics } from "../shop/api/inventory/stock-metrics.js";
 import { DrawMetrics } from "./draw-metrics.js";
 import { DrawOrigins } from "./draw-origins.js";
 import { measureEventLoopLag } from "./event-loop-lag.js";
 import { RangeMetrics } from "./range-metrics.js";
 import { ReplicaMetrics } from "./replica-metrics.js";
 import { RequestMetrics } from "./request-metrics.js";
-import { StockMetrics } from "./stock-metrics.js";
 import { StorageMetrics } from "./storage-metrics.js";
 
 /** All metrics of one node, in a registry of its own: two nodes in one process do not mix. */

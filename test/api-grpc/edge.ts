@@ -9,8 +9,8 @@ import type { InvariantViolation } from "../../src/assert.js";
 import { readStatusDetails, type StatusDetails } from "../../src/client/status-details.js";
 import { SequentialIDServiceClient } from "../../src/generated/sequentialid/sequential_id.js";
 import { NEWEST_LEVEL } from "../../src/machine/levels.js";
-import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 import { ownSigner } from "../api/own-signer.js";
+import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { ScriptedBackend } from "./scripted-backend.js";
 
 export interface Edge {

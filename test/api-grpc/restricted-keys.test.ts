@@ -2,9 +2,9 @@ import { Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-j
 import t, { type Test } from "tap";
 import { EventFeed } from "../../src/api/event-feed.js";
 import { services } from "../../src/api/grpc/grpc-server.js";
-import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 import { keyedEdge } from "../api/keyed-edge.js";
 import { ownSigner } from "../api/own-signer.js";
+import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startEdge } from "./edge.js";
 
 type Fields = Readonly<Record<string, unknown>>;

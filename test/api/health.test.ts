@@ -1,6 +1,6 @@
 import t from "tap";
 import { ApiKeys } from "../../src/access/api-keys.js";
-import { buildMetricsApp } from "../../src/api/inventory/metrics-app.js";
+import { buildMetricsApp } from "../../src/shop/api/inventory/metrics-app.js";
 import { createMetrics } from "../../src/telemetry/metrics.js";
 import { call, startEdge } from "./rest-edge.js";
 

@@ -11,8 +11,8 @@ import type { RestOptions } from "../../src/api/rest/edge.js";
 import { NEWEST_LEVEL } from "../../src/machine/levels.js";
 import { ScriptedBackend } from "../api-grpc/scripted-backend.js";
 import { root } from "../docs/page.js";
-import { LoneReplica, stockOf } from "./inventory/stock-edge.js";
-import { startServices } from "./orders/services.js";
+import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { startServices } from "../shop/api/orders/services.js";
 import { ownSigner } from "./own-signer.js";
 import { call, startEdge } from "./rest-edge.js";
 

@@ -3,12 +3,12 @@ import { pino } from "pino";
 import { Registry } from "prom-client";
 import t from "tap";
 import { ApiKeys } from "../../src/access/api-keys.js";
-import { TokenBuckets } from "../../src/api/orders/token-buckets.js";
 import { RefusalLog } from "../../src/api/refusal-log.js";
 import { RequestLog } from "../../src/api/request-log.js";
+import { TokenBuckets } from "../../src/shop/api/orders/token-buckets.js";
 import { RequestMetrics } from "../../src/telemetry/request-metrics.js";
-import { startStockEdge } from "./inventory/stock-edge.js";
-import { startServices } from "./orders/services.js";
+import { startStockEdge } from "../shop/api/inventory/stock-edge.js";
+import { startServices } from "../shop/api/orders/services.js";
 import { call, definition, startEdge } from "./rest-edge.js";
 
 /** Lines without comments, of metrics that are about requests. */

@@ -1,8 +1,8 @@
 import type { InjectOptions } from "fastify";
 import t, { type Test } from "tap";
-import { stockOf } from "./inventory/stock-edge.js";
+import { stockOf } from "../shop/api/inventory/stock-edge.js";
+import { startServices } from "../shop/api/orders/services.js";
 import { keyedEdge } from "./keyed-edge.js";
-import { startServices } from "./orders/services.js";
 import { type Answer, call } from "./rest-edge.js";
 
 interface Parameter {

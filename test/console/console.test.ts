@@ -3,7 +3,7 @@ import type { Page, Response } from "playwright-core";
 import t, { type Test } from "tap";
 import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/real-cluster.js";
 import { until } from "../cluster/waiting.js";
-import { centreWith, openStore } from "../node/lone-store.js";
+import { centreWith, openStore } from "../shop/backend/lone-store.js";
 import { noBrowser, openBrowser } from "./browser.js";
 
 /** With what the API answers meanwhile. */

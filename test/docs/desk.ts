@@ -7,10 +7,10 @@ import type { Test } from "tap";
 import { parse } from "yaml";
 import { localPorts } from "../../cluster/ports.js";
 import { domainBackend } from "../api/domain-backend.js";
-import { startStockEdge } from "../api/inventory/stock-edge.js";
-import { startServices } from "../api/orders/services.js";
 import { ADMIN, call, startEdge } from "../api/rest-edge.js";
 import { folioCluster, freeOffset } from "../cluster/folio-cluster.js";
+import { startStockEdge } from "../shop/api/inventory/stock-edge.js";
+import { startServices } from "../shop/api/orders/services.js";
 import { type Command, root } from "./page.js";
 
 const SAMPLES = "cluster/sequences.yaml";

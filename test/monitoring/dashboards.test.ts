@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { stringify } from "yaml";
-import { buildMetricsApp } from "../../src/api/inventory/metrics-app.js";
 import { FolioClient } from "../../src/client/index.js";
+import { buildMetricsApp } from "../../src/shop/api/inventory/metrics-app.js";
+import { StockMetrics } from "../../src/shop/api/inventory/stock-metrics.js";
 import { registerCertificateGauge } from "../../src/telemetry/certificate-gauge.js";
-import { StockMetrics } from "../../src/telemetry/stock-metrics.js";
-import { create, startStockEdge } from "../api/inventory/stock-edge.js";
 import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/real-cluster.js";
 import { until } from "../cluster/waiting.js";
+import { create, startStockEdge } from "../shop/api/inventory/stock-edge.js";
 import { MONITORING, noPrometheus, type Prometheus, promtool, startPrometheus, temporaryFolder } from "./prometheus.js";
 
 interface Dashboard {

@@ -2,10 +2,10 @@ import { credentials } from "@grpc/grpc-js";
 import fc from "fast-check";
 import t, { type Test } from "tap";
 import { type ChangeStockResponse, StockServiceClient } from "../../src/generated/stock/stock.js";
-import { startStockEdge, stockOf } from "../api/inventory/stock-edge.js";
 import { startEdge } from "../api-grpc/edge.js";
 import { until } from "../cluster/waiting.js";
-import { centreWith, openStore } from "./lone-store.js";
+import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { centreWith, openStore } from "../shop/backend/lone-store.js";
 
 interface Asked {
   readonly surface: "stock" | "list" | "grpc" | "store";

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Test } from "tap";
 import type { RestApp } from "../../src/api/rest/edge.js";
-import { startStockEdge, stockOf } from "../api/inventory/stock-edge.js";
-import { startServices } from "../api/orders/services.js";
 import { startEdge } from "../api/rest-edge.js";
+import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { startServices } from "../shop/api/orders/services.js";
 import { commandLineSurface } from "./command-line.js";
 import { goSurface } from "./go.js";
 import { httpSurface } from "./http.js";

@@ -1,6 +1,7 @@
 import { Server, type ServiceDefinition, type UntypedServiceImplementation } from "@grpc/grpc-js";
+import { stockRpcs } from "../../shop/api/grpc/stock-rpcs.js";
+import type { StockPort } from "../../shop/api/inventory/port.js";
 import { EventFeed } from "../event-feed.js";
-import type { StockPort } from "../inventory/port.js";
 import type { Backend, CheckpointSigner } from "../port.js";
 import { RequestLog, type RequestLogOptions } from "../request-log.js";
 import { DrawAnswers } from "../wire/answers.js";
@@ -14,7 +15,6 @@ import { RequestIds } from "./request-ids.js";
 import { sequenceRpcs } from "./sequence-rpcs.js";
 import { innerOptions, serverOptions } from "./server-options.js";
 import { ServingStatus } from "./serving-status.js";
-import { stockRpcs } from "./stock-rpcs.js";
 import { streaming } from "./streaming.js";
 import { type UnaryEdge, unary } from "./unary.js";
 

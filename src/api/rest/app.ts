@@ -1,9 +1,9 @@
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { EventTickets } from "../../access/event-tickets.js";
+import { ordersScope } from "../../shop/api/orders/rest-scope.js";
 import { PLAIN_CALLS } from "../calls.js";
 import { EDGE_COMMANDS } from "../commands.js";
 import { DrawActivity } from "../draw-activity.js";
-import { ordersScope } from "../orders/rest-scope.js";
 import { RecordExports } from "../record-pages.js";
 import { DrawAnswers } from "../wire/answers.js";
 import { controlAccess } from "./access-control.js";

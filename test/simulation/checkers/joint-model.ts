@@ -1,7 +1,7 @@
 import type { Change, Outcome } from "../../../src/generated/folio/inventory/v1/inventory.js";
-import type { StockCommand } from "../../../src/inventory/command.js";
-import { CHANGE_KNOWN_MS, KEYED_REQUEST_LEVEL } from "../../../src/inventory/keyed-request.js";
 import type { CommandContext } from "../../../src/machine/machine.js";
+import type { StockCommand } from "../../../src/shop/domain/inventory/command.js";
+import { CHANGE_KNOWN_MS, KEYED_REQUEST_LEVEL } from "../../../src/shop/domain/inventory/keyed-request.js";
 import type { Effect } from "./effect.js";
 import type { ReportViolation } from "./violation.js";
 

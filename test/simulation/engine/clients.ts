@@ -1,11 +1,11 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { INVENTORY_MACHINE_ID } from "../../../src/inventory/machine/inventory-machine.js";
 import { JOINT_LEVEL, type JointResults } from "../../../src/machine/joint-command.js";
 import type { Replica } from "../../../src/replica/replica.js";
 import type { Provenance } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/command-codec.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
+import { INVENTORY_MACHINE_ID } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { commandKindOf } from "../operations/catalogue.js";
 import { JOINT, PRODUCT_ID, productCreation, stockChange } from "../operations/joint.js";
 import { HOT } from "../operations/prefixes.js";

@@ -1,10 +1,10 @@
-import type { InventoryMachine } from "../../../src/inventory/machine/inventory-machine.js";
 import type { Machine } from "../../../src/machine/machine.js";
 import { mountMachines } from "../../../src/mounted-machines.js";
 import type { ReplicaObserver } from "../../../src/replica/ports.js";
 import { Replica } from "../../../src/replica/replica.js";
 import { SequenceQueries } from "../../../src/sequence/machine/queries.js";
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { LogStore } from "../../../src/storage/log-store.js";
 import type { Defer } from "../../../src/storage/memory-disk.js";
 import { openMemoryLogStore } from "../../../src/storage/memory-log-store.js";

@@ -1,10 +1,10 @@
 import { InvariantViolation } from "../../../src/assert.js";
-import type { InventoryMachine } from "../../../src/inventory/machine/inventory-machine.js";
 import { NEWEST_LEVEL } from "../../../src/machine/levels.js";
 import type { RaftCore } from "../../../src/raft/core.js";
 import type { NodeId } from "../../../src/raft/types.js";
 import type { Replica } from "../../../src/replica/replica.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries.js";
+import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { DiskRow } from "../../../src/storage/disk.js";
 import { StorageFailure } from "../../../src/storage/log-store.js";
 import { MemoryDisk } from "../../../src/storage/memory-disk.js";

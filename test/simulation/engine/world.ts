@@ -1,7 +1,7 @@
-import type { InventoryMachine } from "../../../src/inventory/machine/inventory-machine.js";
 import type { Configuration } from "../../../src/raft/types.js";
 import type { Replica } from "../../../src/replica/replica.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries.js";
+import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { DiskRow } from "../../../src/storage/disk.js";
 import type { MemoryDisk } from "../../../src/storage/memory-disk.js";
 import type { MemoryStateDisks } from "../../../src/storage/memory-state-disks.js";

@@ -1,5 +1,5 @@
-import { encodeCommand } from "../../../src/inventory/machine/inventory-machine.js";
-import type { Product } from "../../../src/inventory/state.js";
+import { encodeCommand } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
+import type { Product } from "../../../src/shop/domain/inventory/state.js";
 import type { OperationStep } from "../engine/plan.js";
 import { type CommandKind, NOWHERE } from "./operation-kind.js";
 

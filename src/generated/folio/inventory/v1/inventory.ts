@@ -4,7 +4,7 @@
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 
-/** What the log and the state store keep of stock (src/inventory). Numbers are safe integers, prices aside. */
+/** What the log and the state store keep of stock (src/shop/domain/inventory). Numbers are safe integers, prices aside. */
 
 export interface Command {
   author: Author | undefined;

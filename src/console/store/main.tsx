@@ -1,9 +1,0 @@
-import { render } from "preact";
-import { showHiddenCharacters } from "../visible-vnodes.js";
-import { StoreCalls } from "./calls.js";
-import { StoreApp } from "./store-app.js";
-import "../style/base.css";
-import "./store.css";
-
-showHiddenCharacters();
-render(<StoreApp calls={new StoreCalls(new URL("api/", location.href).href)} />, document.body);

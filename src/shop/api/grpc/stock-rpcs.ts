@@ -1,0 +1,220 @@
+import { Problem, type ProblemCode } from "../../../api/wire/problem.js";
+import type { CallContext, RpcsOf } from "../../../api/wire/rpc.js";
+import type { StockServiceService, Product as WireProduct } from "../../../generated/stock/stock.js";
+import type { StockCommand } from "../../domain/inventory/command.js";
+import type { Outcome } from "../../domain/inventory/outcome.js";
+import type { Product, StockEvent } from "../../domain/inventory/state.js";
+import { offsetProblem, type StockPort } from "../inventory/port.js";
+import {
+  allotmentsRequest,
+  batchRequest,
+  changeRequest,
+  creationRequest,
+  deletionRequest,
+  pageRequest,
+  productRequest,
+  settingRequest,
+  storeRequest,
+  watchRequest,
+} from "./stock-fields.js";
+
+/** As long as the port for stock remembers them. */
+const KEY_RETENTION_MS = 120_000;
+const PAGE_PRESET = 50;
+const EVENTS_PER_RESPONSE = 100;
+/** An empty response tells the caller that the node lives. */
+const QUIET_MS = 10_000;
+
+const PROBLEMS: ReadonlyMap<string, ProblemCode> = new Map([
+  ["version_conflict", "PRECONDITION_FAILED"],
+  ["product_not_found", "NOT_FOUND"],
+  ["invalid_idempotency_key", "IDEMPOTENCY_MISMATCH"],
+  ["unauthenticated", "UNAUTHENTICATED"],
+]);
+
+// Stock is no sequence: whoever is held to some reads it, and changes it as `requireFree` says.
+const readers = { access: "reader", isForHeld: true } as const;
+const drawers = { access: "drawer", isForHeld: true } as const;
+const operators = { access: "operator", isForHeld: true } as const;
+
+/** @throws Problem FORBIDDEN to whoever is held to some sequences: stock is none of them */
+function requireFree({ principal, isHeld }: CallContext["caller"]): void {
+  if (isHeld !== true) return;
+  const why = `the key of ${principal} is held to sequences or sites: it changes stock together with a number of theirs only`;
+  throw new Problem("FORBIDDEN", why);
+}
+
+/** The RPCs of stock.StockService. @param closing aborted when the node ends */
+export function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockServiceService> {
+  const items = itemsBy(stock);
+  return {
+    getProduct: {
+      ...readers,
+      run: async (request) => {
+        const { product_id: productId } = productRequest(request);
+        const product = await stock.product(productId);
+        if (product === undefined) throw new Problem("NOT_FOUND", `there is no product ${productId}`);
+        return productOf(product);
+      },
+    },
+    listProducts: {
+      ...readers,
+      run: async (request) => {
+        const { offset, limit } = pageRequest(request);
+        const { products, total } = await stock.products({ offset, limit: limit === 0 ? PAGE_PRESET : limit });
+        return { products: products.map(productOf), total: BigInt(total) };
+      },
+    },
+    changeStock: {
+      ...drawers,
+      run: async (request, { caller }) => {
+        const { change, store_id: storeId, number_sequence: sequence } = changeRequest(request);
+        if (sequence === "") requireFree(caller);
+        const value = { changes: [changeOf(change)], keyRetentionMs: KEY_RETENTION_MS };
+        const author = authorOf(caller, storeId);
+        const command = { author, body: { $case: "update", value } } as const;
+        const [outcome] = await stock.change(command, sequence === "" ? undefined : sequence, undefined, caller.keyId);
+        if (outcome === undefined) throw new Error("a change has an outcome");
+        const { refusal, detail, quantity, version, lastUpdated, documentNumber } = outcome;
+        if (refusal !== "") throw new Problem(PROBLEMS.get(refusal) ?? "CONFLICT", detail);
+        return {
+          available: BigInt(quantity),
+          version: BigInt(version),
+          lastUpdated: timeText(lastUpdated),
+          documentNumber,
+        };
+      },
+    },
+    changeStockBatch: {
+      ...drawers,
+      run: (request, context) => {
+        const { changes, store_id: storeId } = batchRequest(request);
+        const value = { changes: changes.map(changeOf), keyRetentionMs: KEY_RETENTION_MS };
+        const ids = changes.map(({ product_id: id }) => id);
+        return items(ids, { $case: "update", value }, context, storeId);
+      },
+    },
+    createProducts: {
+      ...operators,
+      run: (request, context) => {
+        const products = creationRequest(request).products.map(({ product_id: productId, ...product }) => ({
+          ...product,
+          productId,
+          version: 0,
+        }));
+        return items(idsOf(products), { $case: "create", value: { products } }, context);
+      },
+    },
+    setProducts: {
+      ...operators,
+      run: (request, context) => {
+        const products = settingRequest(request).products.map(({ product_id: productId, ...settings }) => ({
+          ...settings,
+          productId,
+        }));
+        return items(idsOf(products), { $case: "set", value: { products } }, context);
+      },
+    },
+    deleteProducts: {
+      ...operators,
+      run: (request, context) => {
+        const productIds = deletionRequest(request).product_ids;
+        return items(productIds, { $case: "delete", value: { productIds } }, context);
+      },
+    },
+    ...allotmentRpcs(stock),
+    watchStock: watchRpc(stock, closing),
+  };
+}
+
+/** Runs a command of several items, and tells what each came to. */
+function itemsBy(stock: StockPort) {
+  return async (ids: readonly string[], body: StockCommand["body"], { caller }: CallContext, storeId: string = "") => {
+    requireFree(caller);
+    const outcomes = await stock.change({ author: authorOf(caller, storeId), body });
+    const [first] = outcomes;
+    // Which is about the whole call.
+    if (first?.refusal === "unauthenticated") throw new Problem("UNAUTHENTICATED", first.detail);
+    return { items: outcomes.map((outcome, place) => itemOf(ids[place] ?? "", outcome)) };
+  };
+}
+
+function allotmentRpcs(stock: StockPort): Pick<RpcsOf<typeof StockServiceService>, "setAllotments" | "listAllotments"> {
+  return {
+    setAllotments: {
+      ...operators,
+      run: (request, context) => {
+        const allotments = allotmentsRequest(request).allotments.map(
+          ({ store_id: storeId, product_id: productId, quantity, force }) => ({ storeId, productId, quantity, force }),
+        );
+        return itemsBy(stock)(idsOf(allotments), { $case: "allot", value: { allotments } }, context);
+      },
+    },
+    listAllotments: {
+      ...operators,
+      run: async (request) => {
+        const shares = await stock.shares(storeRequest(request).store_id);
+        return { allotments: shares.map((share) => ({ ...share, quantity: BigInt(share.quantity), force: false })) };
+      },
+    },
+  };
+}
+
+function watchRpc(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockServiceService>["watchStock"] {
+  return {
+    ...readers,
+    stream: async function* (request, signal) {
+      let { offset } = watchRequest(request);
+      const ending = AbortSignal.any([signal, closing]);
+      while (!ending.aborted) {
+        const page = { offset, limit: EVENTS_PER_RESPONSE, waitMs: QUIET_MS, signal: ending };
+        const { events: found, end } = await stock.events(page);
+        const problem = offsetProblem(offset, end);
+        if (problem !== undefined) throw new Problem("CONFLICT", problem);
+        const events = found.map((event, place) => eventOf(event, offset + place));
+        offset += events.length;
+        yield { events, nextOffset: BigInt(offset) };
+      }
+      // Only the caller ends such a call in good order.
+      if (closing.aborted) throw new Problem("NOT_EXECUTED", "The node is shutting down: use another one.");
+    },
+  };
+}
+
+function authorOf({ principal, requestId, keyId }: CallContext["caller"], storeId: string) {
+  return { principal, storeId, requestId, keyId };
+}
+
+function idsOf(products: readonly { readonly productId: string }[]): string[] {
+  return products.map(({ productId }) => productId);
+}
+
+function changeOf(change: ReturnType<typeof changeRequest>["change"]) {
+  const { product_id: productId, delta, version, idempotency_key: idempotencyKey } = change;
+  return { productId, delta, version, idempotencyKey };
+}
+
+function itemOf(productId: string, { refusal, detail, quantity, version }: Outcome) {
+  return { productId, refusal, detail, available: BigInt(quantity), version: BigInt(version) };
+}
+
+function productOf(product: Product): WireProduct {
+  const { productId, name, available, price, version, lastUpdated, setAside } = product;
+  return {
+    productId,
+    name,
+    available: BigInt(available),
+    price,
+    version: BigInt(version),
+    lastUpdated: timeText(lastUpdated),
+    setAside: BigInt(setAside),
+  };
+}
+
+function eventOf({ kind, product, time, documentNumber }: StockEvent, offset: number) {
+  return { offset: BigInt(offset), kind, product: productOf(product), time: timeText(time), documentNumber };
+}
+
+function timeText(time: number): string {
+  return new Date(time).toISOString();
+}

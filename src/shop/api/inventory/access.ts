@@ -1,0 +1,87 @@
+import type { FastifyRequest } from "fastify";
+import { ApiKeys, type KeySettings } from "../../../access/api-keys.js";
+import type { ClusterCallers } from "../../../api/cluster-callers.js";
+import { CallFault } from "./fault.js";
+
+/** What callers of the old system send where nobody has chosen keys. */
+const PRESET_KEY = "demo";
+const ADMINISTRATORS_BEGIN_WITH = "admin-";
+
+/**
+ * Who may call: administrators' keys are none of the others. Without ADMIN_API_KEYS, keys in API_KEYS that begin with `admin-` are
+ * administrators'.
+ */
+export class StockAccess {
+  /** Of the settings; undefined: nobody has chosen any. */
+  readonly #chosen: ApiKeys | undefined;
+  readonly #preset = keysOf([PRESET_KEY]);
+  readonly #isClosed: () => boolean;
+  /** undefined: there are none. */
+  readonly #administrators: ApiKeys | undefined;
+
+  /** @param isClosed whether the cluster holds keys, so that nobody calls without one any more */
+  constructor({ clients, admins }: KeySettings, isClosed: () => boolean = () => false) {
+    this.#isClosed = isClosed;
+    this.#chosen = clients.length === 0 ? undefined : keysOf(clients);
+    const administrators = admins.length > 0 ? admins : clients.filter(isAdministrators);
+    this.#administrators = administrators.length === 0 ? undefined : keysOf(administrators);
+  }
+
+  /** @returns the caller's name @throws CallFault */
+  caller(key: string | undefined): string {
+    if (this.#chosen === undefined && this.#isClosed()) {
+      throw new CallFault(401, "unauthorized", "this call needs a key that the cluster holds, or one of API_KEYS");
+    }
+    const authorisation = (this.#chosen ?? this.#preset).authorise(key, "drawer");
+    if (authorisation.ok) return authorisation.principal;
+    throw new CallFault(401, "unauthorized", authorisation.refusal.detail);
+  }
+
+  /** Administrators read what they set. @returns the name of whoever reads @throws CallFault */
+  reader(key: string | undefined): string {
+    const administrator = key === undefined ? undefined : this.#administrators?.authorise(key, "drawer");
+    return administrator?.ok === true ? administrator.principal : this.caller(key);
+  }
+
+  /** @returns the administrator's name @throws CallFault */
+  administrator(key: string | undefined): string {
+    if (key === undefined || key === "") throw new CallFault(401, "unauthorized", "this call needs a key in X-API-Key");
+    const authorisation = this.#administrators?.authorise(key, "drawer");
+    if (authorisation?.ok === true) return authorisation.principal;
+    throw new CallFault(403, "forbidden", "this call needs an administrator's key");
+  }
+}
+
+export interface KnownCallers {
+  readonly access: StockAccess;
+  /** Whom the cluster knows besides; undefined: nobody. */
+  readonly callers?: ClusterCallers | undefined;
+}
+
+/**
+ * Says of a request who makes it: whoever the cluster knows, or a caller by the settings.
+ * @param otherwise the key of callers that send none
+ * @throws CallFault, and what ClusterCallers throws
+ */
+export async function recognise(
+  request: FastifyRequest,
+  { access, callers }: KnownCallers,
+  { needed, otherwise }: { readonly needed: "reader" | "drawer" | "operator"; readonly otherwise?: string | undefined },
+): Promise<void> {
+  const { authorization, "x-api-key": sent } = request.headers;
+  const key = typeof sent === "string" ? sent : otherwise;
+  const known = await callers?.find({ authorization, key }, needed);
+  request.keyId = known?.keyId;
+  const ask = { reader: "reader", drawer: "caller", operator: "administrator" } as const;
+  request.principal = known?.principal ?? access[ask[needed]](key);
+}
+
+type Keys = KeySettings["clients"];
+
+function isAdministrators(key: Keys[number]): boolean {
+  return (typeof key === "string" ? key : key.key).startsWith(ADMINISTRATORS_BEGIN_WITH);
+}
+
+function keysOf(clients: Keys): ApiKeys {
+  return new ApiKeys({ clients, admins: [] });
+}

@@ -1,0 +1,187 @@
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { RestApp } from "../../../api/rest/edge.js";
+import type { StockCommand } from "../../domain/inventory/command.js";
+import type { Outcome } from "../../domain/inventory/outcome.js";
+import { ANSWERS } from "./answer-schemas.js";
+import type { CallLimit } from "./call-limit.js";
+import { CallFault, type FaultDetail } from "./fault.js";
+import { refuseLostChanges } from "./lost-changes.js";
+import type { StockPort } from "./port.js";
+import { noteRefusal, sendJson, sendResults, shownAdministration, timeText } from "./replies.js";
+import {
+  type AllotmentBody,
+  allotmentsBody,
+  creationBody,
+  deleteBody,
+  type ProductBody,
+  settingsBody,
+  shareQuery,
+} from "./request-schemas.js";
+
+const LIMIT_ROUTES = "/v1/admin/rate-limit";
+
+/** What administrators do to products. */
+export function administrationRoutes(app: RestApp, stock: StockPort): void {
+  const route = (summary: string) => ({ summary, tags: ["administration"], response: ANSWERS.administration });
+  app.post(
+    "/v1/admin/products/create",
+    { schema: { ...route("Create products"), body: creationBody } },
+    async (request, reply) => {
+      const products = listOf(request.body.products, "products").map((product) => ({
+        productId: product.productId ?? "",
+        name: product.name ?? "",
+        available: product.available ?? 0,
+        price: product.price ?? 0,
+        version: product.initialVersion ?? product.version ?? 0,
+      }));
+      refuseFaults([...products.flatMap(productFaults), ...products.flatMap(nameFaults)]);
+      const command: StockCommand["body"] = { $case: "create", value: { products } };
+      return run(stock, command, {
+        request,
+        reply,
+        ids: products.map(({ productId }) => productId),
+        done: "Creations",
+      });
+    },
+  );
+  app.put(
+    "/v1/admin/products/set",
+    { schema: { ...route("Set fields of products"), body: settingsBody } },
+    async (request, reply) => {
+      const given = listOf(request.body.products, "products");
+      refuseFaults([...given.flatMap(productFaults), ...given.flatMap(emptyFaults)]);
+      await refuseLostChanges(given, ["setAside"], (productId) => stock.product(productId));
+      const products = given.map(({ productId = "", name, available, price, version }) => ({
+        ...{ productId, name, available, price, version },
+      }));
+      const command: StockCommand["body"] = { $case: "set", value: { products } };
+      return run(stock, command, { request, reply, ids: products.map(({ productId }) => productId), done: "Updates" });
+    },
+  );
+  app.delete(
+    "/v1/admin/products/delete",
+    { schema: { ...route("Delete products"), body: deleteBody } },
+    async (request, reply) => {
+      const productIds = listOf(request.body.productIds, "productIds");
+      refuseFaults(
+        productIds.flatMap((productId, place) => (productId === "" ? fault("productIds", place, "", "is empty") : [])),
+      );
+      const command: StockCommand["body"] = { $case: "delete", value: { productIds: [...productIds] } };
+      return run(stock, command, { request, reply, ids: productIds, done: "Deletions" });
+    },
+  );
+}
+
+/** What is set aside for stores. */
+export function allotmentRoutes(app: RestApp, stock: StockPort): void {
+  app.get(
+    "/v1/admin/allotments",
+    { schema: { summary: "What is set aside for stores", tags: ["administration"], querystring: shareQuery } },
+    async ({ query }, reply) => sendJson(reply, 200, { allotments: await stock.shares(query.storeId ?? "") }),
+  );
+  app.put(
+    "/v1/admin/allotments/set",
+    {
+      schema: {
+        summary: "Set stock aside for stores",
+        description: "A store sells its share also while it is cut off from the others. To ask again does no harm.",
+        tags: ["administration"],
+        body: allotmentsBody,
+        response: ANSWERS.administration,
+      },
+    },
+    async (request, reply) => {
+      const given = listOf(request.body.allotments, "allotments");
+      refuseFaults(given.flatMap(allotmentFaults));
+      const allotments = given.map(({ storeId = "", productId = "", quantity = 0, force = false }) => ({
+        ...{ storeId, productId, quantity, force },
+      }));
+      const ids = allotments.map(({ productId }) => productId);
+      return run(stock, { $case: "allot", value: { allotments } }, { request, reply, ids, done: "Updates" });
+    },
+  );
+}
+
+function allotmentFaults({ storeId = "", productId = "", quantity }: AllotmentBody, place: number): FaultDetail[] {
+  return [
+    ...(storeId === "" ? fault("allotments", place, "storeId", "is missing") : []),
+    ...(productId === "" ? fault("allotments", place, "productId", "is missing") : []),
+    ...(quantity === undefined || quantity < 0 ? fault("allotments", place, "quantity", "must be 0 or more") : []),
+  ];
+}
+
+async function run(
+  stock: StockPort,
+  body: StockCommand["body"],
+  answer: {
+    readonly request: FastifyRequest;
+    readonly reply: FastifyReply;
+    readonly ids: readonly string[];
+    /** As the summary names what succeeded and what failed. */
+    readonly done: string;
+  },
+): Promise<FastifyReply> {
+  const { request, reply, ids, done } = answer;
+  const { principal, id: requestId, keyId } = request;
+  const author = { principal, storeId: "", requestId, keyId };
+  const outcomes = await stock.change({ author, body });
+  noteRefusal(request, outcomes);
+  const succeeded = outcomes.filter(({ refusal }) => refusal === "").length;
+  const summary = {
+    totalRequests: outcomes.length,
+    [`successful${done}`]: succeeded,
+    [`failed${done}`]: outcomes.length - succeeded,
+  };
+  const shown = (outcome: Outcome, place: number) => shownAdministration(ids[place] ?? "", outcome);
+  return sendResults(reply, { results: outcomes, shown, behind: { summary } });
+}
+
+/** @throws CallFault */
+function listOf<Item>(list: readonly Item[] | undefined, name: string): readonly Item[] {
+  if (list !== undefined && list.length > 0) return list;
+  throw new CallFault(400, "invalid_request", `${name} must be a list with something in it`);
+}
+
+/** @throws CallFault */
+function refuseFaults(details: readonly FaultDetail[]): void {
+  if (details.length > 0) throw new CallFault(400, "validation_error", "nothing was changed", details);
+}
+
+function fault(list: string, place: number, field: string, issue: string): FaultDetail[] {
+  return [{ field: `${list}[${place}]${field && `.${field}`}`, issue }];
+}
+
+function productFaults({ productId = "", available = 0, price = 0 }: ProductBody, place: number): FaultDetail[] {
+  return [
+    ...(productId === "" ? fault("products", place, "productId", "is missing") : []),
+    ...(available < 0 ? fault("products", place, "available", "must be 0 or more") : []),
+    ...(price < 0 ? fault("products", place, "price", "must be 0 or more") : []),
+  ];
+}
+
+function nameFaults({ name }: ProductBody, place: number): FaultDetail[] {
+  return name === "" ? fault("products", place, "name", "is missing") : [];
+}
+
+function emptyFaults({ name, available, price }: ProductBody, place: number): FaultDetail[] {
+  const isEmpty = name === undefined && available === undefined && price === undefined;
+  return isEmpty ? fault("products", place, "", "has none of name, available and price") : [];
+}
+
+/** Whether calls are limited, and a new beginning. */
+export function limitRoutes(app: RestApp, limit: CallLimit | undefined): void {
+  const route = (summary: string) => ({ schema: { summary, tags: ["administration"], response: ANSWERS.limits } });
+  app.get(`${LIMIT_ROUTES}/status`, route("How calls are limited"), async (_request, reply) =>
+    sendJson(reply, 200, present(limit).status()),
+  );
+  app.post(`${LIMIT_ROUTES}/reset`, route("Count all calls anew"), async (_request, reply) => {
+    present(limit).reset();
+    return sendJson(reply, 200, { message: "all counts begin anew", timestamp: timeText(Date.now()) });
+  });
+}
+
+/** @throws CallFault */
+function present(limit: CallLimit | undefined): CallLimit {
+  if (limit !== undefined) return limit;
+  throw new CallFault(503, "rate_limiter_unavailable", "calls are not limited: RATE_LIMIT_ENABLED is false");
+}

@@ -1,0 +1,183 @@
+import type { FastifyRequest } from "fastify";
+import type { Logger } from "pino";
+import { type Door, describe, openTo } from "../../../api/port-app.js";
+import type { RefusalLog } from "../../../api/refusal-log.js";
+import { collectMethods } from "../../../api/rest/allowed-methods.js";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
+import { addressOf } from "../../../api/wire/callers.js";
+import { Problem } from "../../../api/wire/problem.js";
+import { InvariantViolation } from "../../../assert.js";
+import { speakEnvelopes } from "../orders/checked-answers.js";
+import { CallFault as EnvelopeFault, type FaultCode } from "../orders/envelope.js";
+import { type KnownCallers, recognise } from "./access.js";
+import { administrationRoutes, allotmentRoutes, limitRoutes } from "./administration-routes.js";
+import type { CallLimit } from "./call-limit.js";
+import { CallFault, faultOf } from "./fault.js";
+import { plainApp, refuseOtherMethods } from "./plain-app.js";
+import type { StockPort } from "./port.js";
+import { productRoutes } from "./product-routes.js";
+import { sendFault, sendJson } from "./replies.js";
+import type { StockMetrics } from "./stock-metrics.js";
+import { stockRoutes } from "./stock-routes.js";
+import { updateRoutes } from "./update-routes.js";
+
+export interface StockEdgeOptions extends Door, KnownCallers {
+  readonly stock: StockPort;
+  /** Whose pages may change something, besides this port's own; default: nobody's. */
+  readonly allowedOrigins?: readonly string[];
+  /** undefined: calls are not limited. */
+  readonly limit: CallLimit | undefined;
+  /** How long an update's key is remembered. */
+  readonly keyRetentionMs: number;
+  readonly version: string;
+  readonly logger: Pick<Logger, "error" | "info">;
+  /** Where refused changes are told; undefined: nowhere. */
+  readonly refusals?: RefusalLog | undefined;
+  readonly metrics?: Pick<StockMetrics, "answered">;
+  /** Ends the process: an invariant did not hold while a request was answered. */
+  readonly crash: (violation: InvariantViolation) => void;
+}
+
+declare module "fastify" {
+  interface FastifyRequest {
+    /** How many events it was given. */
+    eventsGiven: number;
+  }
+}
+
+const DRAIN_MS = 5000;
+const ADMINISTRATION = "/v1/admin/";
+
+/**
+ * Stock for callers of the system that Folio takes the place of: paths, fields, codes and headers are that one's. Binds no port; call
+ * `listenAt` on what it returns, and `close` to end it.
+ */
+export async function buildStockApp(options: StockEdgeOptions): Promise<RestApp> {
+  const { stock, limit, keyRetentionMs } = options;
+  const app = plainApp(options.logger);
+  answerFaults(app, options);
+  refuseForeignPages(app, namedPages(options.allowedOrigins ?? []));
+  const closing = new AbortController();
+  app.addHook("preClose", async () => closing.abort());
+  openTo(app, options, DRAIN_MS);
+  await describe(app, {
+    version: options.version,
+    title: "Folio: stock",
+    description: "Products with a quantity, a price and a version, and every change of them as an event.",
+    hasKeys: true,
+  });
+  app.get("/health", { schema: { summary: "Whether this port answers" } }, async (_request, reply) =>
+    sendJson(reply, 200, { status: "healthy" }),
+  );
+  const calls = collectMethods(app);
+  await app.register((api: RestApp, _options, done) => {
+    measure(api, options);
+    admit(api, options);
+    tellRefused(api, options);
+    productRoutes(api, stock, closing.signal);
+    updateRoutes(api, stock, keyRetentionMs);
+    administrationRoutes(api, stock);
+    allotmentRoutes(api, stock);
+    limitRoutes(api, limit);
+    done();
+  });
+  refuseOtherMethods(app, calls);
+  await app.register(ownCalls(options), { prefix: "/api/v1" });
+  return app;
+}
+
+const FAULT_CODES: Readonly<Record<number, FaultCode>> = {
+  401: "UNAUTHORIZED",
+  403: "FORBIDDEN",
+  429: "RATE_LIMIT_EXCEEDED",
+};
+
+/** What a node's own port answers about stock: `folio stock` needs not know which of them it talks to. */
+function ownCalls(options: StockEdgeOptions) {
+  return async (own: RestApp): Promise<void> => {
+    speakEnvelopes(own, options);
+    measure(own, options);
+    admit(own, options, (error) => {
+      const code = error instanceof CallFault ? FAULT_CODES[error.status] : undefined;
+      return code === undefined ? error : new EnvelopeFault(code, (error as CallFault).message);
+    });
+    tellRefused(own, options);
+    stockRoutes(own, options.stock);
+  };
+}
+
+/** First of all, so that refused calls count as well. */
+function measure(api: RestApp, { metrics, proxies }: StockEdgeOptions): void {
+  api.decorateRequest("eventsGiven", 0);
+  api.addHook("onResponse", (request, reply, done) => {
+    const { method, routeOptions, body, eventsGiven: events } = request;
+    const storeId = (body as { readonly storeId?: unknown } | undefined)?.storeId;
+    metrics?.answered({
+      method,
+      route: routeOptions.url ?? "",
+      status: reply.statusCode,
+      address: addressOf(request, proxies),
+      storeId: typeof storeId === "string" ? storeId : "",
+      events,
+      seconds: reply.elapsedTime / 1000,
+    });
+    done();
+  });
+}
+
+/** Whoever guesses keys has a count of its own: the right ones go on. */
+function admit(api: RestApp, options: StockEdgeOptions, asFault = (error: unknown) => error): void {
+  const { limit, proxies } = options;
+  api.decorateRequest("principal", "");
+  api.decorateRequest("keyId", undefined);
+  api.addHook("onRequest", async (request, reply) => {
+    const isAdministration = isForAdministrators(request);
+    const needed = isAdministration ? "operator" : request.method === "GET" ? "reader" : "drawer";
+    const call = { address: addressOf(request, proxies), isAdministration };
+    try {
+      const refusal = await recognise(request, options, { needed }).catch((error: unknown) => ({ error }));
+      limit?.spend({ ...call, isUnknown: refusal !== undefined }, reply);
+      if (refusal !== undefined) throw refusal.error;
+    } catch (error) {
+      throw asFault(error);
+    }
+  });
+}
+
+/** A key that ended while its change was on its way: the answer says so for each item, and the log once. */
+function tellRefused(api: RestApp, { refusals, proxies }: StockEdgeOptions): void {
+  api.decorateRequest("problem", undefined);
+  api.addHook("onResponse", (request, _reply, done) => {
+    const { problem } = request;
+    if (problem !== undefined) {
+      refusals?.answered(request, {
+        ...{ status: problem.status, code: "unauthorized", detail: problem.message },
+        ...{ role: isForAdministrators(request) ? "operator" : "drawer", caller: addressOf(request, proxies) },
+      });
+    }
+    done();
+  });
+}
+
+/** By the route: the same address can be written in many ways. */
+function isForAdministrators({ routeOptions }: FastifyRequest): boolean {
+  return routeOptions.config.access === "operator" || routeOptions.url?.startsWith(ADMINISTRATION) === true;
+}
+
+function answerFaults(app: RestApp, { logger, crash, refusals, proxies }: StockEdgeOptions): void {
+  app.setErrorHandler((error, request, reply) => {
+    if (error instanceof InvariantViolation) crash(error);
+    const isAdministration = isForAdministrators(request);
+    const fault = faultOf(error, isAdministration ? "invalid_request" : "bad_request");
+    const { principal, retryAfterSeconds = 0 } = error instanceof Problem ? error : {};
+    refusals?.answered(request, {
+      ...{ status: fault.status, code: fault.code, detail: fault.message, principal },
+      role: isAdministration ? "operator" : "drawer",
+      caller: addressOf(request, proxies),
+    });
+    if (fault.status === 500) logger.error({ err: error }, "a call for stock failed");
+    if (retryAfterSeconds > 0) reply.header("retry-after", String(retryAfterSeconds));
+    return sendFault(reply, fault);
+  });
+}

@@ -1,0 +1,209 @@
+import { randomUUID } from "node:crypto";
+import type { FastifyRequest } from "fastify";
+import { type Static, Type } from "typebox";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { untilClosed } from "../../../api/rest/waiting-caller.js";
+import { timeOf } from "../../../api/wire/audit-filter.js";
+import { idempotencyKeyOf } from "../../../api/wire/callers.js";
+import {
+  INSTANT_EXPECTED,
+  instantField,
+  nameField,
+  reasonField,
+  WAIT_SECONDS_MAX,
+} from "../../../api/wire/request-fields.js";
+import { withStrays } from "../../../api/wire/stray-fields.js";
+import type { PastChange } from "../../domain/inventory/history.js";
+import { CHANGE_KNOWN_MS } from "../../domain/inventory/keyed-request.js";
+import type { Outcome } from "../../domain/inventory/outcome.js";
+import { ANSWERS } from "../orders/answer-schemas.js";
+import { CallFault, type FaultCode, sendData } from "../orders/envelope.js";
+import { described, timeText, wholeText } from "../orders/field-schemas.js";
+import { pageQuery, windowOf } from "../orders/paging.js";
+import { authorOf, newProduct } from "../orders/product-routes.js";
+import { offsetProblem, type StockPort } from "./port.js";
+
+const { product_id: productId } = newProduct.properties;
+const whole = { minimum: -Number.MAX_SAFE_INTEGER, maximum: Number.MAX_SAFE_INTEGER };
+const storeId = (description: string) => Type.Optional(described(Type.String({ maxLength: 200 }), description));
+
+const changeBody = withStrays(
+  Type.Object(
+    {
+      product_id: productId,
+      pieces: Type.Optional(described(Type.Integer(whole), "a whole number: how many come, or below 0 how many leave")),
+      counted: Type.Optional(
+        described(Type.Integer({ ...whole, minimum: 0 }), "a whole number from 0 on: how many are available"),
+      ),
+      from_store: storeId("the store that the pieces come from; with to_store alone they were available to all"),
+      to_store: storeId("the store that gets the pieces; with from_store alone they become available to all"),
+      version: Type.Optional(
+        described(
+          Type.Integer({ ...whole, minimum: 1 }),
+          "the product's, as you saw it: nothing changes if it is another",
+        ),
+      ),
+      reason: Type.Optional(reasonField),
+      reference: Type.Optional({ ...nameField, description: "what it is for, such as the number of a delivery" }),
+      generated_by: Type.Optional({ ...nameField, description: "on whose behalf" }),
+      store_id: storeId("where it happened"),
+    },
+    { examples: [{ product_id: "SKU-001", pieces: 24, reference: "delivery 4711", generated_by: "Ada" }] },
+  ),
+  { instead: { quantity: "pieces", delta: "pieces", available: "counted", count: "counted", amount: "pieces" } },
+);
+type ChangeBody = Static<typeof changeBody>;
+
+const headers = Type.Object({
+  "idempotency-key": Type.Optional(
+    described(
+      Type.String({ minLength: 1, maxLength: 200 }),
+      "a text of 1 to 200 characters; the same again is the same change",
+    ),
+  ),
+});
+
+const instant = (description: string) =>
+  Type.Optional({ ...instantField, description: `${INSTANT_EXPECTED}: ${description}` });
+const historyQuery = withStrays(
+  Type.Object({
+    product_id: Type.Optional(productId),
+    from: instant("changes from then on"),
+    to: instant("changes before then"),
+    page_size: pageQuery.page_size,
+    cursor: Type.Optional(wholeText("next_cursor of an answer's meta")),
+    after: Type.Optional(wholeText("the id of a change: those that came after it, oldest first, instead of a page")),
+    wait_seconds: Type.Optional(wholeText(`with after, how long to wait for one: 0 to ${WAIT_SECONDS_MAX}`)),
+  }),
+  { instead: { limit: "page_size", per_page: "page_size", before: "cursor", page: "cursor", since: "from" } },
+);
+
+/** What happens to stock: who changed it, when and why. */
+export function changeRoutes(app: RestApp, stock: StockPort): void {
+  const closing = new AbortController();
+  app.addHook("preClose", async () => closing.abort());
+  app.get(
+    "/stock/changes",
+    {
+      config: { access: "reader", isForHeld: true },
+      schema: {
+        operationId: "listStockChanges",
+        tags: ["orders"],
+        summary: "Who changed stock, when and why, newest first",
+        querystring: historyQuery,
+        response: ANSWERS.stockChanges,
+      },
+    },
+    async ({ query }, reply) => {
+      const { limit } = windowOf({ ...(query.page_size === undefined ? {} : { page_size: query.page_size }) });
+      if (query.after !== undefined) {
+        const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
+        // Until the next request the socket may be silent for that much longer.
+        reply.raw.setTimeout?.(app.server.timeout + waitMs, () => reply.raw.destroy());
+        const signal = AbortSignal.any([closing.signal, untilClosed(reply)]);
+        return sendData(reply, 200, await changesAfter(stock, query, { limit, waitMs, signal }));
+      }
+      const { changes, next } = await stock.history({
+        productId: query.product_id,
+        before: Number(query.cursor ?? Number.MAX_SAFE_INTEGER),
+        from: query.from === undefined ? 0 : timeOf("from", query.from),
+        to: query.to === undefined ? Number.POSITIVE_INFINITY : timeOf("to", query.to),
+        limit,
+      });
+      const meta = { page_size: limit, ...(next === undefined ? {} : { next_cursor: String(next) }) };
+      return sendData(reply, 200, changes.map(shownChange), meta);
+    },
+  );
+  app.post(
+    "/stock/changes",
+    {
+      config: { access: "drawer", isForHeld: true },
+      schema: {
+        operationId: "changeStock",
+        tags: ["orders"],
+        summary: "Top up, take out, count or move the pieces of a product",
+        headers,
+        body: changeBody,
+        response: ANSWERS.stockChanged,
+      },
+    },
+    async (request, reply) => {
+      const outcome = await changeStock(stock, request);
+      const { quantity: available, version, difference, lastUpdated } = outcome;
+      const counted = difference === undefined ? {} : { pieces: difference };
+      const product = { product_id: request.body.product_id, available, version, updated_at: timeText(lastUpdated) };
+      return sendData(reply, 200, { ...product, ...counted });
+    },
+  );
+}
+
+async function changesAfter(
+  stock: StockPort,
+  { after, product_id: id }: Static<typeof historyQuery>,
+  page: Omit<Parameters<StockPort["events"]>[0], "offset">,
+): Promise<readonly object[]> {
+  const offset = Number(after) + 1;
+  const { events, end } = await stock.events({ ...page, offset });
+  const problem = offsetProblem(offset, end);
+  if (problem !== undefined) throw new CallFault("BAD_REQUEST", problem);
+  const changes = events.map((event, place) => ({ ...event, offset: offset + place }));
+  return changes.filter(({ product }) => id === undefined || product.productId === id).map(shownChange);
+}
+
+const CODES: Readonly<Record<string, FaultCode>> = {
+  product_not_found: "NOT_FOUND",
+  version_conflict: "PRECONDITION_FAILED",
+  unauthenticated: "UNAUTHORIZED",
+  invalid_request: "VALIDATION_ERROR",
+};
+
+/** @throws CallFault */
+async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: ChangeBody }>): Promise<Outcome> {
+  const { body } = request;
+  const { pieces = 0, counted, from_store: fromStore, to_store: toStore, version } = body;
+  const isTransfer = (fromStore ?? toStore) !== undefined;
+  if ((body.pieces === undefined) === (counted === undefined) || (isTransfer && pieces < 1)) {
+    const expected = isTransfer ? "pieces, from 1 on, to be moved between stores" : "either pieces or counted";
+    throw new CallFault("VALIDATION_ERROR", `expected ${expected}`);
+  }
+  if (isTransfer && (fromStore ?? "") === (toStore ?? "")) {
+    throw new CallFault("VALIDATION_ERROR", "to_store: expected another store than from_store");
+  }
+  const change = {
+    ...{ productId: body.product_id, delta: pieces, version: version ?? 0, anyVersion: version === undefined, counted },
+    ...(isTransfer ? { transfer: { fromStore: fromStore ?? "", toStore: toStore ?? "" } } : {}),
+    idempotencyKey: idempotencyKeyOf(request) ?? randomUUID(),
+  };
+  const { reason = "", reference = "", generated_by: generatedBy = "", store_id: store = "" } = body;
+  const [outcome] = await stock.change({
+    ...{ author: { ...authorOf(request), storeId: store }, reason, reference, generatedBy },
+    body: { $case: "update", value: { changes: [change], keyRetentionMs: CHANGE_KNOWN_MS } },
+  });
+  if (outcome === undefined) throw new Error("a change has an outcome");
+  if (outcome.refusal !== "") throw new CallFault(CODES[outcome.refusal] ?? "CONFLICT", outcome.detail);
+  return outcome;
+}
+
+/** What a change was that an earlier version of the cluster kept. */
+const EARLIER_KINDS = { product_created: "created", product_deleted: "deleted" } as const;
+
+function shownChange({ offset, kind, time, product, documentNumber, movement }: PastChange): object {
+  const { principal = "", generatedBy = "", storeId: store = "", reference = "", reason = "" } = movement ?? {};
+  return {
+    id: offset,
+    time: timeText(time),
+    product_id: product.productId,
+    kind: movement?.kind ?? Reflect.get(EARLIER_KINDS, kind) ?? "changed",
+    pieces: movement?.available ?? null,
+    set_aside: movement?.setAside ?? null,
+    available: product.available,
+    ...{
+      by: principal,
+      generated_by: generatedBy,
+      store_id: store,
+      reference,
+      reason,
+      document_number: documentNumber,
+    },
+  };
+}

@@ -1,0 +1,19 @@
+import type { Registry } from "prom-client";
+import type { ApiKeys } from "../../../access/api-keys.js";
+import { type Door, openTo } from "../../../api/port-app.js";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { letMonitors } from "../../../api/rest/monitoring-access.js";
+import { plainApp } from "./plain-app.js";
+
+const DRAIN_MS = 1000;
+
+/** /metrics on a port of its own, where those who read them by their old names look. Binds no port. */
+export function buildMetricsApp(registry: Registry, door: Door | undefined, monitors: ApiKeys | undefined): RestApp {
+  const app = plainApp();
+  openTo(app, door ?? {}, DRAIN_MS);
+  const onRequest = letMonitors(monitors);
+  app.get("/metrics", { onRequest }, async (_request, reply) =>
+    reply.type(registry.contentType).send(await registry.metrics()),
+  );
+  return app;
+}

@@ -1,0 +1,97 @@
+import { type Static, Type } from "typebox";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { reasonField } from "../../../api/wire/request-fields.js";
+import { withStrays } from "../../../api/wire/stray-fields.js";
+import type { StockCommand } from "../../domain/inventory/command.js";
+import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
+import { ANSWERS } from "../orders/answer-schemas.js";
+import { CallFault, sendData } from "../orders/envelope.js";
+import { described } from "../orders/field-schemas.js";
+import { asNew, authorOf, changeOf, newProduct } from "../orders/product-routes.js";
+import type { StockPort } from "./port.js";
+
+const ITEMS_MAX = 100;
+const LIST_BYTES_MAX = 1024 * 1024;
+
+const { product_id: ownId, ...fields } = newProduct.properties;
+const listedProduct = withStrays(
+  Type.Object({
+    product_id: ownId,
+    ...Type.Partial(Type.Object(fields)).properties,
+    version: Type.Optional(
+      described(
+        Type.Integer({ minimum: 1, maximum: INITIAL_VERSION_MAX }),
+        "a whole number from 1 on: a product that is there is changed only if it still has this version",
+      ),
+    ),
+    set_aside: Type.Optional(
+      described(
+        Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
+        "a whole number from 0 on: of a new product these are available to all",
+      ),
+    ),
+  }),
+  { instead: { quantity: "available", stock: "available" }, sentBack: ["updated_at"] },
+);
+const productList = Type.Object(
+  {
+    products: described(Type.Array(listedProduct, { minItems: 1, maxItems: ITEMS_MAX }), `1 to ${ITEMS_MAX} products`),
+    update: Type.Optional(
+      described(
+        Type.Boolean(),
+        "true: products that are there get the fields that are sent; otherwise they stay as they are",
+      ),
+    ),
+    reason: Type.Optional(reasonField),
+  },
+  { examples: [{ products: [{ product_id: "SKU-001", price: 44.9, reorder_level: 5 }], update: true }] },
+);
+type ListedProduct = Static<typeof listedProduct>;
+
+/** Lists of products, as files have them. */
+export function productListRoute(app: RestApp, stock: StockPort): void {
+  app.put(
+    "/products",
+    {
+      config: { access: "operator", isForHeld: true },
+      bodyLimit: LIST_BYTES_MAX,
+      schema: {
+        operationId: "putProducts",
+        tags: ["orders"],
+        summary: "Create products, or change those that are there",
+        body: productList,
+        description: "Each product is on its own: the answer says what became of it.",
+        response: ANSWERS.productsPut,
+      },
+    },
+    async (request, reply) => sendData(reply, 200, await putProducts(stock, request.body, authorOf(request))),
+  );
+}
+
+async function putProducts(
+  stock: StockPort,
+  { products, update = false, reason }: Static<typeof productList>,
+  author: ReturnType<typeof authorOf>,
+): Promise<readonly object[]> {
+  const told = { author, ...(reason === undefined ? {} : { reason }) };
+  const known = await Promise.all(products.map(({ product_id: id }) => stock.product(id)));
+  const there = products.filter((_, place) => known[place] !== undefined);
+  const absent = products.filter((_, place) => known[place] === undefined);
+  const results = new Map<ListedProduct, object>(there.map((product) => [product, { result: "kept" }]));
+  const run = async (items: readonly ListedProduct[], result: string, body: StockCommand["body"]) => {
+    if (items.length === 0) return;
+    const outcomes = await stock.change({ ...told, body });
+    if (outcomes[0]?.refusal === "unauthenticated") throw new CallFault("UNAUTHORIZED", outcomes[0].detail);
+    for (const [place, item] of items.entries()) {
+      const { refusal = "", detail = "" } = outcomes[place] ?? {};
+      results.set(item, refusal === "" ? { result } : { result: "refused", message: detail });
+    }
+  };
+  const created = absent.map(({ set_aside: ofStores = 0, ...product }) => {
+    const { available, ...fields } = asNew(product);
+    return { ...changeOf(product), ...fields, available: available + ofStores };
+  });
+  await run(absent, "created", { $case: "create", value: { products: created } });
+  if (update) await run(there, "changed", { $case: "set", value: { products: there.map(changeOf) } });
+  return products.map((product) => ({ product_id: product.product_id, ...results.get(product) }));
+}

@@ -1,0 +1,74 @@
+import type { RestApp } from "../../../api/rest/edge.js";
+import { ANSWERS } from "./answer-schemas.js";
+import { CallFault } from "./fault.js";
+import { END_OF_EVENTS, offsetProblem, type StockPort } from "./port.js";
+import { wholeNumber, within } from "./query-numbers.js";
+import { sendJson, shownEvent, shownProduct } from "./replies.js";
+import { eventQuery, pageQuery } from "./request-schemas.js";
+
+const PAGE = { least: 1, most: Number.MAX_SAFE_INTEGER, preset: 50 } as const;
+const PAGE_MAX = 200;
+const EVENTS = { least: 1, most: 1000, preset: 100 } as const;
+const WAIT_SECONDS = { least: 0, most: 60, preset: 0 } as const;
+
+/** Bad values of the query fall back. */
+export async function pageOf(
+  query: { readonly offset?: string; readonly limit?: string },
+  read: StockPort["products"],
+): Promise<object> {
+  const offset = within(query.offset, { least: 0, most: Number.MAX_SAFE_INTEGER, preset: 0 });
+  const limit = Math.min(PAGE_MAX, within(query.limit, PAGE));
+  const { products, total } = await read({ offset, limit });
+  const pagination = { offset, limit, total_count: total, has_more: offset + products.length < total };
+  return { products: products.map(shownProduct), pagination };
+}
+
+/** Looking at products, and following what changes. */
+export function productRoutes(app: RestApp, stock: StockPort, closing: AbortSignal): void {
+  app.get(
+    "/v1/inventory",
+    { schema: { summary: "Products, by id", querystring: pageQuery, response: ANSWERS.page } },
+    async ({ query }, reply) => sendJson(reply, 200, await pageOf(query, (page) => stock.products(page))),
+  );
+  app.get<{ Params: { productId: string } }>(
+    "/v1/inventory/:productId",
+    { schema: { summary: "One product", response: ANSWERS.product } },
+    async ({ params: { productId } }, reply) => {
+      const product = await stock.product(productId);
+      if (product === undefined) throw new CallFault(404, "not_found", `product not found: ${productId}`);
+      return sendJson(reply, 200, shownProduct(product));
+    },
+  );
+  app.get(
+    "/v1/inventory/events",
+    {
+      schema: {
+        summary: "What changed, from an offset on",
+        description: "Offsets are consecutive. With nothing to give, the answer waits for the next event, if asked to.",
+        querystring: eventQuery,
+        response: ANSWERS.events,
+      },
+    },
+    async (request, reply) => {
+      const { query } = request;
+      const asked = wholeNumber(query.offset);
+      if (asked === undefined) throw new CallFault(400, "EVENTS_ERROR", "offset is required, and a whole number");
+      const offset = Math.max(0, asked);
+      const waitMs = within(query.wait, WAIT_SECONDS) * 1000;
+      const page = await stock.events({ offset, limit: within(query.limit, EVENTS), waitMs, signal: closing });
+      const problem = offset === END_OF_EVENTS ? undefined : offsetProblem(offset, page.end);
+      // Stores of the old system take their products anew.
+      if (problem !== undefined) throw new CallFault(410, "EVENTS_ERROR", problem);
+      const events = page.events.map((event, place) => shownEvent(event, offset + place));
+      request.eventsGiven = events.length;
+      const isEmpty = events.length === 0;
+      return sendJson(reply, 200, {
+        events: isEmpty ? null : events,
+        nextOffset: isEmpty ? page.end : offset + events.length,
+        // Also at the last event: whoever goes on asks once more, and waits.
+        hasMore: !isEmpty,
+        count: events.length,
+      });
+    },
+  );
+}

@@ -1,0 +1,121 @@
+import { Readable } from "node:stream";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { ownTurn } from "../../../api/long-work.js";
+import { Problem } from "../../../api/wire/problem.js";
+import type { Outcome } from "../../domain/inventory/outcome.js";
+import type { Product, StockEvent } from "../../domain/inventory/state.js";
+import type { CallFault } from "./fault.js";
+
+export const JSON_TYPE = "application/json";
+
+/** Callers search the text for `"version":` with digits right behind it: it is compact, in this order, and ends a line. */
+export function sendJson(reply: FastifyReply, status: number, body: object): FastifyReply {
+  return reply
+    .code(status)
+    .header("content-type", JSON_TYPE)
+    .send(`${JSON.stringify(body)}\n`);
+}
+
+/** Of a list, written at once. */
+const RESULTS_PER_SLICE = 500;
+
+interface ResultList<Result> {
+  /** What stands before the results, and behind them. */
+  readonly before?: object;
+  readonly behind: object;
+  readonly results: readonly Result[];
+  readonly shown: (result: Result, place: number) => object;
+}
+
+/** As `sendJson`, with a list of any length: other calls go on while it is written. */
+export async function sendResults<Result>(
+  reply: FastifyReply,
+  { before = {}, behind, results, shown }: ResultList<Result>,
+): Promise<FastifyReply> {
+  const written = [Buffer.from(JSON.stringify({ ...before, results: [] }).slice(0, -"]}".length))];
+  for (let from = 0; from < results.length; from += RESULTS_PER_SLICE) {
+    if (from > 0) await ownTurn();
+    const slice = results.slice(from, from + RESULTS_PER_SLICE).map((result, place) => shown(result, from + place));
+    written.push(Buffer.from(`${from === 0 ? "" : ","}${JSON.stringify(slice).slice(1, -1)}`));
+  }
+  written.push(Buffer.from(`],${JSON.stringify(behind).slice(1)}\n`));
+  reply.code(200).header("content-type", JSON_TYPE);
+  if (results.length <= RESULTS_PER_SLICE) return reply.send(Buffer.concat(written));
+  // Memory for all of it at once takes longer to get than the answer to write.
+  const length = written.reduce((sum, piece) => sum + piece.length, 0);
+  return reply.header("content-length", length).send(Readable.from(written, { objectMode: false }));
+}
+
+export function sendFault(reply: FastifyReply, { status, code, message, details }: CallFault): FastifyReply {
+  return sendJson(reply, status, { code, message, ...(details.length === 0 ? {} : { details }) });
+}
+
+/** Remembers for the log that nothing was carried out, because of who sent it. */
+export function noteRefusal(request: FastifyRequest, [first]: readonly Outcome[]): void {
+  if (first?.refusal === "unauthenticated") request.problem = new Problem("UNAUTHENTICATED", first.detail);
+}
+
+export function shownProduct(product: Product): object {
+  const { productId, name, available, version, lastUpdated, price, setAside } = product;
+  const shown = { productId, name, available, version, lastUpdated: timeText(lastUpdated), price };
+  return setAside === 0 ? shown : { ...shown, setAside };
+}
+
+export function shownEvent({ kind, product, time, documentNumber }: StockEvent, offset: number): object {
+  return {
+    offset,
+    timestamp: timeText(time),
+    eventType: kind,
+    productId: product.productId,
+    data: shownProduct(product),
+    version: product.version,
+    ...(documentNumber === "" ? {} : { documentNumber }),
+  };
+}
+
+interface ShownOutcome {
+  readonly productId: string;
+  readonly newQuantity: number;
+  readonly newVersion: number;
+  readonly applied: boolean;
+  readonly lastUpdated: string;
+  readonly documentNumber: string;
+  readonly errorType: string;
+  readonly errorMessage: string;
+}
+
+function outcomeFields(productId: string, outcome: Outcome): ShownOutcome {
+  const { refusal, detail, quantity, version, lastUpdated, documentNumber } = outcome;
+  return {
+    productId,
+    newQuantity: quantity,
+    newVersion: version,
+    applied: refusal === "",
+    lastUpdated: lastUpdated === 0 ? "" : timeText(lastUpdated),
+    documentNumber,
+    errorType: refusal,
+    errorMessage: detail,
+  };
+}
+
+/** Of a single update: whatever is empty, 0 or false is left out. */
+export function shownUpdate(productId: string, outcome: Outcome): object {
+  const fields = Object.entries(outcomeFields(productId, outcome));
+  return Object.fromEntries(fields.filter(([, value]) => value !== "" && value !== 0 && value !== false));
+}
+
+/** Of a batch: the first five are always there. */
+export function shownBatchItem(productId: string, outcome: Outcome): object {
+  const { documentNumber: _none, errorType, errorMessage, ...item } = outcomeFields(productId, outcome);
+  return errorType === "" ? item : { ...item, errorType, errorMessage };
+}
+
+export function shownAdministration(productId: string, { refusal, detail, version, lastUpdated }: Outcome): object {
+  if (refusal !== "") return { productId, success: false, errorType: refusal, errorMessage: detail };
+  return { productId, success: true, newVersion: version, lastUpdated: timeText(lastUpdated) };
+}
+
+/** RFC 3339 with its zone. */
+export function timeText(time: number): string {
+  return new Date(time).toISOString();
+}

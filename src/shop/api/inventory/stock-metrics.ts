@@ -1,0 +1,119 @@
+import { STATUS_CODES } from "node:http";
+import { BlockList, isIP } from "node:net";
+import { Counter, Histogram, type Registry } from "prom-client";
+import { DURATION_BUCKETS_SECONDS } from "../../../telemetry/draw-metrics.js";
+
+/** A call of the port for stock that was answered. */
+export interface StockCall {
+  readonly method: string;
+  /** As it is declared, such as /v1/inventory/:productId. */
+  readonly route: string;
+  readonly status: number;
+  /** Whence it came. */
+  readonly address: string;
+  /** As the caller says. */
+  readonly storeId: string;
+  /** How many it was given. */
+  readonly events: number;
+  readonly seconds: number;
+}
+
+/** Callers choose both: beyond so many values of each, the next ones are counted together. */
+const VALUES_MAX = 100;
+const OTHER = "other";
+
+const PRIVATE = new BlockList();
+for (const [network, bits] of [
+  ["10.0.0.0", 8],
+  ["172.16.0.0", 12],
+  ["192.168.0.0", 16],
+  ["169.254.0.0", 16],
+] as const) {
+  PRIVATE.addSubnet(network, bits);
+}
+PRIVATE.addSubnet("fc00::", 7, "ipv6");
+PRIVATE.addSubnet("fe80::", 10, "ipv6");
+const LOOPBACK = new BlockList();
+LOOPBACK.addSubnet("127.0.0.0", 8);
+LOOPBACK.addAddress("::1", "ipv6");
+
+const QUERIES: ReadonlyMap<string, string> = new Map([
+  ["/v1/inventory", "list_products"],
+  ["/v1/inventory/:productId", "get_product"],
+]);
+
+/** Calls for stock by the names that dashboards of the old system read. */
+export class StockMetrics {
+  readonly #requests: Counter;
+  readonly #errors: Counter;
+  readonly #duration: Histogram;
+  readonly #updates: Counter;
+  readonly #queries: Counter;
+  readonly #events: Counter;
+  readonly #addresses = new Set<string>();
+  readonly #stores = new Set<string>();
+
+  constructor(registry: Registry) {
+    const registers = [registry];
+    const client = ["client_ip", "client_ip_type"];
+    const call = ["method", "endpoint", "status_code", "client_ip_type"];
+    const counter = (name: string, help: string, labelNames: string[]) =>
+      new Counter({ name, help, labelNames, registers });
+    this.#requests = counter("inventory_api_requests_total", "Calls for stock that succeeded.", [...call, "client_ip"]);
+    this.#errors = counter("inventory_api_errors_total", "Calls for stock that were refused or failed.", [
+      ...call,
+      "client_ip",
+      "error_type",
+    ]);
+    this.#duration = new Histogram({
+      name: "inventory_api_request_duration_seconds",
+      help: "From the first byte of a call for stock to the last of its answer.",
+      labelNames: call,
+      buckets: [...DURATION_BUCKETS_SECONDS],
+      registers,
+    });
+    this.#updates = counter("inventory_updates_total", "Calls that changed quantities.", ["store_id", ...client]);
+    this.#queries = counter("inventory_products_queried_total", "Calls that looked at products.", [
+      "operation",
+      ...client,
+    ]);
+    this.#events = counter("inventory_events_retrieved_total", "Events that were given out.", client);
+  }
+
+  answered({ method, route, status, address, storeId, events, seconds }: StockCall): void {
+    const client_ip = known(this.#addresses, address);
+    const client_ip_type = kindOf(address);
+    const endpoint = route.replace(/:(\w+)/g, "{$1}");
+    const call = { method, endpoint, status_code: String(status), client_ip_type };
+    this.#duration.observe(call, seconds);
+    if (status >= 400) {
+      const error_type = (STATUS_CODES[status] ?? OTHER).toLowerCase().replaceAll(" ", "_");
+      this.#errors.inc({ ...call, client_ip, error_type });
+      return;
+    }
+    this.#requests.inc({ ...call, client_ip });
+    const client = { client_ip, client_ip_type };
+    const operation = method === "GET" ? QUERIES.get(route) : undefined;
+    if (operation !== undefined) this.#queries.inc({ ...client, operation });
+    if (method === "POST" && route === "/v1/inventory/updates") {
+      this.#updates.inc({ ...client, store_id: known(this.#stores, storeId) });
+    }
+    if (events > 0) this.#events.inc(client, events);
+  }
+}
+
+function known(values: Set<string>, value: string): string {
+  if (values.has(value)) return value;
+  if (values.size >= VALUES_MAX) return OTHER;
+  values.add(value);
+  return value;
+}
+
+function kindOf(address: string): string {
+  const plain = address.replace(/^::ffff:(?=\d+\.)/i, "");
+  const version = isIP(plain);
+  if (version === 0) return plain === "" ? "unknown" : "invalid";
+  const family = version === 6 ? "ipv6" : "ipv4";
+  if (LOOPBACK.check(plain, family)) return "localhost";
+  return PRIVATE.check(plain, family) ? "internal" : "external";
+}

@@ -1,0 +1,93 @@
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Logger } from "pino";
+import { type Door, describe, openTo } from "../../../api/port-app.js";
+import { collectMethods } from "../../../api/rest/allowed-methods.js";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
+import { InvariantViolation } from "../../../assert.js";
+import { type KnownCallers, recognise } from "./access.js";
+import { type CallFault, faultOf } from "./fault.js";
+import { plainApp, refuseOtherMethods } from "./plain-app.js";
+import { sendJson, timeText } from "./replies.js";
+import { storePage } from "./store-page.js";
+import type { StorePort } from "./store-port.js";
+import { StoreFault, storeRoutes } from "./store-routes.js";
+
+export interface StoreEdgeOptions extends Door, KnownCallers {
+  readonly store: StorePort;
+  /** Whose pages may change something, besides the store's own; default: nobody's. */
+  readonly allowedOrigins?: readonly string[];
+  readonly version: string;
+  readonly logger: Pick<Logger, "error" | "info">;
+  /** With the store's page, whose calls are below /api. */
+  readonly hasPage: boolean;
+  /** Ends the process: an invariant did not hold while a request was answered. */
+  readonly crash: (violation: InvariantViolation) => void;
+}
+
+const DRAIN_MS = 5000;
+const PAGE_CALLS = "/api";
+/** No secret: what the old system's page was built with, and good where nobody has chosen keys. */
+const PAGE_KEY = "demo";
+
+/** A store for its old callers. Binds no port; call `listenAt` on what it returns, and `close` to end it. */
+export async function buildStoreApp(options: StoreEdgeOptions): Promise<RestApp> {
+  const { store, version, hasPage } = options;
+  const app = plainApp(options.logger);
+  answerFaults(app, options);
+  openTo(app, options, DRAIN_MS);
+  refuseForeignPages(app, namedPages(options.allowedOrigins ?? []));
+  if (hasPage) storePage(app);
+  else await document(app, version);
+  app.get("/health", { schema: { summary: "Whether the store hears from the cluster" } }, async (_request, reply) => {
+    const { storeId, isConnected } = store.standing();
+    const status = isConnected ? "healthy" : "unhealthy";
+    const service = `store-${storeId}-api`;
+    return sendJson(reply, isConnected ? 200 : 503, { status, service, version, timestamp: timeText(Date.now()) });
+  });
+  const calls = collectMethods(app);
+  for (const prefix of hasPage ? ["/v1/store", PAGE_CALLS] : ["/v1/store"]) {
+    await app.register(
+      (api: RestApp, _options, done) => {
+        admit(api, options, prefix === PAGE_CALLS ? PAGE_KEY : undefined);
+        storeRoutes(api, store);
+        done();
+      },
+      { prefix },
+    );
+  }
+  refuseOtherMethods(app, calls);
+  return app;
+}
+
+async function document(app: RestApp, version: string): Promise<void> {
+  await describe(app, {
+    version,
+    title: "Folio: a store",
+    description: "The stock as one store has it, and its sales, also while the store is cut off from the others.",
+    hasKeys: true,
+  });
+}
+
+/** @param otherwise the key of callers that send none */
+function admit(api: RestApp, options: StoreEdgeOptions, otherwise: string | undefined): void {
+  api.decorateRequest("principal", "");
+  api.decorateRequest("keyId", undefined);
+  api.addHook("onRequest", async (request) => {
+    await recognise(request, options, { needed: request.method === "GET" ? "reader" : "drawer", otherwise });
+  });
+}
+
+function answerFaults(app: RestApp, { logger, crash }: StoreEdgeOptions): void {
+  app.setErrorHandler((error, _request: FastifyRequest, reply: FastifyReply) => {
+    if (error instanceof InvariantViolation) crash(error);
+    if (error instanceof StoreFault) {
+      const { status, code, message, details } = error;
+      return sendJson(reply, status, { error: { code, message, ...(details === undefined ? {} : { details }) } });
+    }
+    const { status, code, message, details }: CallFault = faultOf(error, "invalid_request");
+    if (status === 401) return sendJson(reply, 401, { error: message });
+    if (status === 500) logger.error({ err: error }, "a call of a store failed");
+    return sendJson(reply, status, { error: { code, message, ...(details.length === 0 ? {} : { details }) } });
+  });
+}

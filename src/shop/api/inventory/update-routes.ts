@@ -1,0 +1,60 @@
+import type { FastifyReply } from "fastify";
+import type { RestApp } from "../../../api/rest/edge.js";
+import type { Outcome } from "../../domain/inventory/outcome.js";
+import { ANSWERS } from "./answer-schemas.js";
+import { undecided } from "./fault.js";
+import { NOT_UPDATED, refuseBesideList, refuseLostChanges } from "./lost-changes.js";
+import type { StockPort } from "./port.js";
+import { noteRefusal, sendJson, sendResults, shownBatchItem, shownUpdate } from "./replies.js";
+import { type ChangeBody, type UpdateBody, updateBody } from "./request-schemas.js";
+
+/** Changes of quantities: one, or several, each on its own. */
+export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: number): void {
+  app.post(
+    "/v1/inventory/updates",
+    {
+      schema: {
+        summary: "Change quantities",
+        description:
+          "Each update names the version that its sender saw. A key stands for one update: a repeat is answered as the first call was, refusal or not. " +
+          "It is a batch when `updates` is not empty.",
+        body: updateBody,
+        response: ANSWERS.update,
+      },
+    },
+    async (request, reply) => {
+      const { body, principal, id: requestId, keyId } = request;
+      const { updates = [], storeId = "", numberSequence = "" } = body;
+      const batch = updates.length > 0;
+      const items = batch ? updates : [body];
+      if (batch) refuseBesideList(body);
+      await refuseLostChanges(items, NOT_UPDATED, (productId) => stock.product(productId));
+      const changes = items.map(changeOf);
+      const value = { changes, keyRetentionMs };
+      const command = { author: { principal, storeId, requestId, keyId }, body: { $case: "update", value } } as const;
+      const outcomes = await stock
+        .change(command, batch || numberSequence === "" ? undefined : numberSequence, undefined, keyId)
+        .catch((error: unknown) => changes.map(() => undecided(error)));
+      noteRefusal(request, outcomes);
+      return batch ? sendBatch(reply, updates, outcomes) : sendSingle(reply, body, outcomes[0]);
+    },
+  );
+}
+
+function changeOf({ productId = "", delta = 0, version = 0, idempotencyKey = "" }: ChangeBody) {
+  return { productId, delta, version, idempotencyKey };
+}
+
+function sendSingle(reply: FastifyReply, { productId = "", version = 0 }: UpdateBody, outcome: Outcome | undefined) {
+  if (outcome === undefined) throw new Error("an update has an outcome");
+  // As callers of the old system know it: what is wrong is told by errorType, not by the status.
+  const refusedStatus = version < 0 ? 400 : 409;
+  return sendJson(reply, outcome.refusal === "" ? 200 : refusedStatus, shownUpdate(productId, outcome));
+}
+
+function sendBatch(reply: FastifyReply, updates: readonly ChangeBody[], outcomes: readonly Outcome[]) {
+  const succeeded = outcomes.filter(({ refusal }) => refusal === "").length;
+  const summary = { total: outcomes.length, succeeded, failed: outcomes.length - succeeded };
+  const shown = (outcome: Outcome, place: number) => shownBatchItem(updates[place]?.productId ?? "", outcome);
+  return sendResults(reply, { results: outcomes, shown, behind: { summary } });
+}

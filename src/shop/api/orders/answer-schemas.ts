@@ -1,0 +1,188 @@
+import { type TSchema, Type } from "typebox";
+import { MOVEMENT_KINDS } from "../../domain/inventory/history.js";
+import type { Dialect } from "./dialects.js";
+import { timeField } from "./field-schemas.js";
+
+/** What callers get; for documentation. */
+
+const user = { id: Type.Integer(), email: Type.String(), name: Type.String(), age: Type.Integer() };
+const times = { created_at: timeField(), updated_at: timeField() };
+const order = {
+  id: Type.Integer(),
+  user_id: Type.Integer(),
+  product_id: Type.String(),
+  quantity: Type.Integer(),
+  total_price: Type.Number(),
+  invoice_number: Type.String({ description: "Void once the order is cancelled" }),
+};
+const line = {
+  line: Type.Integer({ description: "Its place, from 1 on" }),
+  product_id: Type.String(),
+  name: Type.String({ description: "As the product was called on that day" }),
+  quantity: Type.Integer(),
+  unit_price: Type.Optional(Type.Number()),
+  discount: Type.Optional(Type.Number()),
+  tax_rate: Type.Optional(Type.Number()),
+  amount: Type.Number(),
+};
+/** Of an order with lines. */
+const cart = {
+  currency: Type.Optional(Type.String()),
+  taxes_included: Type.Optional(Type.Boolean()),
+  billing_address: Type.Optional(Type.String()),
+  lines: Type.Optional(Type.Array(Type.Object(line))),
+  held_until: Type.Optional(timeField()),
+};
+const document = Type.Object({
+  number: Type.String(),
+  issued_at: timeField(),
+  order_id: Type.Integer(),
+  seller: Type.String(),
+  customer: Type.Union([Type.Object({ name: Type.String(), email: Type.String() }), Type.Null()]),
+  billing_address: Type.String(),
+  currency: Type.String(),
+  taxes_included: Type.Boolean(),
+  lines: Type.Array(Type.Object(line)),
+  taxes: Type.Array(Type.Object({ tax_rate: Type.Number(), net: Type.Number(), tax: Type.Number() })),
+  total_price: Type.Number(),
+  void: Type.Optional(Type.Boolean({ description: "Of an invoice: its order was cancelled" })),
+  credit_notes: Type.Optional(
+    Type.Array(Type.Object({ id: Type.Integer(), number: Type.String(), total_price: Type.Number() })),
+  ),
+  invoice_number: Type.Optional(Type.String({ description: "Of a credit note: what it credits" })),
+  reason: Type.Optional(Type.String()),
+});
+
+const login = Type.Object({
+  access_token: Type.String(),
+  token_type: Type.String(),
+  expires_at: timeField(),
+  roles: Type.Array(Type.String()),
+});
+
+const product = Type.Object({
+  product_id: Type.String(),
+  name: Type.String(),
+  available: Type.Integer(),
+  price: Type.Number(),
+  updated_at: timeField(),
+});
+const wholeProduct = Type.Object({
+  ...product.properties,
+  version: Type.Integer({ description: "Each change adds 1" }),
+  set_aside: Type.Integer({ description: "For stores, beside what is available" }),
+  location: Type.String(),
+  supplier: Type.String(),
+  reorder_level: Type.Integer(),
+});
+const productResult = Type.Object({
+  product_id: Type.String(),
+  result: Type.String({ description: "created, changed, kept (it was there already) or refused" }),
+  message: Type.Optional(Type.String()),
+});
+const changedStock = Type.Object({
+  product_id: Type.String(),
+  available: Type.Integer(),
+  version: Type.Integer(),
+  updated_at: timeField(),
+  pieces: Type.Optional(Type.Integer({ description: "Of a count: how many more there are than was known" })),
+});
+const pieces = (description: string) => Type.Union([Type.Integer(), Type.Null()], { description });
+const stockChange = Type.Object({
+  id: Type.Integer(),
+  time: timeField(),
+  product_id: Type.String(),
+  kind: Type.String({ description: MOVEMENT_KINDS.join(", ") }),
+  pieces: pieces("How many more are available than before; null: an earlier version did not keep it"),
+  set_aside: pieces("How many more are set aside for stores"),
+  available: Type.Integer({ description: "Afterwards" }),
+  by: Type.String({ description: "Whose key it was" }),
+  generated_by: Type.String({ description: "On whose behalf" }),
+  store_id: Type.String(),
+  reference: Type.String({ description: "What it was for, such as order 7" }),
+  reason: Type.String(),
+  document_number: Type.String({ description: "What was drawn in the same step" }),
+});
+
+const audit = Type.Object({
+  id: Type.Integer(),
+  actor: Type.String(),
+  action: Type.String({
+    description: "user.create, user.update, user.delete, user.restore, or the first three of order, or order.credit",
+  }),
+  resource_type: Type.String(),
+  resource_id: Type.String(),
+  description: Type.String(),
+  metadata: Type.String({ description: "JSON: where the journal has it, and the request's id" }),
+  status: Type.String(),
+  created_by: Type.String(),
+  updated_by: Type.String(),
+  ...times,
+});
+
+const meta = Type.Object({
+  page: Type.Integer(),
+  page_size: Type.Integer(),
+  total_pages: Type.Integer(),
+  total_count: Type.Integer(),
+});
+const cursor = (direction: string) =>
+  Type.Optional(Type.String({ description: `The cursor of the ${direction} page; absent: there is none` }));
+const metaWithCursors = Type.Object({
+  ...meta.properties,
+  previous_cursor: cursor("newer"),
+  next_cursor: cursor("older"),
+});
+const fault = Type.Object({
+  success: Type.Literal(false),
+  error: Type.Object({ code: Type.String(), message: Type.String() }),
+});
+
+function answers(status: number, data: TSchema, refusals: readonly number[]): Readonly<Record<number, TSchema>> {
+  const success = Type.Object({ success: Type.Literal(true), data });
+  const faults = [...refusals, 429, 503].map((code) => [code, fault]);
+  return { [status]: success, ...Object.fromEntries(faults) };
+}
+
+function list(item: TSchema, place: TSchema = metaWithCursors): Readonly<Record<number, TSchema>> {
+  const success = Type.Object({ success: Type.Literal(true), data: Type.Array(item), meta: place });
+  return { 200: success, 400: fault, 429: fault, 503: fault };
+}
+
+export function userAnswers({ answers: own }: Dialect) {
+  const whole = Type.Object({ ...user, ...own.user, ...times });
+  return {
+    one: answers(200, whole, [400, 404]),
+    created: answers(201, whole, [400, 409]),
+    all: list(whole),
+  };
+}
+
+export function orderAnswers({ answers: own }: Dialect) {
+  const whole = { ...order, ...own.order, ...times, ...cart };
+  const withUser = Type.Object({ ...whole, user: Type.Optional(Type.Object({ ...user, ...own.userOfOrder })) });
+  return {
+    one: answers(200, withUser, [400, 404, 409]),
+    created: answers(201, withUser, [400, 404, 409]),
+    all: list(Type.Object(whole)),
+  };
+}
+
+/** Invoices and credit notes. */
+export const documentAnswers = {
+  one: answers(200, document, [400, 404]),
+  created: answers(201, document, [400, 404, 409]),
+} as const;
+
+export const ANSWERS = {
+  login: answers(200, login, [400, 401, 403]),
+  audit: answers(200, audit, [400, 404]),
+  audits: list(audit),
+  product: answers(200, wholeProduct, [400, 404]),
+  productCreated: answers(201, Type.Omit(product, ["updated_at"]), [400, 409]),
+  products: list(wholeProduct, Type.Object({ ...meta.properties, next_cursor: cursor("next") })),
+  productsPut: answers(200, Type.Array(productResult), [400, 401, 403]),
+  stockChanged: answers(200, changedStock, [400, 401, 403, 404, 409, 412]),
+  stockChanges: list(stockChange, Type.Object({ page_size: Type.Integer(), next_cursor: cursor("older") })),
+  message: answers(200, Type.Object({ message: Type.String() }), [400, 404]),
+} as const;

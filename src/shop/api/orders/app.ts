@@ -1,0 +1,141 @@
+import { randomUUID } from "node:crypto";
+import type { Logger } from "pino";
+import type { ApiKeys } from "../../../access/api-keys.js";
+import type { OwnTokens } from "../../../access/own-tokens.js";
+import type { ClusterCallers } from "../../../api/cluster-callers.js";
+import { type Door, describe, openTo, portApp } from "../../../api/port-app.js";
+import type { RefusalLog } from "../../../api/refusal-log.js";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { letMonitors } from "../../../api/rest/monitoring-access.js";
+import { refuseLostHeaders } from "../../../api/rest/request-validator.js";
+import { addressOf } from "../../../api/wire/callers.js";
+import type { InvariantViolation } from "../../../assert.js";
+import { auditRoutes } from "./audit-routes.js";
+import { speakEnvelopes } from "./checked-answers.js";
+import { PLAIN, WITH_TOKENS } from "./dialects.js";
+import { CallFault } from "./envelope.js";
+import { orderRoutes } from "./order-routes.js";
+import type { OrdersPort } from "./port.js";
+import { countCalls } from "./service-metrics.js";
+import type { TokenBuckets } from "./token-buckets.js";
+import { loginRoute, requireTokens } from "./token-login.js";
+import { askForUsers } from "./user-checks.js";
+import type { UserDirectory } from "./user-directory.js";
+import { userRoutes } from "./user-routes.js";
+
+export type ServiceName = "user-service" | "order-service" | "audit-log-service";
+
+export interface ServiceOptions extends Door {
+  /** Which of the old services answers at this port. */
+  readonly service: ServiceName;
+  readonly orders: OrdersPort;
+  /** Undefined: users live here. */
+  readonly directory?: UserDirectory | undefined;
+  /** Undefined: nobody logs in, and records have the fields of that time. */
+  readonly tokens?: OwnTokens | undefined;
+  /** Who may come with tokens of the node's other ports where callers log in; undefined: nobody. */
+  readonly callers?: ClusterCallers | undefined;
+  /** Where refused changes are told; undefined: nowhere. */
+  readonly refusals?: RefusalLog | undefined;
+  /** undefined: calls are not limited. */
+  readonly limit: TokenBuckets | undefined;
+  /** Who may read metrics; undefined: everybody. */
+  readonly monitors?: ApiKeys | undefined;
+  readonly version: string;
+  readonly logger: Pick<Logger, "error" | "info">;
+  /** Ends the process: an invariant did not hold while a request was answered. */
+  readonly crash: (violation: InvariantViolation) => void;
+}
+
+const SILENCE_MS = 60_000;
+const DRAIN_MS = 5000;
+const REQUEST_ID_LENGTH_MAX = 200;
+
+const CORS = {
+  "access-control-allow-origin": "*",
+  "access-control-allow-credentials": "true",
+  "access-control-allow-headers": "Content-Type, Authorization, X-Request-ID, Idempotency-Key, If-Match",
+  "access-control-expose-headers": "ETag, X-Request-ID",
+  "access-control-allow-methods": "POST, OPTIONS, GET, PUT, DELETE, PATCH",
+} as const;
+
+/**
+ * Users or orders for callers of the services that Folio takes the place of: paths, fields and codes are theirs. Binds no port; call
+ * `listenAt` on what it returns, and `close` to end it.
+ */
+export async function buildServiceApp(options: ServiceOptions): Promise<RestApp> {
+  const { service } = options;
+  const app = portApp({
+    silenceMs: SILENCE_MS,
+    notFound: "404 page not found",
+    routerOptions: { ignoreTrailingSlash: true },
+    genReqId: ({ headers }) => requestIdOf(headers["x-request-id"]),
+  });
+  speakEnvelopes(app, options);
+  openTo(app, options, DRAIN_MS);
+  admit(app, options);
+  tellRefused(app, options);
+  askForUsers(app, options);
+  const metrics = countCalls(app, service.replaceAll("-", "_"), options.directory);
+  await describe(app, { title: TITLES[service], version: options.version, hasKeys: false });
+  app.get("/health", { schema: { summary: "Whether this port answers" } }, async () => ({
+    status: "healthy",
+    service,
+  }));
+  const onRequest = letMonitors(options.monitors);
+  app.get("/metrics", { onRequest, schema: { summary: "For Prometheus" } }, async (_request, reply) =>
+    reply.type(metrics.contentType).send(await metrics.metrics()),
+  );
+  await app.register(calls(options), { prefix: "/api/v1" });
+  return app;
+}
+
+function calls({ service, orders, directory, tokens, callers }: ServiceOptions) {
+  const dialect = tokens === undefined ? PLAIN : WITH_TOKENS;
+  return async (api: RestApp): Promise<void> => {
+    refuseLostHeaders(api);
+    if (tokens !== undefined && service === "user-service") loginRoute(api, tokens);
+    await api.register((own: RestApp, _options, done) => {
+      if (tokens !== undefined) requireTokens(own, tokens, callers);
+      if (service === "user-service") userRoutes(own, orders, dialect);
+      if (service === "order-service") orderRoutes(own, { orders, directory, dialect });
+      if (service === "audit-log-service") auditRoutes(own, orders);
+      done();
+    });
+  };
+}
+
+function requestIdOf(given: string | string[] | undefined): string {
+  const isGood = typeof given === "string" && given !== "" && given.length <= REQUEST_ID_LENGTH_MAX;
+  return isGood ? given : randomUUID();
+}
+
+const TITLES: Readonly<Record<ServiceName, string>> = {
+  "user-service": "Folio: users",
+  "order-service": "Folio: orders",
+  "audit-log-service": "Folio: changes of users and orders",
+};
+
+function tellRefused(app: RestApp, { refusals, proxies }: ServiceOptions): void {
+  app.addHook("onResponse", (request, reply, done) => {
+    const { problem } = request;
+    const caller = addressOf(request, proxies);
+    if (problem !== undefined) {
+      const { code, message: detail, principal } = problem;
+      refusals?.answered(request, { status: reply.statusCode, role: "drawer", caller, code, detail, principal });
+    }
+    done();
+  });
+}
+
+/** Every answer has these headers, refusals too. */
+function admit(app: RestApp, { limit, proxies }: ServiceOptions): void {
+  app.addHook("onRequest", async (request, reply) => {
+    reply.headers(CORS).header("x-request-id", request.id);
+    if (limit?.take(addressOf(request, proxies)) === false) {
+      throw new CallFault("RATE_LIMIT_EXCEEDED", "too many requests: try again later");
+    }
+    if (request.method === "OPTIONS") return reply.code(204).send();
+    return undefined;
+  });
+}

@@ -1,0 +1,66 @@
+import { Type } from "typebox";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { withStrays } from "../../../api/wire/stray-fields.js";
+import type { AuditEntry } from "../../domain/orders/audit.js";
+import { ANSWERS } from "./answer-schemas.js";
+import { CallFault, sendData } from "./envelope.js";
+import { described, idParams, timeText } from "./field-schemas.js";
+import { cursorQuery, sendCursorPage, windowOf } from "./paging.js";
+import type { OrdersPort } from "./port.js";
+import { routesOf } from "./route-options.js";
+import { PAGES } from "./stray-rules.js";
+
+const text = (most: number) =>
+  Type.Optional(described(Type.String({ maxLength: most }), `a text of at most ${most} characters`));
+
+const listQuery = withStrays(
+  Type.Object({
+    ...cursorQuery,
+    search: text(200),
+    actor: text(200),
+    action: text(100),
+    resource_type: text(100),
+    resource_id: text(100),
+    status: Type.Optional(described(Type.Enum(["active", "deleted"]), "one of active, deleted")),
+  }),
+  { instead: { ...PAGES, user_id: "resource_id", order_id: "resource_id" } },
+);
+
+/** Who changed which user or order: from the journal, which nobody can change. */
+export function auditRoutes(app: RestApp, orders: OrdersPort): void {
+  const route = routesOf("audit");
+  app.get(
+    "/audit-logs",
+    route(
+      "listAuditLogs",
+      "List changes of users and orders, newest first",
+      { querystring: listQuery },
+      ANSWERS.audits,
+    ),
+    async ({ query }, reply) => {
+      const { search, actor, action, resource_type: resource, resource_id: resourceId, status } = query;
+      // Nothing of it is ever deleted.
+      const page =
+        status === "deleted"
+          ? { items: [], total: 0, newer: 0 }
+          : await orders.auditEntries({ search, actor, action, resource, resourceId }, windowOf(query));
+      return sendCursorPage(reply, query, page, shownEntry);
+    },
+  );
+  const one = route("getAuditLog", "One change of a user or an order", { params: idParams }, ANSWERS.audit);
+  app.get("/audit-logs/:id", one, async ({ params: { id } }, reply) => {
+    const entry = await orders.auditEntry(Number(id));
+    if (entry === undefined) throw new CallFault("NOT_FOUND", `there is no audit log ${id}`);
+    return sendData(reply, 200, shownEntry(entry));
+  });
+}
+
+function shownEntry(entry: AuditEntry): object {
+  const { id, actor, action, resource, resourceId, description, time, messageId, requestId } = entry;
+  const at = timeText(time);
+  return {
+    ...{ id, actor, action, resource_type: resource, resource_id: String(resourceId), description },
+    metadata: JSON.stringify({ message_id: messageId, request_id: requestId }),
+    ...{ status: "active", created_by: actor, updated_by: actor, created_at: at, updated_at: at },
+  };
+}

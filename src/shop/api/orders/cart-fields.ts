@@ -1,0 +1,67 @@
+import { type Static, Type } from "typebox";
+import { withStrays } from "../../../api/wire/stray-fields.js";
+import { type AskedCart, LINES_MAX } from "../../domain/orders/cart.js";
+import { counted, described, keyFields } from "./field-schemas.js";
+
+/** Far more than anybody orders, and few enough that quantities of all lines are counted exactly. */
+const QUANTITY_MAX = 1_000_000_000;
+const HOLD_SECONDS_MAX = 366 * 86_400;
+
+export const productId = () =>
+  described(Type.String({ minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
+const amount = () => described(Type.Number({ minimum: 0 }), "an amount from 0 on");
+
+const line = withStrays(
+  Type.Object({
+    product_id: productId(),
+    quantity: described(Type.Integer({ minimum: 1, maximum: QUANTITY_MAX }), "a whole number from 1 to 1000000000"),
+    unit_price: Type.Optional(amount()),
+    discount: Type.Optional(amount()),
+    tax_rate: Type.Optional(described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100")),
+  }),
+  // What lines are answered with is computed.
+  { instead: { price: "unit_price", tax: "tax_rate" }, sentBack: ["line", "name", "amount"] },
+);
+
+/** An order of several products at prices that are checked. Its first field tells it from the older one (checked-answers.ts). */
+export const newCart = () =>
+  Type.Object(
+    {
+      lines: described(Type.Array(line, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
+      user_id: counted(),
+      currency: described(Type.Enum([...Intl.supportedValuesOf("currency")]), "a currency of ISO 4217, such as EUR"),
+      taxes_included: Type.Optional(described(Type.Boolean(), "true or false")),
+      total_price: Type.Optional(amount()),
+      billing_address: Type.Optional(described(Type.String({ maxLength: 500 }), "a text of at most 500 characters")),
+      hold_seconds: Type.Optional(
+        described(
+          Type.Integer({ minimum: 1, maximum: HOLD_SECONDS_MAX }),
+          `a whole number from 1 to ${HOLD_SECONDS_MAX}`,
+        ),
+      ),
+      ...keyFields.body,
+    },
+    {
+      examples: [
+        {
+          ...{ user_id: 1, currency: "EUR", taxes_included: true, total_price: 104.3 },
+          lines: [
+            { product_id: "LAMP", quantity: 2, unit_price: 39.9, tax_rate: 19 },
+            { product_id: "TEAPOT", quantity: 1, unit_price: 24.5, tax_rate: 19 },
+          ],
+        },
+      ],
+    },
+  );
+
+type CartBody = Static<ReturnType<typeof newCart>>;
+
+/** Whoever repeats a call sends all of it again: what it says must be read alike then. */
+export function askedCart(body: CartBody): AskedCart {
+  const { currency, taxes_included: taxesIncluded = false, billing_address: billingAddress = "" } = body;
+  const lines = body.lines.map((one) => {
+    const { product_id, quantity, unit_price: unitPrice, discount = 0, tax_rate: taxRate = 0 } = one;
+    return { productId: product_id, quantity, unitPrice, discount, taxRate };
+  });
+  return { lines, currency, taxesIncluded, billingAddress, totalPrice: body.total_price };
+}

@@ -1,0 +1,139 @@
+import { type TProperties, Type } from "typebox";
+import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
+import type { Order, User } from "../../domain/orders/state.js";
+import { described, timeText } from "./field-schemas.js";
+import { shownLines } from "./invoice.js";
+import type { ShownUser } from "./user-directory.js";
+
+/** What a caller sent, once its schema was checked. */
+type Given = object;
+
+/**
+ * The old services had two dialects, which differ in some fields of users and orders, and in whether callers have tokens. Fields that both
+ * have stand in the routes.
+ */
+export interface Dialect {
+  /** Whether callers log in first. */
+  readonly hasTokens: boolean;
+  /** Fields of requests, by where they stand. */
+  readonly fields: Readonly<Record<"changedUser" | "userQuery" | "changedOrder" | "orderQuery", TProperties>>;
+  /** What belongs to the other dialect, and where a caller means it here. */
+  readonly instead: Readonly<Record<"user" | "order", Readonly<Record<string, string>>>>;
+  /** What new records begin with. */
+  readonly starts: Readonly<Record<"user" | "order", Readonly<Record<string, unknown>>>>;
+  /** Fields of answers; for documentation. */
+  readonly answers: Readonly<Record<"user" | "userOfOrder" | "order", TProperties>>;
+  readonly activeIn: (given: Given) => boolean | undefined;
+  readonly statusIn: (given: Given) => OrderStatus | undefined;
+  /** Whether a list is to be that of what was deleted. */
+  readonly asksForDeleted: (given: Given) => boolean;
+  readonly user: (user: User) => object;
+  readonly userOfOrder: (user: ShownUser) => object;
+  readonly order: (order: Order) => object;
+}
+
+const orderStatus = () => described(Type.Enum([...ORDER_STATUSES]), `one of ${ORDER_STATUSES.join(", ")}`);
+const word = (...words: string[]) => Type.Optional(described(Type.Enum(words), `one of ${words.join(", ")}`));
+
+/** Of 2026-01: nobody logs in. */
+export const PLAIN: Dialect = {
+  hasTokens: false,
+  fields: {
+    changedUser: { active: Type.Optional(described(Type.Boolean(), "true or false")) },
+    userQuery: { active: Type.Optional(described(Type.Enum(["true", "false"]), "true or false")) },
+    changedOrder: { status: Type.Optional(orderStatus()) },
+    orderQuery: { status: Type.Optional(orderStatus()) },
+  },
+  instead: { user: { status: "active" }, order: { order_status: "status" } },
+  starts: { user: { active: true }, order: { status: "pending" } },
+  answers: {
+    user: { active: Type.Boolean() },
+    userOfOrder: { active: Type.Boolean() },
+    order: { status: Type.String() },
+  },
+  activeIn: (given) => {
+    const { active } = given as { readonly active?: boolean | string };
+    return active === undefined ? undefined : String(active) === "true";
+  },
+  statusIn: (given) => (given as { readonly status?: OrderStatus }).status,
+  asksForDeleted: () => false,
+  user: ({ active, ...user }) => ({ ...whoIs(user), active, ...timesOf(user) }),
+  userOfOrder: ({ active, ...user }) => ({ ...whoIs(user), active }),
+  order: ({ status, ...order }) => ({
+    ...whatWasOrdered(order),
+    status,
+    ...timesOf(order),
+    ...invoiceOf(order),
+    ...cartOf(order),
+  }),
+};
+
+const authors = { created_by: Type.String(), updated_by: Type.String() };
+
+/** Of 2026-02: callers have tokens, and records tell who made them. */
+export const WITH_TOKENS: Dialect = {
+  hasTokens: true,
+  fields: {
+    changedUser: { status: word("active", "inactive") },
+    userQuery: { status: word("active", "inactive", "deleted") },
+    changedOrder: {
+      order_status: Type.Optional(orderStatus()),
+      status: Type.Optional(described(Type.Enum(["active"]), "active; order_status says how the order stands")),
+    },
+    orderQuery: { order_status: Type.Optional(orderStatus()), status: word("active", "deleted") },
+  },
+  instead: { user: { active: "status" }, order: {} },
+  starts: { user: { status: "active" }, order: { order_status: "pending", status: "active" } },
+  answers: {
+    user: { status: Type.String(), ...authors },
+    userOfOrder: { status: Type.String() },
+    order: { order_status: Type.String(), status: Type.String(), ...authors },
+  },
+  activeIn: (given) => {
+    const { status } = given as { readonly status?: string };
+    return status === undefined || status === "deleted" ? undefined : status === "active";
+  },
+  statusIn: (given) => (given as { readonly order_status?: OrderStatus }).order_status,
+  asksForDeleted: (given) => (given as { readonly status?: string }).status === "deleted",
+  user: (user) => ({ ...whoIs(user), status: stateOf(user), ...authorsOf(user), ...timesOf(user) }),
+  userOfOrder: (user) => ({ ...whoIs(user), status: stateOf(user) }),
+  order: (order) => ({
+    ...{ ...whatWasOrdered(order), order_status: order.status, status: order.deleted ? "deleted" : "active" },
+    ...{ ...authorsOf(order), ...timesOf(order), ...invoiceOf(order), ...cartOf(order) },
+  }),
+};
+
+function whoIs({ id, email, name, age }: Omit<ShownUser, "active">) {
+  return { id, email, name, age };
+}
+
+function stateOf({ active, deleted = false }: ShownUser & { readonly deleted?: boolean }): string {
+  if (deleted) return "deleted";
+  return active ? "active" : "inactive";
+}
+
+function whatWasOrdered({ id, userId, productId, quantity, totalPrice }: Omit<Order, "status">) {
+  return { id, user_id: userId, product_id: productId, quantity, total_price: totalPrice };
+}
+
+function timesOf({ createdAt, updatedAt }: { readonly createdAt: number; readonly updatedAt: number }) {
+  return { created_at: timeText(createdAt), updated_at: timeText(updatedAt) };
+}
+
+function authorsOf({ createdBy, updatedBy }: { readonly createdBy: string; readonly updatedBy: string }) {
+  return { created_by: createdBy, updated_by: updatedBy };
+}
+
+function invoiceOf({ invoiceNumber }: Pick<Order, "invoiceNumber">) {
+  return { invoice_number: invoiceNumber };
+}
+
+/** Nothing for an order of the older kind. */
+function cartOf({ cart, hold }: Pick<Order, "cart" | "hold">) {
+  if (cart === undefined) return {};
+  const { currency, taxesIncluded, billingAddress } = cart;
+  return {
+    ...{ currency, taxes_included: taxesIncluded, billing_address: billingAddress, lines: shownLines(cart) },
+    ...(hold === undefined ? {} : { held_until: timeText(hold.until) }),
+  };
+}

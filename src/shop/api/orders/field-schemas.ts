@@ -1,0 +1,81 @@
+import type { FastifyRequest } from "fastify";
+import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
+import { idempotencyKeyOf, KEY_HEADER } from "../../../api/wire/callers.js";
+import { CallFault } from "./envelope.js";
+
+/** @param description what is expected; ends the sentence of a refusal */
+export function described<Schema extends TSchema>(schema: Schema, description: string): Schema {
+  return Object.assign(schema, { description });
+}
+
+/** A number in a path or a query, small enough to be counted exactly. */
+export function wholeText(description: string) {
+  return described(Type.String({ pattern: "^[0-9]{1,15}$" }), description);
+}
+
+export const counted = () =>
+  described(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), "a whole number from 1 on");
+
+export const idParams = Type.Object({ id: wholeText("a whole number") });
+
+/** Fields that only the dialect reads: to the routes they are of no type. */
+export function own(fields: TProperties): object {
+  return fields;
+}
+
+export const timeField = () => Type.String({ format: "date-time" });
+
+/** RFC 3339 in UTC. */
+export function timeText(time: number): string {
+  return new Date(time).toISOString();
+}
+
+const KINDS = Symbol("kinds of a body");
+
+/**
+ * A body of one of two kinds: the special one where its first field was sent. It is described as one object with the fields of
+ * both, since programs that are generated from the description go on as they are.
+ */
+export function eitherBody<Special extends TObject, Usual extends TObject>(special: Special, usual: Usual) {
+  const { examples: own = [] } = special as { readonly examples?: readonly unknown[] };
+  const { examples = [] } = usual as { readonly examples?: readonly unknown[] };
+  const required = usual.required?.filter((field) => special.required?.includes(field));
+  const properties = { ...special.properties, ...usual.properties };
+  const both = { type: "object", required, properties, examples: [...examples, ...own] };
+  return Object.defineProperty(Type.Unsafe<Static<Special> | Static<Usual>>(both), KINDS, { value: [special, usual] });
+}
+
+/** undefined: there is one kind only. */
+export function kindsOf(schema: TSchema): readonly [TObject, TObject] | undefined {
+  return (schema as { readonly [KINDS]?: readonly [TObject, TObject] })[KINDS];
+}
+
+const KEY_LENGTH_MAX = 200;
+
+/** Whatever makes a new record takes a key in either place. */
+export const keyFields = {
+  body: {
+    idempotency_key: Type.Optional(
+      described(
+        Type.String({ pattern: `^[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$` }),
+        `1 to ${KEY_LENGTH_MAX} printable ASCII characters, as in the header Idempotency-Key`,
+      ),
+    ),
+  },
+  headers: Type.Object({
+    "idempotency-key": Type.Optional(
+      described(
+        Type.String({ minLength: 1, maxLength: KEY_LENGTH_MAX }),
+        `a text of 1 to ${KEY_LENGTH_MAX} characters; the same again is the same order`,
+      ),
+    ),
+  }),
+};
+
+/** @throws Problem, CallFault */
+export function keyOf(request: FastifyRequest<{ Body: { readonly idempotency_key?: string } }>): string | undefined {
+  const { idempotency_key: written } = request.body;
+  const sent = idempotencyKeyOf(request);
+  if (written === undefined || sent === undefined || written === sent) return sent ?? written;
+  throw new CallFault("VALIDATION_ERROR", `idempotency_key: expected what the header ${KEY_HEADER} has, or nothing`);
+}

@@ -1,0 +1,105 @@
+import { randomUUID } from "node:crypto";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { Type } from "typebox";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { accepts } from "../../../api/rest/event-stream.js";
+import { reasonField } from "../../../api/wire/request-fields.js";
+import { withStrays } from "../../../api/wire/stray-fields.js";
+import { LINES_MAX } from "../../domain/orders/cart.js";
+import type { Order } from "../../domain/orders/state.js";
+import { documentAnswers } from "./answer-schemas.js";
+import { accepted, CallFault, sendData } from "./envelope.js";
+import { counted, described, idParams, keyFields, keyOf, wholeText } from "./field-schemas.js";
+import { creditDocument, invoiceDocument, type ShownDocument } from "./invoice.js";
+import { documentPage } from "./invoice-page.js";
+import type { OrdersPort } from "./port.js";
+import { routesOf } from "./route-options.js";
+import type { Found } from "./user-directory.js";
+import { authorOf } from "./user-routes.js";
+
+const noteParams = Type.Object({ ...idParams.properties, note: wholeText("a whole number from 1 on") });
+const credited = withStrays(Type.Object({ line: counted(), quantity: counted() }), {
+  instead: { product_id: "line", id: "line" },
+});
+const newNote = withStrays(
+  Type.Object(
+    {
+      lines: Type.Optional(
+        described(Type.Array(credited, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
+      ),
+      reason: Type.Optional(reasonField),
+      restock: Type.Optional(described(Type.Boolean(), "true or false")),
+      ...keyFields.body,
+    },
+    { examples: [{ lines: [{ line: 1, quantity: 1 }], reason: "it arrived broken" }] },
+  ),
+  { instead: { quantity: "a quantity belongs in lines" } },
+);
+
+interface Invoicing {
+  readonly orders: OrdersPort;
+  readonly userOf: (id: number) => Promise<Found>;
+}
+
+/** Invoices and credit notes, as JSON or as a page to print. */
+export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void {
+  const route = routesOf("orders");
+  /** Also of an order that was deleted: its invoice was sent. */
+  const invoiced = async (id: number) => {
+    const order = await orders.placedOrder(id);
+    if (order === undefined) throw new CallFault("NOT_FOUND", `there is no order ${id}`);
+    if (order.invoiceNumber === "")
+      throw new CallFault("NOT_FOUND", `order ${id} has no invoice before it is confirmed`);
+    return { order, customer: await customerOf(order) };
+  };
+  const customerOf = async ({ customer, userId }: Order): Promise<ShownDocument["customer"]> => {
+    const found = customer === undefined ? await userOf(userId) : undefined;
+    return found?.kind === "known" ? found.user : null;
+  };
+  const getting = route(
+    "getInvoice",
+    "An order's invoice, as JSON or as a page",
+    { params: idParams },
+    documentAnswers.one,
+  );
+  app.get("/orders/:id/invoice", getting, async (request, reply) => {
+    const { order, customer } = await invoiced(Number(request.params.id));
+    return sendDocument(request, reply, invoiceDocument(order, customer));
+  });
+  const notes = "/orders/:id/credit-notes";
+  const gettingNote = route(
+    "getCreditNote",
+    "One of an order's credit notes",
+    { params: noteParams },
+    documentAnswers.one,
+  );
+  app.get(`${notes}/:note`, gettingNote, async (request, reply) => {
+    const { id, note: place } = request.params;
+    const { order, customer } = await invoiced(Number(id));
+    const note = order.creditNotes[Number(place) - 1];
+    if (note === undefined) throw new CallFault("NOT_FOUND", `order ${id} has no credit note ${place}`);
+    return sendDocument(request, reply, creditDocument(order, note, customer));
+  });
+  const crediting = route(
+    "creditOrder",
+    "Credit some of an invoice, or all that is left, under a number of its own",
+    { params: idParams, body: newNote, headers: keyFields.headers },
+    documentAnswers.created,
+  );
+  app.post(notes, crediting, async (request, reply) => {
+    const { lines, reason = "", restock: restocks = false } = request.body;
+    const reference = keyOf(request) ?? randomUUID();
+    const credit = { lines, reason, reference, restocks };
+    const { order } = accepted(await orders.credit(Number(request.params.id), credit, authorOf(request)));
+    const note = order?.creditNotes.find((one) => one.reference === reference);
+    if (order === undefined || note === undefined) throw new Error("a credit ends with a note");
+    return sendData(reply, 201, creditDocument(order, note, await customerOf(order)));
+  });
+}
+
+function sendDocument({ headers }: FastifyRequest, reply: FastifyReply, document: ShownDocument): FastifyReply {
+  reply.header("vary", "Accept");
+  if (!accepts(headers.accept, "text/html")) return sendData(reply, 200, document);
+  const { headers: own, page } = documentPage(document);
+  return reply.headers(own).send(page);
+}

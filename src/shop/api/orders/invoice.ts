@@ -1,0 +1,123 @@
+import {
+  creditedPieces,
+  creditTotals,
+  decimalOf,
+  lineAmount,
+  TAX_RATE_UNIT,
+  type Totals,
+  totalsOf,
+} from "../../domain/orders/money.js";
+import { CANCELLED } from "../../domain/orders/orders.js";
+import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
+import { timeText } from "./field-schemas.js";
+
+type Pieces = readonly CreditedLine[];
+
+export interface ShownLine {
+  readonly line: number;
+  readonly product_id: string;
+  readonly name: string;
+  readonly quantity: number;
+  /** None of these three where the order was placed without lines. */
+  readonly unit_price?: number;
+  readonly discount?: number;
+  readonly tax_rate?: number;
+  readonly amount: number;
+}
+
+/** An invoice or a credit note, as JSON has it; amounts are decimals. */
+export interface ShownDocument {
+  readonly number: string;
+  readonly issued_at: string;
+  readonly order_id: number;
+  readonly seller: string;
+  /** null: nobody knows the customer any more. */
+  readonly customer: { readonly name: string; readonly email: string } | null;
+  readonly billing_address: string;
+  /** Empty where the order was placed without lines; then there are no taxes either. */
+  readonly currency: string;
+  readonly taxes_included: boolean;
+  readonly lines: readonly ShownLine[];
+  readonly taxes: readonly { readonly tax_rate: number; readonly net: number; readonly tax: number }[];
+  readonly total_price: number;
+  /** Of an invoice. */
+  readonly void?: boolean;
+  readonly credit_notes?: readonly { readonly id: number; readonly number: string; readonly total_price: number }[];
+  /** Of a credit note: what it credits, and why. */
+  readonly invoice_number?: string;
+  readonly reason?: string;
+}
+
+/** @param pieces of which lines; default: all of them @param before what was credited earlier: all parts of a line add up to it */
+export function shownLines(cart: Cart, pieces: Pieces = allOf(cart), before: Pieces = []): readonly ShownLine[] {
+  const { lines, currency } = cart;
+  const counted = creditedPieces(cart, before);
+  return pieces.flatMap(({ line: place, quantity }) => {
+    const line = lines[place - 1];
+    if (line === undefined) return [];
+    const from = counted[place - 1] ?? 0;
+    counted[place - 1] = from + quantity;
+    const amount = lineAmount(line, from + quantity) - lineAmount(line, from);
+    return {
+      ...{ line: place, product_id: line.productId, name: line.name, quantity },
+      ...{ unit_price: decimalOf(line.unitPrice, currency), tax_rate: line.taxRate / TAX_RATE_UNIT },
+      discount: decimalOf(quantity * line.unitPrice - amount, currency),
+      amount: decimalOf(amount, currency),
+    };
+  });
+}
+
+function allOf({ lines }: Cart): Pieces {
+  return lines.map(({ quantity }, place) => ({ line: place + 1, quantity }));
+}
+
+/** @param customer where the order does not say: it is from before invoices stayed as they were */
+export function invoiceDocument(order: Order, customer: ShownDocument["customer"]): ShownDocument {
+  const { cart, invoiceNumber, invoicedAt = order.createdAt, productId, quantity, totalPrice } = order;
+  const only = { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
+  const whole = { taxes: [], total_price: totalPrice, lines: [only] };
+  return {
+    ...{ number: invoiceNumber, issued_at: timeText(invoicedAt), ...partiesOf(order, customer) },
+    ...(cart === undefined ? whole : { lines: shownLines(cart), ...shownTotals(totalsOf(cart), cart) }),
+    void: order.status === CANCELLED,
+    credit_notes: order.creditNotes.map((note, place) => {
+      return { id: place + 1, number: note.number, total_price: totalOfNote(order, note).total_price };
+    }),
+  };
+}
+
+export function creditDocument(order: Order, note: CreditNote, customer: ShownDocument["customer"]): ShownDocument {
+  const { cart } = order;
+  return {
+    ...{ number: note.number, issued_at: timeText(note.createdAt), ...partiesOf(order, customer) },
+    ...{ lines: cart === undefined ? [] : shownLines(cart, note.lines, creditedBefore(order, note)) },
+    ...totalOfNote(order, note),
+    ...{ invoice_number: order.invoiceNumber, reason: note.reason },
+  };
+}
+
+function partiesOf({ id, seller = "", cart, customer: then }: Order, customer: ShownDocument["customer"]) {
+  const { billingAddress = "", currency = "", taxesIncluded = false } = cart ?? {};
+  const known = then ?? customer;
+  return {
+    ...{ order_id: id, seller, customer: known === null ? null : { name: known.name, email: known.email } },
+    ...{ billing_address: billingAddress, currency, taxes_included: taxesIncluded },
+  };
+}
+
+function creditedBefore({ creditNotes }: Order, note: CreditNote): Pieces {
+  return creditNotes.slice(0, creditNotes.indexOf(note)).flatMap(({ lines }) => lines);
+}
+
+function totalOfNote(order: Order, note: CreditNote) {
+  const { cart } = order;
+  if (cart === undefined) return { taxes: [], total_price: 0 };
+  return shownTotals(creditTotals(cart, { before: creditedBefore(order, note), credited: note.lines }), cart);
+}
+
+function shownTotals({ taxes, total }: Totals, { currency }: Cart) {
+  const shown = taxes.map(({ taxRate, net, tax }) => {
+    return { tax_rate: taxRate / TAX_RATE_UNIT, net: decimalOf(net, currency), tax: decimalOf(tax, currency) };
+  });
+  return { taxes: shown, total_price: decimalOf(total, currency) };
+}

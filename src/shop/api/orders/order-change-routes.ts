@@ -1,0 +1,65 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { Type } from "typebox";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { requireWanted } from "../../../api/wire/conditions.js";
+import { reasonField } from "../../../api/wire/request-fields.js";
+import { withStrays } from "../../../api/wire/stray-fields.js";
+import { ANSWERS, orderAnswers } from "./answer-schemas.js";
+import type { Dialect } from "./dialects.js";
+import { accepted, sendData } from "./envelope.js";
+import { idParams, own } from "./field-schemas.js";
+import type { OrdersPort } from "./port.js";
+import { routesOf } from "./route-options.js";
+import { requireSentBack } from "./sent-back.js";
+import { existingOrder, sendOrder } from "./shown-order.js";
+import { SENT_BACK, strayRules } from "./stray-rules.js";
+import { authorOf } from "./user-routes.js";
+import { seenVersion, versionHeaders } from "./versions.js";
+
+/** What becomes of an order that there is. */
+export function orderChangeRoutes(
+  app: RestApp,
+  { orders, dialect }: { readonly orders: OrdersPort; readonly dialect: Dialect },
+): void {
+  const route = routesOf("orders");
+  const one = { params: idParams, headers: versionHeaders };
+  const revisionMeant = (headers: IncomingHttpHeaders, id: number) =>
+    seenVersion(headers, async () => (await existingOrder(orders, id)).revision);
+  // The reason is why it is cancelled.
+  const fields = { reason: Type.Optional(reasonField), ...own(dialect.fields.changedOrder) };
+  const changedOrder = withStrays(Type.Object(fields), strayRules("order", dialect).changed);
+  const changing = route(
+    "changeOrder",
+    "Change an order's status: whoever cancels it declares its number void and puts its pieces back",
+    { ...one, body: changedOrder },
+    orderAnswers(dialect).one,
+  );
+  app.put("/orders/:id", changing, async (request, reply) => {
+    const id = Number(request.params.id);
+    if (SENT_BACK.order.some((field) => field in request.body)) {
+      requireSentBack(request.body, dialect.order(await existingOrder(orders, id)), SENT_BACK.order);
+    }
+    const status = dialect.statusIn(request.body);
+    const revision = await revisionMeant(request.headers, id);
+    if (status === undefined) {
+      const order = await existingOrder(orders, id);
+      requireWanted(order.revision, request.headers);
+      return sendOrder(reply, 200, { order, dialect });
+    }
+    const { reason } = request.body;
+    const { order } = accepted(await orders.setStatus(id, { status, reason, revision }, authorOf(request)));
+    return sendOrder(reply, 200, { order, dialect });
+  });
+  const deleting = route(
+    "deleteOrder",
+    "Delete an order: its number stays taken. Cancel it first to put its pieces back",
+    one,
+    ANSWERS.message,
+  );
+  app.delete("/orders/:id", deleting, async (request, reply) => {
+    const id = Number(request.params.id);
+    const revision = await revisionMeant(request.headers, id);
+    accepted(await orders.change({ $case: "deleteOrder", value: { id, revision } }, authorOf(request)));
+    return sendData(reply, 200, { message: "Order deleted successfully" });
+  });
+}

@@ -1,0 +1,132 @@
+import { randomUUID } from "node:crypto";
+import { Type } from "typebox";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { timeOf } from "../../../api/wire/audit-filter.js";
+import { requireWanted } from "../../../api/wire/conditions.js";
+import { instantField } from "../../../api/wire/request-fields.js";
+import { withStrays } from "../../../api/wire/stray-fields.js";
+import { orderAnswers } from "./answer-schemas.js";
+import { askedCart, newCart, productId } from "./cart-fields.js";
+import type { Dialect } from "./dialects.js";
+import { accepted, CallFault } from "./envelope.js";
+import { counted, described, eitherBody, idParams, keyFields, keyOf, own, wholeText } from "./field-schemas.js";
+import { invoiceRoutes } from "./invoice-routes.js";
+import { orderChangeRoutes } from "./order-change-routes.js";
+import { cursorQuery, sendCursorPage, windowOf } from "./paging.js";
+import type { OrdersPort } from "./port.js";
+import { routesOf } from "./route-options.js";
+import { requireStart } from "./sent-back.js";
+import { existingOrder, sendOrder } from "./shown-order.js";
+import { strayRules } from "./stray-rules.js";
+import type { Found, UserDirectory } from "./user-directory.js";
+import { authorOf } from "./user-routes.js";
+import { versionHeaders } from "./versions.js";
+
+const newOrder = () =>
+  Type.Object(
+    {
+      user_id: counted(),
+      product_id: productId(),
+      quantity: counted(),
+      total_price: described(Type.Number({ exclusiveMinimum: 0 }), "a number above 0"),
+      ...keyFields.body,
+    },
+    { examples: [{ user_id: 1, product_id: "PROD-001", quantity: 2, total_price: 99.98 }] },
+  );
+
+interface OrderParts {
+  readonly orders: OrdersPort;
+  /** Undefined: users live here. */
+  readonly directory?: UserDirectory | undefined;
+  readonly dialect: Dialect;
+}
+
+export function orderRoutes(app: RestApp, parts: OrderParts): void {
+  const { orders, directory, dialect } = parts;
+  const answers = orderAnswers(dialect);
+  const userOf = async (id: number): Promise<Found> => {
+    if (directory !== undefined) return directory.find(id);
+    // Each order that is shown was just read or placed here.
+    const user = orders.knownUser(id);
+    return user === undefined ? { kind: "unknown" } : { kind: "known", user };
+  };
+  const { headers } = keyFields;
+  const strays = strayRules("order", dialect);
+  const route = routesOf("orders");
+  const placing = route(
+    "placeOrder",
+    "Place an order, of one product or with lines: it gets its invoice's number and takes its pieces from stock in the same step",
+    { body: eitherBody(withStrays(newCart(), strays.cart), withStrays(newOrder(), strays.created)), headers },
+    answers.created,
+  );
+  app.post("/orders", placing, async (request, reply) => {
+    const { body } = request;
+    const { user_id: userId } = body;
+    // As an order with lines is answered.
+    const { product_id, quantity } = "lines" in body ? (body.lines[0] ?? {}) : body;
+    requireStart(body, { id: undefined, invoice_number: undefined, product_id, quantity, ...dialect.starts.order });
+    const reference = keyOf(request) ?? `order ${randomUUID()}`;
+    const foreignUser = directory !== undefined;
+    // Users who live here are judged in the same step in which the order is placed.
+    const user = foreignUser ? requireActive(await userOf(userId), userId) : undefined;
+    const uncheckedUser = user?.kind === "unreachable";
+    const customer = user?.kind === "known" ? user.user : undefined;
+    const ordering = { userId, reference, foreignUser, uncheckedUser, customer };
+    const placed =
+      "lines" in body
+        ? { ...ordering, cart: askedCart(body), holdMs: body.hold_seconds && body.hold_seconds * 1000 }
+        : { ...ordering, productId: body.product_id, quantity: body.quantity, totalPrice: body.total_price };
+    const { order } = accepted(await orders.place(placed, authorOf(request)));
+    return sendOrder(reply, 201, { order, dialect, found: user ?? (await userOf(userId)) });
+  });
+  const total = () => Type.Optional(described(Type.String({ pattern: "^[0-9]{1,15}([.][0-9]{1,4})?$" }), "an amount"));
+  const filters = {
+    ...{ user_id: Type.Optional(wholeText("a whole number")), product_id: Type.Optional(productId()) },
+    invoice_number: Type.Optional(described(Type.String({ minLength: 1, maxLength: 200 }), "an invoice's number")),
+    ...{ from: Type.Optional(instantField), to: Type.Optional(instantField), min_total: total(), max_total: total() },
+  };
+  const listQuery = Type.Object({ ...cursorQuery, ...filters, ...own(dialect.fields.orderQuery) });
+  app.get(
+    "/orders",
+    route(
+      "listOrders",
+      "List orders, newest first",
+      { querystring: withStrays(listQuery, strays.listed) },
+      answers.all,
+    ),
+    async (request, reply) => {
+      const { query } = request;
+      const filter = {
+        userId: read(query.user_id, Number),
+        productId: query.product_id,
+        invoiceNumber: query.invoice_number,
+        from: read(query.from, (text) => timeOf("from", text)),
+        to: read(query.to, (text) => timeOf("to", text)),
+        totalMin: read(query.min_total, Number),
+        totalMax: read(query.max_total, Number),
+        status: dialect.statusIn(query),
+        deleted: dialect.asksForDeleted(query),
+      };
+      return sendCursorPage(reply, query, await orders.orders(filter, windowOf(query)), dialect.order);
+    },
+  );
+  const one = { params: idParams, headers: versionHeaders };
+  app.get("/orders/:id", route("getOrder", "One order", one, answers.one), async (request, reply) => {
+    const order = await existingOrder(orders, Number(request.params.id));
+    requireWanted(order.revision, request.headers);
+    return sendOrder(reply, 200, { order, dialect, found: await userOf(order.userId) });
+  });
+  orderChangeRoutes(app, parts);
+  invoiceRoutes(app, { orders, userOf });
+}
+
+function read(text: string | undefined, of: (text: string) => number): number | undefined {
+  return text === undefined ? undefined : of(text);
+}
+
+/** @throws CallFault */
+function requireActive(found: Found, id: number): Found {
+  if (found.kind === "unknown") throw new CallFault("NOT_FOUND", `there is no user ${id}`);
+  if (found.kind === "known" && !found.user.active) throw new CallFault("BAD_REQUEST", `user ${id} is not active`);
+  return found;
+}

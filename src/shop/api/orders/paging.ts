@@ -1,0 +1,84 @@
+import type { FastifyReply } from "fastify";
+import { type TProperties, Type } from "typebox";
+import type { Page, Window } from "../../domain/orders/pages.js";
+import { CallFault, sendData } from "./envelope.js";
+import { described, wholeText } from "./field-schemas.js";
+
+const PAGE_SIZE = 10;
+const PAGE_SIZE_MAX = 100;
+
+/** Texts, as a query has them; 0 is as good as nothing. */
+export const pageQuery = {
+  page: Type.Optional(wholeText("a whole number from 1 on")),
+  page_size: Type.Optional(
+    described(Type.String({ pattern: "^([0-9]?[0-9]|100)$" }), `a whole number from 1 to ${PAGE_SIZE_MAX}`),
+  ),
+} satisfies TProperties;
+
+const OLDER = "before";
+const NEWER = "after";
+
+/** Of lists that grow while somebody reads them. */
+export const cursorQuery = {
+  ...pageQuery,
+  cursor: Type.Optional(
+    described(
+      Type.String({ pattern: `^(${OLDER}|${NEWER})-[0-9]{1,15}$` }),
+      "next_cursor or previous_cursor of an answer's meta, in place of page",
+    ),
+  ),
+} satisfies TProperties;
+
+interface Asked {
+  readonly page?: string;
+  readonly page_size?: string;
+  readonly cursor?: string;
+}
+
+function sizeOf({ page_size: size }: Asked): number {
+  return Number(size ?? 0) || PAGE_SIZE;
+}
+
+/** @throws CallFault */
+export function windowOf(asked: Asked): Window {
+  const { page, cursor } = asked;
+  const limit = sizeOf(asked);
+  if (cursor === undefined) return { offset: ((Number(page ?? 0) || 1) - 1) * limit, limit };
+  if (page !== undefined) throw new CallFault("VALIDATION_ERROR", "page: expected nothing, where cursor is given");
+  const [word, id] = cursor.split("-");
+  return { offset: 0, limit, beside: { id: Number(id), direction: word === OLDER ? "older" : "newer" } };
+}
+
+/** A page of a list. @param next the cursor of the next page, if there is one */
+export function sendPage<Item>(
+  reply: FastifyReply,
+  asked: Asked,
+  { items, total, next }: Pick<Page<Item>, "items" | "total"> & { readonly next?: string | undefined },
+  show: (item: Item) => object,
+): FastifyReply {
+  return sendData(reply, 200, items.map(show), {
+    ...{ page: Number(asked.page ?? 0) || 1, ...sizesOf(asked, total) },
+    ...(next === undefined ? {} : { next_cursor: next }),
+  });
+}
+
+/** A page, and where those beside it begin: new items move pages, but no cursor. */
+export function sendCursorPage<Item extends { readonly id: number }>(
+  reply: FastifyReply,
+  asked: Asked,
+  { items, total, newer }: Page<Item>,
+  show: (item: Item) => object,
+): FastifyReply {
+  const [first, last] = [items[0], items.at(-1)];
+  const page = asked.cursor === undefined ? Number(asked.page ?? 0) || 1 : Math.floor(newer / sizeOf(asked)) + 1;
+  return sendData(reply, 200, items.map(show), {
+    ...{ page, ...sizesOf(asked, total) },
+    ...(first !== undefined && newer > 0 ? { previous_cursor: `${NEWER}-${first.id}` } : {}),
+    ...(last !== undefined && newer + items.length < total ? { next_cursor: `${OLDER}-${last.id}` } : {}),
+  });
+}
+
+function sizesOf(asked: Asked, total: number) {
+  const size = sizeOf(asked);
+  return { page_size: size, total_pages: Math.ceil(total / size), total_count: total };
+}

@@ -1,0 +1,112 @@
+import type { AuditEntry, AuditFilter } from "../../domain/orders/audit.js";
+import type { AskedCart } from "../../domain/orders/cart.js";
+import type { OrdersCommand } from "../../domain/orders/command.js";
+import type { OrderStatus } from "../../domain/orders/orders.js";
+import type { Outcome } from "../../domain/orders/outcome.js";
+import type { OrderFilter, Page, Window } from "../../domain/orders/pages.js";
+import type { CreditedLine, Order, User } from "../../domain/orders/state.js";
+import type { StockPort } from "../inventory/port.js";
+import type { UserDirectory } from "./user-directory.js";
+
+export interface Author {
+  readonly principal: string;
+  readonly requestId: string;
+  /** Which of the keys that the cluster holds the call came with. */
+  readonly keyId?: string | undefined;
+}
+
+type Customer = NonNullable<Order["customer"]>;
+
+interface Ordering {
+  readonly userId: number;
+  /** The same again is the same order. */
+  readonly reference: string;
+  /** Users live elsewhere. */
+  readonly foreignUser: boolean;
+  /** And nobody could be asked whether there is this one. */
+  readonly uncheckedUser: boolean;
+  /** Of a foreign user, for its invoice; undefined: nobody could be asked. */
+  readonly customer?: Customer | undefined;
+}
+
+/** One product at any price. */
+export interface NewOrder extends Ordering {
+  readonly productId: string;
+  readonly quantity: number;
+  readonly totalPrice: number;
+}
+
+export interface NewCart extends Ordering {
+  readonly cart: AskedCart;
+  /** How long its pieces are held until it is confirmed; undefined: it is invoiced at once. */
+  readonly holdMs: number | undefined;
+}
+
+export interface Credit {
+  /** undefined: all that is left. */
+  readonly lines: readonly CreditedLine[] | undefined;
+  readonly reason: string;
+  /** The same again is the same credit note. */
+  readonly reference: string;
+  /** The pieces can be sold again. */
+  readonly restocks: boolean;
+}
+
+export interface StatusChange {
+  readonly status: OrderStatus;
+  /** Why it is cancelled; undefined: nobody says. */
+  readonly reason?: string | undefined;
+  /** Only if it is still this one; undefined: whichever there is. */
+  readonly revision?: number | undefined;
+}
+
+type PlainCommand = Exclude<OrdersCommand["body"], { readonly $case: "createOrder" | "changeOrder" | "creditOrder" }>;
+
+/** All that the edge of users and orders sees of the node. Every call rejects with OperatingFailure only (src/failure.ts). */
+export interface OrdersPort {
+  change(command: PlainCommand, author: Author): Promise<Outcome>;
+  /** The order, its invoice's number and what it takes from stock: all or none. */
+  place(order: NewOrder | NewCart, author: Author): Promise<Outcome>;
+  /** Whoever cancels an order declares its number void and puts its pieces back, in the same step. */
+  setStatus(id: number, change: StatusChange, author: Author): Promise<Outcome>;
+  /** A credit note with a number of its own, over some of what was invoiced; the last one of the order that comes back. */
+  credit(id: number, credit: Credit, author: Author): Promise<Outcome>;
+  /** Cancels orders whose pieces were held for a time that is over. */
+  releaseHeld(author: Author): Promise<void>;
+  /** Orders whose user could not be asked for yet. */
+  ordersToCheck(): Promise<readonly Order[]>;
+  /** Whoever keeps the users has answered: without its user an order is cancelled. */
+  userChecked(order: Order, user: Customer | undefined, author: Author): Promise<Outcome>;
+  user(id: number): Promise<User | undefined>;
+  /** As this node has it by now: for whoever was just answered something that is newer than the user. */
+  knownUser(id: number): User | undefined;
+  order(id: number): Promise<Order | undefined>;
+  /** Deleted ones, too. */
+  placedOrder(id: number): Promise<Order | undefined>;
+  users(
+    filter: {
+      readonly search?: string | undefined;
+      readonly active?: boolean | undefined;
+      /** Deleted ones only; else none of them. */
+      readonly deleted?: boolean;
+    },
+    window: Window,
+  ): Promise<Page<User>>;
+  orders(
+    filter: {
+      readonly productId?: string | undefined;
+    } & Omit<OrderFilter, "productIds">,
+    window: Window,
+  ): Promise<Page<Order>>;
+  /** What became of users and orders, newest first. */
+  auditEntries(filter: AuditFilter, window: Window): Promise<Page<AuditEntry>>;
+  auditEntry(id: number): Promise<AuditEntry | undefined>;
+}
+
+/** What the node's own REST port needs to serve users and orders beside numbers. */
+export interface OrdersAtRest {
+  readonly orders: OrdersPort;
+  readonly stock: StockPort;
+  /** Undefined: users live here. */
+  readonly directory?: UserDirectory | undefined;
+}

@@ -1,0 +1,33 @@
+import type { FastifyPluginAsync } from "fastify";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { stockRoutes } from "../inventory/stock-routes.js";
+import { auditRoutes } from "./audit-routes.js";
+import { type Reporting, speakEnvelopes } from "./checked-answers.js";
+import { PLAIN } from "./dialects.js";
+import { CallFault } from "./envelope.js";
+import { orderRoutes } from "./order-routes.js";
+import type { OrdersAtRest } from "./port.js";
+import { askForUsers, releaseHeld } from "./user-checks.js";
+import { userRoutes } from "./user-routes.js";
+
+/** The calls of the ports for users and orders once more, for callers who have a key of the node's; stock is beside them. */
+export const ordersScope: FastifyPluginAsync<OrdersAtRest & Reporting> = async (app: RestApp, options) => {
+  speakEnvelopes(app, options);
+  askForUsers(app, options);
+  // Every node that takes orders has this port.
+  releaseHeld(app, options);
+  app.addHook("preHandler", async ({ isHeld, method, routeOptions, principal, body }) => {
+    const { hold_seconds: holdSeconds } = Object(body);
+    // Whether it may draw the order's invoice is judged with the order, unless that only holds pieces.
+    const isJudged = method === "POST" && routeOptions.url?.endsWith("/orders") === true && holdSeconds === undefined;
+    if (!isHeld || method === "GET" || isJudged) return;
+    const why = `the key of ${principal} is held to sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;
+    throw new CallFault("FORBIDDEN", why);
+  });
+  // Keys say who may call here, so nobody logs in.
+  // Users of another service have ids of its own: nobody is to be mistaken for one of them.
+  if (options.directory === undefined) userRoutes(app, options.orders, PLAIN);
+  orderRoutes(app, { ...options, dialect: PLAIN });
+  auditRoutes(app, options.orders);
+  stockRoutes(app, options.stock);
+};

@@ -1,0 +1,16 @@
+import type { TSchema } from "typebox";
+import type { Role } from "../../../access/roles.js";
+
+/** What the routes of one kind share. Only the node's own REST port asks for the role; the ports of the old services ask for none. */
+export function routesOf(tag: "users" | "orders" | "audit") {
+  return <Schema extends Record<string, TSchema>>(
+    operationId: string,
+    summary: string,
+    schema: Schema,
+    response: object,
+  ) => {
+    const access: Role = /^(get|list)/.test(operationId) ? "reader" : "drawer";
+    const config = { access, isForHeld: true } as const;
+    return { config, schema: { operationId, summary, tags: [tag], ...schema, response } };
+  };
+}

@@ -1,0 +1,28 @@
+import type { FastifyReply } from "fastify";
+import { versionTag } from "../../../api/wire/conditions.js";
+import type { Order } from "../../domain/orders/state.js";
+import type { Dialect } from "./dialects.js";
+import { CallFault, sendData } from "./envelope.js";
+import type { OrdersPort } from "./port.js";
+import type { Found } from "./user-directory.js";
+
+interface Shown {
+  readonly order: Order | undefined;
+  readonly dialect: Dialect;
+  /** Its user; undefined: it is shown without. */
+  readonly found?: Found;
+}
+
+/** One order, with its version. */
+export function sendOrder(reply: FastifyReply, status: number, { order, dialect, found }: Shown): FastifyReply {
+  if (order === undefined) throw new Error("a command for an order ends with one");
+  const user = found?.kind === "known" ? { user: dialect.userOfOrder(found.user) } : {};
+  return sendData(reply.header("etag", versionTag(order.revision)), status, { ...dialect.order(order), ...user });
+}
+
+/** @throws CallFault */
+export async function existingOrder(orders: OrdersPort, id: number): Promise<Order> {
+  const order = await orders.order(id);
+  if (order === undefined) throw new CallFault("NOT_FOUND", `there is no order ${id}`);
+  return order;
+}

@@ -1,0 +1,79 @@
+import type { Clock } from "../../replica/ports.js";
+
+const ASKED_EVERY_MS = 500;
+const ANSWER_MS = 1000;
+/** A node that has just started takes longer to find the others. */
+const FIRST_ANSWER_MS = 5000;
+/** An election takes less, and whoever waits for one is not cut off. */
+const SILENCE_MS = 2000;
+
+interface ContactOptions {
+  /** Resolves when this node has everything that was committed before the call. @throws when nobody answers in time */
+  readonly catchUp: (deadlineMs: number) => Promise<void>;
+  readonly clock: Clock;
+  /** Called after each answer, and waited for. Must not throw. */
+  readonly heard: () => Promise<void>;
+}
+
+/** Whether a node hears from its cluster, and how old its state is at most. */
+export class ClusterContact {
+  readonly #options: ContactOptions;
+  /** Monotonic; undefined: never yet. */
+  #heardAt: number | undefined;
+  /** ms since the epoch; 0: never yet. */
+  #asOf = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
+  #asking: Promise<unknown> = Promise.resolve();
+  #tried: Promise<unknown> = Promise.resolve();
+
+  constructor(options: ContactOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#tried = this.ask(FIRST_ANSWER_MS);
+    this.#asking = this.#tried.then(() => this.#askAgain());
+  }
+
+  /** Resolves when the cluster has answered for the first time, or has not for long. */
+  get tried(): Promise<unknown> {
+    return this.#tried;
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+    await this.#asking;
+  }
+
+  get asOf(): number {
+    return this.#asOf;
+  }
+
+  get isConnected(): boolean {
+    return this.#heardAt !== undefined && this.#options.clock.monotonic() - this.#heardAt < SILENCE_MS;
+  }
+
+  /** @returns whether the cluster answered */
+  async ask(withinMs = ANSWER_MS): Promise<boolean> {
+    const { catchUp, clock } = this.#options;
+    const [asked, askedAt] = [clock.wall(), clock.monotonic()];
+    try {
+      await catchUp(withinMs);
+    } catch {
+      return false;
+    }
+    this.#asOf = Math.max(this.#asOf, asked);
+    this.#heardAt = Math.max(this.#heardAt ?? 0, askedAt);
+    return true;
+  }
+
+  async #askAgain(): Promise<void> {
+    if (await this.ask()) await this.#options.heard();
+    if (this.#isStopped) return;
+    this.#timer = setTimeout(() => {
+      this.#asking = this.#askAgain();
+    }, ASKED_EVERY_MS);
+  }
+}

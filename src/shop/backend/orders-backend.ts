@@ -1,0 +1,341 @@
+import { createHash } from "node:crypto";
+import { invariant } from "../../assert.js";
+import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
+import type { JointResults } from "../../machine/joint-command.js";
+import type { CommandPart } from "../../machine/machine.js";
+import type { Replica } from "../../replica/replica.js";
+import { caughtUp, proposed } from "../../replica-calls.js";
+import type { CommandResult } from "../../sequence/command.js";
+import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
+import type { Author, Credit, NewCart, NewOrder, OrdersPort, StatusChange } from "../api/orders/port.js";
+import { INVENTORY_MACHINE_ID } from "../domain/inventory/machine/inventory-machine.js";
+import type { Outcome as StockOutcome } from "../domain/inventory/outcome.js";
+import type { AuditEntry, AuditFilter } from "../domain/orders/audit.js";
+import { pricedCart } from "../domain/orders/cart.js";
+import { ORDERS_LEVEL } from "../domain/orders/command.js";
+import { creditedLines } from "../domain/orders/credits.js";
+import type { AuditTrail } from "../domain/orders/machine/audit-trail.js";
+import { ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
+import type { OrdersQueries } from "../domain/orders/machine/queries.js";
+import { decimalOf, totalsOf } from "../domain/orders/money.js";
+import { CANCELLED, hasLeft, INVOICES_LEVEL, type OrderStatus, takesNumber } from "../domain/orders/orders.js";
+import { type Outcome, outdated, refuses } from "../domain/orders/outcome.js";
+import type { Page, Window } from "../domain/orders/pages.js";
+import type { Order, User } from "../domain/orders/state.js";
+import { OrderParts, type OrderPartsOptions, orderPart } from "./order-parts.js";
+
+interface OrdersBackendOptions extends OrderPartsOptions {
+  readonly replica: Pick<Replica, "propose" | "read" | "level">;
+  readonly queries: OrdersQueries;
+  readonly trail: AuditTrail;
+  readonly requestDeadlineMs: number;
+  /** On invoices; undefined: nobody is named. */
+  readonly seller?: string | undefined;
+  /** The cluster's time that never goes back, ms; undefined: this machine's. */
+  readonly steadyNow?: (() => number) | undefined;
+}
+
+/** Somebody else may be faster so often before the caller is told to try again. */
+const ATTEMPTS_MAX = 20;
+/** From this level on a user is changed, and anything deleted, only if it is as the caller saw it. */
+const CONDITIONS_LEVEL = 4;
+
+interface OrderChange {
+  /** What the order's is to be, as it stands; undefined: what it is. */
+  readonly status: (order: Order) => OrderStatus | undefined;
+  /** Why its number is void, where it is cancelled. */
+  readonly reason: string;
+  readonly userChecked: boolean;
+  readonly customer?: Order["customer"];
+  /** undefined: whichever there is. */
+  readonly seen?: number | undefined;
+}
+
+/** What goes with the change of an order, and what of the order that changes. */
+interface ChangedElsewhere {
+  readonly number?: CommandPart | undefined;
+  readonly stock?: CommandPart | undefined;
+  readonly productId?: string;
+  readonly cart?: Order["cart"];
+}
+
+/** What the command came to, by machine; of a part that did nothing there is none. */
+interface Joint {
+  readonly order: Outcome | undefined;
+  readonly stock: StockOutcome | undefined;
+  readonly number: CommandResult | undefined;
+}
+
+/** The edge's view of a node: users and orders, and what goes with them in one entry. */
+export class OrdersBackend implements OrdersPort {
+  readonly #options: OrdersBackendOptions;
+  readonly #parts: OrderParts;
+
+  constructor(options: OrdersBackendOptions) {
+    this.#options = options;
+    this.#parts = new OrderParts(options);
+  }
+
+  async change(body: Parameters<OrdersPort["change"]>[0], author: Author): Promise<Outcome> {
+    // What the orders machine returns is an outcome; the replica carries it unread.
+    const isConditional = "revision" in body.value && body.value.revision !== undefined;
+    const level = isConditional ? CONDITIONS_LEVEL : ORDERS_LEVEL;
+    return (await this.#propose(
+      [orderPart(body, author)],
+      body.$case === "restoreUser" ? INVOICES_LEVEL : level,
+    )) as Outcome;
+  }
+
+  async place(created: NewOrder | NewCart, author: Author): Promise<Outcome> {
+    const { reference } = created;
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+      // A node that has just come back may not know the product yet, and would sell it without stock.
+      await this.#caughtUp();
+      const value = "cart" in created ? await this.#withCart(created) : await this.#withProduct(created);
+      if ("refusal" in value) return value;
+      const order = orderPart({ $case: "createOrder", value }, author);
+      const draw = value.holdMs === undefined ? this.#parts.draw(created, author) : undefined;
+      const stock = this.#parts.taken(piecesOf(value), author);
+      const joint = await this.#jointly([draw, order, stock], "cart" in created ? INVOICES_LEVEL : ORDERS_LEVEL);
+      if (joint.order !== undefined) return joint.order;
+      if (isOutdated(joint)) continue;
+      const refusal = refusalOf(joint);
+      if (refusal !== undefined) return refusal;
+      if (this.#options.queries.orderWithReference(reference) === undefined) {
+        return refuses("conflict", `${reference} has a number of ${this.#options.invoicePrefix}, and no order`).outcome;
+      }
+      // A repeat: the number is the order's, which says by itself whether it is the same order.
+      return (await this.#propose([order])) as Outcome;
+    }
+    return refuses("changed_meanwhile", "what was ordered comes and goes: try again").outcome;
+  }
+
+  async #withProduct(created: NewOrder): Promise<CreateOrder | Outcome> {
+    const { productId: asked, reference } = created;
+    const { seller, queries } = this.#options;
+    const value = { ...created, askedProductId: "", takesStock: false, seller };
+    // A repeat is answered whatever became of the product since.
+    if (queries.orderWithReference(reference) !== undefined) return value;
+    const ware = await this.#parts.wareOf(asked);
+    if ("refusal" in ware) return ware;
+    const { productId, product } = ware;
+    const askedProductId = productId === asked ? "" : asked;
+    return { ...value, productId, askedProductId, takesStock: product !== undefined };
+  }
+
+  async #withCart({ cart: asked, ...created }: NewCart): Promise<CreateOrder | Outcome> {
+    const { seller, queries } = this.#options;
+    const request = createHash("sha256")
+      .update(JSON.stringify([asked, created.holdMs]))
+      .digest("base64url");
+    const empty = { lines: [], currency: "", taxesIncluded: false, billingAddress: "", request };
+    const nothing = { productId: "", askedProductId: "", quantity: 0, totalPrice: 0, takesStock: false };
+    if (queries.orderWithReference(created.reference) !== undefined) {
+      return { ...created, ...nothing, cart: empty };
+    }
+    const wares = await this.#parts.waresOf(asked.lines);
+    if ("refusal" in wares) return wares;
+    const cart = pricedCart(asked, wares, request);
+    if ("refusal" in cart) return cart;
+    const { productId = "", quantity = 0 } = cart.lines[0] ?? {};
+    const totalPrice = decimalOf(totalsOf(cart).total, cart.currency);
+    const takesStock = cart.lines.some((line) => line.takesStock);
+    return { ...created, ...nothing, productId, quantity, totalPrice, takesStock, cart, seller };
+  }
+
+  setStatus(id: number, { status, reason: why, revision: seen }: StatusChange, author: Author): Promise<Outcome> {
+    const reason = `order ${id} was cancelled${why === undefined ? "" : `: ${why}`}`;
+    return this.#change(id, { status: () => status, reason, userChecked: false, seen }, author);
+  }
+
+  userChecked({ id, userId }: Order, user: Order["customer"], author: Author): Promise<Outcome> {
+    const reason = `order ${id} was cancelled: there is no user ${userId}`;
+    // What has left the house is not to be had back by a cancellation.
+    const status = (order: Order) => (user !== undefined || hasLeft(order) ? undefined : CANCELLED);
+    return this.#change(id, { status, reason, userChecked: true, customer: user }, author);
+  }
+
+  ordersToCheck(): Promise<readonly Order[]> {
+    return this.#options.queries.ordersToCheck();
+  }
+
+  async #change(id: number, wanted: OrderChange, author: Author): Promise<Outcome> {
+    const { reason, userChecked, customer } = wanted;
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+      const seen = await this.order(id);
+      if (seen === undefined) return refuses("not_found", `there is no order ${id}`).outcome;
+      const { revision } = seen;
+      if (wanted.seen !== undefined && wanted.seen !== revision) return outdated(`order ${id}`, revision).outcome;
+      const status = wanted.status(seen) ?? seen.status;
+      const parts = await this.#partsWith(seen, status, { author, reason });
+      if ("refusal" in parts) return parts;
+      const { productId = seen.productId, cart } = parts;
+      const value = {
+        ...{ id, status, revision, movesStock: parts.stock !== undefined, userChecked, customer, cart },
+        ...{ productId: productId === seen.productId ? "" : productId, seller: this.#options.seller },
+      };
+      const order = orderPart({ $case: "changeOrder", value }, author);
+      const joint = await this.#jointly([parts.number, order, parts.stock]);
+      if (joint.order !== undefined && joint.order.refusal !== "changed_meanwhile") return joint.order;
+      const refusal = refusalOf(joint);
+      const isStillSo = this.#options.queries.order(id)?.revision === revision;
+      if (refusal !== undefined && isStillSo && !isOutdated(joint)) return refusal;
+    }
+    return refuses("changed_meanwhile", `many others change order ${id} at the moment: try again`).outcome;
+  }
+
+  /** What has to happen elsewhere when the order's status changes: where it is cancelled, or no longer, or was only held. */
+  async #partsWith(
+    order: Order,
+    status: string,
+    { author, reason }: { readonly author: Author; readonly reason: string },
+  ): Promise<ChangedElsewhere | Outcome> {
+    const parts = this.#parts;
+    if (!takesNumber(order, status)) {
+      if (status !== CANCELLED || order.status === CANCELLED) return {};
+      return { number: await parts.voided(order, reason, author), stock: parts.returned(piecesOf(order), author) };
+    }
+    // Its pieces are there.
+    if (order.status !== CANCELLED) return { number: parts.draw(order, author) };
+    const wares = await parts.waresOf(order.cart?.lines ?? [order]);
+    if ("refusal" in wares) return wares;
+    const number = parts.draw(order, author, { kind: "revision", ordinal: order.revision });
+    const lines = order.cart?.lines.map((line, place) => {
+      const { productId = line.productId, product } = wares[place] ?? {};
+      return { ...line, productId, takesStock: product !== undefined };
+    });
+    const cart = order.cart && lines && { ...order.cart, lines };
+    const { productId = order.productId, product } = wares[0] ?? {};
+    const retaken = { ...order, productId, takesStock: product !== undefined, cart };
+    return { number, stock: parts.taken(piecesOf(retaken), author), productId, cart };
+  }
+
+  async credit(id: number, { lines, reason, reference, restocks }: Credit, author: Author): Promise<Outcome> {
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+      const seen = await this.order(id);
+      if (seen === undefined) return refuses("not_found", `there is no order ${id}`).outcome;
+      const { revision, creditNotes } = seen;
+      const known = creditNotes.find((note) => note.reference === reference);
+      const credited = lines ?? known?.lines ?? creditedLines(seen);
+      const value = { id, revision, reason, reference, lines: [...credited], restocks };
+      const order = orderPart({ $case: "creditOrder", value }, author);
+      const back = credited.flatMap(({ line, quantity }) => {
+        const sold = seen.cart?.lines[line - 1];
+        return sold?.takesStock === true ? { productId: sold.productId, quantity } : [];
+      });
+      const isNew = known === undefined;
+      const number = isNew
+        ? this.#parts.draw(seen, author, { kind: "credit", ordinal: creditNotes.length + 1 })
+        : undefined;
+      const stock = isNew && restocks ? this.#parts.returned(back, author) : undefined;
+      const joint = await this.#jointly([number, order, stock], INVOICES_LEVEL);
+      if (joint.order !== undefined && joint.order.refusal !== "changed_meanwhile") return joint.order;
+      const refusal = refusalOf(joint);
+      if (refusal !== undefined && !isOutdated(joint)) return refusal;
+    }
+    return refuses("changed_meanwhile", `many others change order ${id} at the moment: try again`).outcome;
+  }
+
+  async releaseHeld(author: Author): Promise<void> {
+    const { queries, steadyNow = Date.now } = this.#options;
+    for (const held of await queries.heldTooLong(steadyNow())) {
+      const { id, revision } = held;
+      const change = { id, status: CANCELLED, revision, movesStock: true, userChecked: false, productId: "" };
+      const order = orderPart({ $case: "changeOrder", value: { ...change, endsHold: true } }, author);
+      // Refused, somebody else was faster, or the next round does it.
+      await this.#jointly([order, this.#parts.returned(piecesOf(held), author)]);
+    }
+  }
+
+  async #jointly(parts: readonly (CommandPart | undefined)[], level = ORDERS_LEVEL): Promise<Joint> {
+    const given = parts.filter((part) => part !== undefined);
+    const result = await this.#propose(given, level);
+    if (given.length === 1) return { order: result as Outcome, stock: undefined, number: undefined };
+    const results = result as JointResults;
+    const stock = results.get(INVENTORY_MACHINE_ID) as readonly StockOutcome[] | undefined;
+    return {
+      order: results.get(ORDERS_MACHINE_ID) as Outcome | undefined,
+      stock: stock?.[0],
+      number: results.get(SEQUENCE_MACHINE_ID) as CommandResult | undefined,
+    };
+  }
+
+  #propose([first, ...joined]: readonly CommandPart[], level = ORDERS_LEVEL): Promise<unknown> {
+    const { replica, requestDeadlineMs } = this.#options;
+    invariant(first !== undefined, "a command has a part");
+    const command = joined.length === 0 ? first : { ...first, joined };
+    return proposed(replica, command, { level, deadlineMs: requestDeadlineMs });
+  }
+
+  async user(id: number): Promise<User | undefined> {
+    await this.#caughtUp();
+    return this.#options.queries.user(id);
+  }
+
+  knownUser(id: number): User | undefined {
+    return this.#options.queries.user(id);
+  }
+
+  async order(id: number): Promise<Order | undefined> {
+    await this.#caughtUp();
+    return this.#options.queries.order(id);
+  }
+
+  async placedOrder(id: number): Promise<Order | undefined> {
+    await this.#caughtUp();
+    return this.#options.queries.placedOrder(id);
+  }
+
+  async users(filter: Parameters<OrdersPort["users"]>[0], window: Window): Promise<Page<User>> {
+    await this.#caughtUp();
+    return this.#options.queries.users(filter, window);
+  }
+
+  async orders({ productId, ...filter }: Parameters<OrdersPort["orders"]>[0], window: Window): Promise<Page<Order>> {
+    await this.#caughtUp();
+    return this.#options.queries.orders({ ...filter, productIds: await this.#spellingsOf(productId) }, window);
+  }
+
+  /** Orders have the id that stock had for what their callers wrote. */
+  async #spellingsOf(productId: string | undefined): Promise<readonly string[] | undefined> {
+    if (productId === undefined) return undefined;
+    const meant = await this.#options.products.meant(productId);
+    return "productId" in meant ? [productId, meant.productId] : [productId];
+  }
+
+  async auditEntries(filter: AuditFilter, window: Window): Promise<Page<AuditEntry>> {
+    await this.#caughtUp();
+    return this.#options.trail.page(filter, window);
+  }
+
+  async auditEntry(id: number): Promise<AuditEntry | undefined> {
+    await this.#caughtUp();
+    return this.#options.trail.entry(id);
+  }
+
+  /** This node's state is at least as new as everything committed before the call. */
+  #caughtUp(): Promise<void> {
+    const { replica, requestDeadlineMs } = this.#options;
+    return caughtUp(replica, requestDeadlineMs);
+  }
+}
+
+/** What it takes from stock. */
+function piecesOf(order: Pick<Order, "productId" | "quantity" | "takesStock" | "cart">) {
+  return (order.cart?.lines ?? [order]).filter(({ takesStock }) => takesStock);
+}
+
+/** The product was deleted after this node had looked: the next attempt goes without. */
+function isOutdated({ stock }: Joint): boolean {
+  return stock?.refusal === "product_not_found";
+}
+
+/** In the words of the part that refused. */
+function refusalOf({ stock, number }: Joint): Outcome | undefined {
+  if (stock !== undefined && stock.refusal !== "" && stock.refusal !== "document_refused") {
+    return refuses("conflict", stock.detail).outcome;
+  }
+  if (number?.kind !== "refused") return undefined;
+  const isKeys = number.code === "FORBIDDEN" || number.code === "UNAUTHENTICATED";
+  return refuses(isKeys ? "forbidden" : "conflict", number.detail).outcome;
+}

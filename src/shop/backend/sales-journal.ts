@@ -1,0 +1,151 @@
+import { OperatingFailure } from "../../failure.js";
+import { Sale } from "../../generated/folio/inventory/v1/inventory.js";
+import { indexKey } from "../../machine/journal.js";
+import type { DiskOperation } from "../../storage/disk.js";
+import { LevelDisk } from "../../storage/level-disk.js";
+import { systemRandomness } from "../../system-ports.js";
+import type { KnownSales } from "../domain/inventory/share-sale.js";
+
+const ID = "id";
+/** The number of the newest sale: it counts on when all are settled and gone. */
+const LAST = "last";
+const SALES = { gte: "s/", lt: "s0" } as const;
+const SALES_MAX = 100_000;
+const MEMORY = { writeBufferBytes: 1024 * 1024, cacheBytes: 1024 * 1024 } as const;
+
+/**
+ * What a store sold while it was cut off and the cluster does not know yet: in a directory of its own, beside the replicated
+ * state, which a snapshot may replace. One call of `forget` at a time.
+ */
+export class SalesJournal implements KnownSales {
+  readonly id: string;
+  readonly #disk: LevelDisk;
+  /** In the order of their numbers, which are consecutive; the first `#durable` of them are on the disk. */
+  #sales: Sale[] = [];
+  #durable: number;
+  readonly #byProduct = new Map<string, Sale[]>();
+  readonly #byKey = new Map<string, Sale>();
+  #last: number;
+  /** Writes follow one another. */
+  #writing: Promise<void> = Promise.resolve();
+
+  private constructor(disk: LevelDisk, { id, sales, last }: Content) {
+    this.#disk = disk;
+    this.id = id;
+    this.#durable = sales.length;
+    this.#last = last;
+    for (const sale of sales) this.#count(sale);
+  }
+
+  #count(sale: Sale): void {
+    this.#sales.push(sale);
+    this.#byKey.set(sale.idempotencyKey, sale);
+    const ofProduct = this.#byProduct.get(sale.productId);
+    if (ofProduct === undefined) this.#byProduct.set(sale.productId, [sale]);
+    else ofProduct.push(sale);
+  }
+
+  /** @throws StorageFailure */
+  static async open(directory: string): Promise<SalesJournal> {
+    const disk = await LevelDisk.open({ directory, ...MEMORY });
+    const sales: Sale[] = [];
+    for await (const rows of disk.chunks(SALES)) sales.push(...rows.map(([, value]) => Sale.decode(value)));
+    const known = disk.get(ID)?.toString("latin1");
+    const id = known ?? systemRandomness.id();
+    if (known === undefined) await write(disk, [{ type: "put", key: ID, value: Buffer.from(id, "latin1") }]);
+    return new SalesJournal(disk, { id, sales, last: Number(disk.get(LAST)?.toString("latin1") ?? 0) });
+  }
+
+  of(productId: string): readonly Sale[] {
+    return this.#byProduct.get(productId) ?? [];
+  }
+
+  under(idempotencyKey: string): Sale | undefined {
+    return this.#byKey.get(idempotencyKey);
+  }
+
+  /** How many the cluster does not know. @param settled how many of this journal it knows */
+  unsettled(settled: number): number {
+    const { length } = this.#sales;
+    const known = settled - (this.#last - length);
+    return length - Math.min(length, Math.max(0, known));
+  }
+
+  /** The oldest that were not forgotten and outlive a crash: only these may be told to anybody. */
+  oldest(atMost: number): readonly Sale[] {
+    return this.#sales.slice(0, Math.min(atMost, this.#durable));
+  }
+
+  /**
+   * Counts from this very moment on; resolves when it is durable.
+   * @param settled how many of this journal the cluster knows of
+   * @throws OperatingFailure when there are too many, Error when the disk refuses it; then nothing more can be written
+   */
+  async add(sold: Omit<Sale, "number">, settled: number): Promise<void> {
+    if (this.#sales.length >= SALES_MAX) {
+      throw new OperatingFailure("NOT_EXECUTED", `${SALES_MAX} sales wait to be settled: no more can be kept`, 10_000);
+    }
+    const number = Math.max(this.#last, settled) + 1;
+    this.#last = number;
+    const sale = { ...sold, number };
+    this.#count(sale);
+    await this.#write([
+      { type: "put", key: saleKey(number), value: Buffer.from(Sale.encode(sale).finish()) },
+      { type: "put", key: LAST, value: Buffer.from(String(number), "latin1") },
+    ]);
+    this.#durable++;
+  }
+
+  /** Resolves when all that was added is durable. @throws Error when the disk refused it */
+  written(): Promise<void> {
+    return this.#writing;
+  }
+
+  /** The cluster knows all up to that number. */
+  async forget(settled: number): Promise<void> {
+    const durable = this.#sales.slice(0, this.#durable);
+    const known = durable.filter(({ number }) => number <= settled);
+    if (known.length === 0) return;
+    this.#sales = this.#sales.slice(known.length);
+    this.#durable -= known.length;
+    for (const { idempotencyKey, productId } of known) {
+      this.#byKey.delete(idempotencyKey);
+      const others = this.of(productId).filter(({ number }) => number > settled);
+      if (others.length === 0) this.#byProduct.delete(productId);
+      else this.#byProduct.set(productId, others);
+    }
+    await this.#write(known.map(({ number }) => ({ type: "delete", key: saleKey(number) })));
+  }
+
+  #write(operations: readonly DiskOperation[]): Promise<void> {
+    const written = this.#writing.then(() => write(this.#disk, operations));
+    this.#writing = written;
+    // Whoever waits hears of it; the next one, too.
+    written.catch(() => undefined);
+    return written;
+  }
+
+  async close(): Promise<void> {
+    await this.#writing.catch(() => undefined);
+    await this.#disk.close();
+  }
+}
+
+interface Content {
+  readonly id: string;
+  readonly sales: Sale[];
+  readonly last: number;
+}
+
+function saleKey(number: number): string {
+  return SALES.gte + indexKey(number);
+}
+
+function write(disk: LevelDisk, operations: readonly DiskOperation[]): Promise<void> {
+  return new Promise((resolve, reject) => {
+    disk.write(operations, (error) => {
+      if (error === undefined) resolve();
+      else reject(error);
+    });
+  });
+}

@@ -1,0 +1,242 @@
+import type { JointResults } from "../../machine/joint-command.js";
+import type { Replica } from "../../replica/replica.js";
+import type { ProposedCommand } from "../../replica/requests/proposals.js";
+import { caughtUp, proposed } from "../../replica-calls.js";
+import type { Draw } from "../../sequence/command.js";
+import { NOWHERE } from "../../sequence/definition/template.js";
+import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/command-codec.js";
+import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
+import { undecided } from "../api/inventory/fault.js";
+import type { EventPage, ProductPage, Share, StockPort } from "../api/inventory/port.js";
+import { levelOf, STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
+import type { HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
+import { KEYED_REQUEST_LEVEL, keyProblemsIn } from "../domain/inventory/keyed-request.js";
+import {
+  encodeCommand,
+  INVENTORY_MACHINE_ID,
+  type InventoryMachine,
+} from "../domain/inventory/machine/inventory-machine.js";
+import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
+import { type Outcome, refused } from "../domain/inventory/outcome.js";
+import type { Product } from "../domain/inventory/state.js";
+import { Lane } from "./lane.js";
+
+/** Applied in less time than a heartbeat allows. */
+const ITEMS_PER_ENTRY = 100;
+/** Of all long lists, so many parts are on their way at once: whoever draws meanwhile waits behind no more. */
+const PARTS_UNDER_WAY = 2;
+/** A long list may take so many times as long as a single change. Connections may be silent for longer. */
+const LIST_DEADLINES = 2;
+const NOT_REACHED =
+  "nothing was done: the call's time was up, or the cluster could not be reached, at an item before this one";
+
+interface StockBackendOptions {
+  readonly replica: Pick<Replica, "propose" | "read" | "level">;
+  readonly machine: InventoryMachine;
+  readonly queries: InventoryQueries;
+  readonly requestDeadlineMs: number;
+  /** Sees to it that sequences can be drawn from. @throws OperatingFailure */
+  readonly prepareDraws: () => void;
+}
+
+/** The stock edge's view of a node. */
+export class StockBackend implements StockPort {
+  readonly #options: StockBackendOptions;
+  /** Those who wait for an event. */
+  readonly #waiting = new Set<() => void>();
+  readonly #longLists = new Lane(PARTS_UNDER_WAY);
+
+  constructor(options: StockBackendOptions) {
+    this.#options = options;
+    options.machine.onEvents = () => {
+      for (const wake of [...this.#waiting]) wake();
+    };
+  }
+
+  /** What this node has by itself, whether the cluster can be reached or not. */
+  get local(): Pick<InventoryQueries, "product" | "products" | "meant"> & {
+    readonly tables: InventoryMachine["tables"];
+  } {
+    const { queries, machine } = this.#options;
+    return {
+      product: (productId) => queries.product(productId),
+      products: (page) => queries.products(page),
+      meant: (productId) => queries.meant(productId),
+      tables: machine.tables,
+    };
+  }
+
+  /** @param deadlineMs for whoever waits less long than others */
+  async change(
+    command: StockCommand,
+    numberFrom?: string,
+    deadlineMs?: number,
+    keyId?: string,
+  ): Promise<readonly Outcome[]> {
+    const { requestDeadlineMs } = this.#options;
+    if (numberFrom === undefined) {
+      const parts = inParts(command);
+      const listMs = deadlineMs ?? requestDeadlineMs * (parts.length > 1 ? LIST_DEADLINES : 1);
+      const outcomes = await this.#changeInParts(command, parts, listMs);
+      if (parts.length === 1) return outcomes;
+      // Apply sees one part at a time, and takes a line whose key stands in an earlier part for a repeat.
+      const problems = this.#keyProblems(command);
+      return outcomes.map((outcome, place) => problems[place] ?? outcome);
+    }
+    const part = partOf(withSequence(command, numberFrom));
+    this.#options.prepareDraws();
+    const draw = encodeSequenceCommand(drawFor(command, numberFrom, keyId));
+    const joint = { machine: SEQUENCE_MACHINE_ID, payload: draw, joined: [part] };
+    const results = await this.#propose(joint, deadlineMs ?? requestDeadlineMs);
+    return (results as JointResults).get(INVENTORY_MACHINE_ID) as readonly Outcome[];
+  }
+
+  #keyProblems({ body }: StockCommand): readonly (Outcome | undefined)[] {
+    const isKnown = body.$case === "update" && this.#options.replica.level >= KEYED_REQUEST_LEVEL;
+    return isKnown ? keyProblemsIn(body.value.changes) : [];
+  }
+
+  /** One after the other: the leader would pack them into one entry again. What is done when one fails stays done, and is told. */
+  async #changeInParts(
+    command: StockCommand,
+    parts: readonly StockCommand[],
+    listMs: number,
+  ): Promise<readonly Outcome[]> {
+    const endsAt = performance.now() + listMs;
+    const level = levelOf(command);
+    const outcomes: Outcome[] = [];
+    for (const [place, part] of parts.entries()) {
+      try {
+        // What the inventory machine returns is a list of outcomes; the replica carries it unread.
+        const carryOut = () => {
+          const restMs = Math.max(1, endsAt - performance.now());
+          return this.#propose(partOf(part), Math.min(restMs, this.#options.requestDeadlineMs), level);
+        };
+        const done = await (parts.length === 1 ? carryOut() : this.#longLists.through(carryOut));
+        outcomes.push(...(done as readonly Outcome[]));
+      } catch (error) {
+        if (place === 0) throw error;
+        outcomes.push(...itemsOf(part).map(() => undecided(error)));
+        const behind = parts.slice(place + 1).flatMap(itemsOf);
+        return [...outcomes, ...behind.map(() => refused("internal_error", NOT_REACHED))];
+      }
+    }
+    return outcomes;
+  }
+
+  #propose(command: ProposedCommand, deadlineMs: number, level = STOCK_LEVEL): Promise<unknown> {
+    return proposed(this.#options.replica, command, { level, deadlineMs });
+  }
+
+  async product(productId: string): Promise<Product | undefined> {
+    await this.caughtUp();
+    return this.#options.queries.product(productId);
+  }
+
+  async products(page: Parameters<StockPort["products"]>[0]): Promise<ProductPage> {
+    await this.caughtUp();
+    return this.#options.queries.products(page);
+  }
+
+  async history(filter: HistoryFilter): Promise<HistoryPage> {
+    await this.caughtUp();
+    return this.#options.queries.history(filter);
+  }
+
+  async shares(storeId: string): Promise<readonly Share[]> {
+    await this.caughtUp();
+    return this.#options.queries.shares(storeId);
+  }
+
+  async events(page: Parameters<StockPort["events"]>[0]): Promise<EventPage> {
+    await this.caughtUp();
+    const { machine, queries } = this.#options;
+    const { offset, waitMs, signal } = page;
+    if (waitMs > 0 && offset === machine.tables.eventCount)
+      await this.#until(
+        () => machine.tables.eventCount > offset,
+        AbortSignal.any([signal, AbortSignal.timeout(waitMs)]),
+      );
+    return queries.events(page);
+  }
+
+  #until(isThere: () => boolean, given: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const look = () => {
+        if (!isThere() && !given.aborted) return;
+        this.#waiting.delete(look);
+        given.removeEventListener("abort", look);
+        resolve();
+      };
+      this.#waiting.add(look);
+      given.addEventListener("abort", look);
+      look();
+    });
+  }
+
+  /** This node's state is at least as new as everything committed before the call. */
+  caughtUp(deadlineMs = this.#options.requestDeadlineMs): Promise<void> {
+    return caughtUp(this.#options.replica, deadlineMs);
+  }
+}
+
+function partOf(command: StockCommand) {
+  return { machine: INVENTORY_MACHINE_ID, payload: encodeCommand(command) };
+}
+
+/** By what each command calls its list. Whatever is not here is one change. */
+const LISTS: Readonly<Partial<Record<StockCommand["body"]["$case"], string>>> = {
+  update: "changes",
+  create: "products",
+  set: "products",
+  delete: "productIds",
+  allot: "allotments",
+};
+
+function itemsOf({ body }: StockCommand): readonly unknown[] {
+  return Reflect.get(body.value, LISTS[body.$case] ?? "") ?? [body.value];
+}
+
+/** Each item of a list stands alone, and an entry of the log holds up every node for as long as it takes to apply. */
+function inParts(command: StockCommand): readonly StockCommand[] {
+  const { body } = command;
+  const list = LISTS[body.$case];
+  const items = itemsOf(command);
+  if (list === undefined || items.length <= ITEMS_PER_ENTRY) return [command];
+  return Array.from({ length: Math.ceil(items.length / ITEMS_PER_ENTRY) }, (_, place) => {
+    const own = items.slice(place * ITEMS_PER_ENTRY, (place + 1) * ITEMS_PER_ENTRY);
+    return { ...command, body: { ...body, value: { ...body.value, [list]: own } } as StockCommand["body"] };
+  });
+}
+
+/** A key that stands for a change with a number stands for none without. */
+function withSequence(command: StockCommand, numberSequence: string | undefined): StockCommand {
+  const { body } = command;
+  if (numberSequence === undefined || body.$case !== "update") return command;
+  const changes = body.value.changes.map((change) => ({ ...change, numberSequence }));
+  return { ...command, body: { $case: "update", value: { ...body.value, changes } } };
+}
+
+/** One number, without a key of its own: the update's is that of the whole. */
+function drawFor({ author, body }: StockCommand, prefix: string, keyId: string | undefined): Draw {
+  const key = body.$case === "update" ? body.value.changes[0]?.idempotencyKey : undefined;
+  return {
+    kind: "draw",
+    provenance: {
+      principal: author?.principal ?? "",
+      clientId: author?.storeId ?? "",
+      generatedBy: "",
+      correlationId: key ?? "",
+      requestId: author?.requestId ?? "",
+      ...(keyId === undefined ? {} : { keyId }),
+    },
+    prefix,
+    count: 1,
+    batch: false,
+    contiguous: false,
+    scope: NOWHERE,
+    documentDate: "",
+    documentRef: "",
+    idempotencyKey: "",
+  };
+}

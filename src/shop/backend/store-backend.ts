@@ -1,0 +1,279 @@
+import type { Logger } from "pino";
+import { OperatingFailure } from "../../failure.js";
+import type { Clock } from "../../replica/ports.js";
+import type { ProductPage } from "../api/inventory/port.js";
+import type { SaleAuthor, StorePort, StoreStanding, StoreUpdate } from "../api/inventory/store-port.js";
+import { STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
+import {
+  type KeyedRequest,
+  keyAtStore,
+  keyedRequest,
+  keyProblem,
+  keyProblemsIn,
+} from "../domain/inventory/keyed-request.js";
+import type { Outcome } from "../domain/inventory/outcome.js";
+import { refused } from "../domain/inventory/outcome.js";
+import { isTaken } from "../domain/inventory/settlement.js";
+import { productAtStore, type StoreKnowledge, sellFromShare } from "../domain/inventory/share-sale.js";
+import type { Product } from "../domain/inventory/state.js";
+import { ClusterContact } from "./cluster-contact.js";
+import type { SalesJournal } from "./sales-journal.js";
+import type { StockBackend } from "./stock-backend.js";
+
+/**
+ * How long the cluster remembers the key of a store's update: the answer to one may be lost with the line, and the same sale be made
+ * from the share. It is counted once if the store is back by then.
+ */
+const KEY_RETENTION_MS = 24 * 3_600_000;
+/** A customer does not wait longer for the cluster before the store's share serves him. */
+const CUSTOMER_WAITS_MS = 3000;
+const DOUBTS_MAX = 100_000;
+const SETTLED_AT_ONCE = 500;
+/** After these the store's share may do: too little is left for all, nobody was reached, or nobody knows. */
+const SOLD_OTHERWISE: ReadonlySet<string> = new Set(["insufficient_inventory", "server_error", "timeout"]);
+
+const NOBODY_KNOWS = refused("timeout", "nobody knows yet: repeat it with the same key");
+
+interface StoreBackendOptions {
+  readonly storeId: string;
+  readonly journal: SalesJournal;
+  readonly stock: Pick<StockBackend, "change" | "caughtUp" | "local">;
+  readonly replica: { readonly level: number; readonly appliedTime: number };
+  readonly storedBytes: () => Promise<number>;
+  readonly clock: Clock;
+  readonly logger: Pick<Logger, "info" | "warn" | "error">;
+}
+
+/** One store: it sells through the cluster, and from its shares while that is out of reach. */
+export class StoreBackend implements StorePort {
+  readonly #options: StoreBackendOptions;
+  readonly #contact: ClusterContact;
+  readonly #startedAt: number;
+  #settling: Promise<void> | undefined;
+  /** Told once. */
+  #isTaken = false;
+  /** Updates of which nobody knows yet what the cluster made of them, by their keys, the oldest first. */
+  readonly #doubted = new Map<string, KeyedRequest>();
+
+  constructor(options: StoreBackendOptions) {
+    this.#options = options;
+    const { clock, stock } = options;
+    const catchUp = (deadlineMs: number) => stock.caughtUp(deadlineMs);
+    this.#startedAt = clock.wall();
+    this.#contact = new ClusterContact({ catchUp, clock, heard: () => this.#keepBooks() });
+  }
+
+  start(): void {
+    this.#contact.start();
+  }
+
+  /** The node leaves for good: another one may be this store. @returns whether nothing is left that only this node knows */
+  async retire(): Promise<boolean> {
+    const { storeId, journal, logger } = this.#options;
+    try {
+      if (!this.#contact.isConnected) return this.unsettledSales === 0;
+      await this.#settle();
+      const isOpen = this.unsettledSales === 0 && this.#tables.store(storeId).journal === journal.id;
+      if (isOpen) await this.#tell({ $case: "openStore", value: { storeId, journal: journal.id, closes: true } });
+    } catch (error) {
+      if (!(error instanceof OperatingFailure)) throw error;
+      logger.warn({ reason: error.message }, "the cluster does not know that this node is no store any more");
+    }
+    return this.unsettledSales === 0;
+  }
+
+  /** What is sold still counts, and is settled after the next start. */
+  async stop(): Promise<void> {
+    await this.#contact.stop();
+    await this.#options.journal.close();
+  }
+
+  get #tables(): StockBackend["local"]["tables"] {
+    return this.#options.stock.local.tables;
+  }
+
+  get #knowledge(): StoreKnowledge {
+    const { storeId, journal } = this.#options;
+    return { storeId, journal: journal.id, state: this.#tables, sales: journal };
+  }
+
+  get #settled(): number {
+    return this.#tables.settledSales(this.#options.journal.id);
+  }
+
+  get unsettledSales(): number {
+    return this.#options.journal.unsettled(this.#settled);
+  }
+
+  standing(): StoreStanding {
+    const { storeId, replica, clock } = this.#options;
+    // Whatever was committed before the newest entry that it has is there, too.
+    const asOf = Math.max(this.#contact.asOf, replica.appliedTime);
+    return {
+      storeId,
+      isConnected: this.#contact.isConnected,
+      asOf,
+      ageSeconds: Math.max(0, Math.floor((clock.wall() - asOf) / 1000)),
+      products: this.#tables.productCount,
+      unsettledSales: this.unsettledSales,
+      startedAt: this.#startedAt,
+    };
+  }
+
+  storedBytes(): Promise<number> {
+    return this.#options.storedBytes();
+  }
+
+  refresh(): Promise<boolean> {
+    return this.#contact.ask();
+  }
+
+  product(productId: string): Product | undefined {
+    const product = this.#tables.product(productId);
+    return product === undefined ? undefined : this.#shown(product);
+  }
+
+  async products(page: { readonly offset: number; readonly limit: number }): Promise<ProductPage> {
+    const { products, total } = await this.#options.stock.local.products(page);
+    return { products: products.map((product) => this.#shown(product)), total };
+  }
+
+  /** `available` is what one customer can have here and now, `setAside` what he could have if the store were cut off. */
+  #shown(product: Product): Product {
+    const here = productAtStore(this.#knowledge, product);
+    if (here === undefined) return { ...product, setAside: 0 };
+    const { available: setAside } = here;
+    return {
+      ...here,
+      setAside,
+      available: this.#contact.isConnected ? Math.max(product.available, setAside) : setAside,
+    };
+  }
+
+  async update(updates: readonly StoreUpdate[], by: SaleAuthor): Promise<readonly Outcome[]> {
+    const { storeId } = this.#options;
+    const changes = updates.map((update) => {
+      const { idempotencyKey: key } = update;
+      return { ...update, idempotencyKey: key === "" ? "" : keyAtStore(storeId, key) };
+    });
+    // Whoever has just started is not cut off.
+    await this.#contact.tried;
+    const outcomes = await this.#throughCluster(changes, by);
+    const problems = keyProblemsIn(changes);
+    return Promise.all(
+      changes.map(async (change, place) => {
+        const problem = problems[place];
+        if (problem !== undefined) return problem;
+        const outcome = outcomes[place] ?? refused("server_error", "this store is cut off from the others");
+        return by.numberFrom === undefined && SOLD_OTHERWISE.has(outcome.refusal)
+          ? await this.#fromShare(change, outcome)
+          : outcome;
+      }),
+    );
+  }
+
+  /** @returns none where the cluster was not reached, or nobody knows whether it was */
+  async #throughCluster(
+    changes: readonly StoreUpdate[],
+    { principal, requestId, keyId, numberFrom }: SaleAuthor,
+  ): Promise<readonly Outcome[]> {
+    if (!this.#contact.isConnected) return [];
+    const { stock, storeId } = this.#options;
+    const author = { principal, storeId, requestId, keyId };
+    try {
+      // Versions count what was sold before.
+      await this.#settle();
+      const value = { changes: [...changes], keyRetentionMs: KEY_RETENTION_MS };
+      const command = { author, body: { $case: "update", value } } as const;
+      const outcomes = await stock.change(command, numberFrom, CUSTOMER_WAITS_MS, keyId);
+      for (const { idempotencyKey } of changes) this.#doubted.delete(idempotencyKey);
+      return outcomes;
+    } catch (error) {
+      if (!(error instanceof OperatingFailure)) throw error;
+      const refusal = error.code === "OUTCOME_UNKNOWN" ? "timeout" : "server_error";
+      return changes.map(() => refused(refusal, error.message));
+    }
+  }
+
+  /** @param otherwise what the cluster said, or did not: it stands where nothing is sold here, unless nobody was asked */
+  async #fromShare(change: StoreUpdate, otherwise: Outcome): Promise<Outcome> {
+    const { journal, clock } = this.#options;
+    const { idempotencyKey: key } = change;
+    const request = keyedRequest(change, this.#options.storeId, clock.wall());
+    const doubted = this.#doubted.get(key);
+    // The cluster may have either of them.
+    if (keyProblem(doubted, request) !== undefined) return NOBODY_KNOWS;
+    if (otherwise.refusal === "timeout" && doubted === undefined) this.#doubt(key, request);
+    const sale = sellFromShare(this.#knowledge, change, clock.wall());
+    // One that is repeated may still be on its way to the disk.
+    if (sale?.sold !== undefined) await journal.add(sale.sold, this.#settled);
+    else if (journal.under(key) !== undefined) await journal.written();
+    if (sale?.outcome.refusal === "") return sale.outcome;
+    // No refusal may say that nothing was sold: its sender would buy again under another key.
+    if (this.#doubted.has(key)) return NOBODY_KNOWS;
+    return sale !== undefined && otherwise.refusal === "server_error" ? sale.outcome : otherwise;
+  }
+
+  #doubt(key: string, request: KeyedRequest): void {
+    this.#doubted.set(key, request);
+    const [oldest] = this.#doubted.keys();
+    if (this.#doubted.size > DOUBTS_MAX && oldest !== undefined) this.#doubted.delete(oldest);
+  }
+
+  /** Whenever the cluster answers: the store is its own, and what it sold is settled. */
+  async #keepBooks(): Promise<void> {
+    const { replica, logger } = this.#options;
+    if (replica.level < STOCK_LEVEL) return;
+    try {
+      await this.#openStore();
+      await this.#settle();
+    } catch (error) {
+      if (!(error instanceof OperatingFailure)) throw error;
+      logger.warn({ reason: error.message }, "what this store sold from its shares is settled later");
+    }
+  }
+
+  async #openStore(): Promise<void> {
+    const { storeId, journal, logger } = this.#options;
+    const store = this.#tables.store(storeId);
+    if (store.journal === journal.id) return;
+    const wasTaken = this.#isTaken;
+    this.#isTaken = isTaken(store, journal.id);
+    if (!this.#isTaken) {
+      await this.#tell({ $case: "openStore", value: { storeId, journal: journal.id, closes: false } });
+    } else if (!wasTaken) {
+      logger.warn({ storeId }, "another node is this store and has stock set aside for it: this one has none to sell");
+    }
+  }
+
+  #settle(): Promise<void> {
+    this.#settling ??= this.#settleAll().finally(() => {
+      this.#settling = undefined;
+    });
+    return this.#settling;
+  }
+
+  async #settleAll(): Promise<void> {
+    const { storeId, journal, logger } = this.#options;
+    for (;;) {
+      const settled = this.#settled;
+      await journal.forget(settled);
+      const sales = journal.oldest(SETTLED_AT_ONCE);
+      if (sales.length === 0) return;
+      const value = { storeId, journal: journal.id, sales: [...sales], keyRetentionMs: KEY_RETENTION_MS };
+      const outcomes = await this.#tell({ $case: "settle", value });
+      // Told again at once they would come to the same: the next contact tries again.
+      if (this.#settled <= settled) return;
+      logger.info({ sales: sales.length }, "what this store sold while it was cut off is settled");
+      for (const [place, { detail }] of outcomes.entries()) {
+        if (detail === "") continue;
+        logger.error({ sale: sales[place], reason: detail }, "a sale of this store lacks stock: count the product");
+      }
+    }
+  }
+
+  #tell(body: StockCommand["body"]): Promise<readonly Outcome[]> {
+    const { stock, storeId } = this.#options;
+    return stock.change({ author: { principal: "", storeId, requestId: "" }, body }, undefined, CUSTOMER_WAITS_MS);
+  }
+}

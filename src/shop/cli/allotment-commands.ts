@@ -1,0 +1,53 @@
+import { Command } from "commander";
+import { CommandFailure } from "../../cli/command-failure.js";
+import { exitCode } from "../../cli/exit-code.js";
+import { counter } from "../../cli/option-values.js";
+import { choosesOutput, type OutputFormat, writeLine, writeListing } from "../../cli/output.js";
+import type { Column } from "../../cli/tables.js";
+import { callStock, type StockConnection, talksToStock } from "./stock-calls.js";
+
+const columns: readonly Column[] = [
+  ["STORE", "storeId"],
+  ["PRODUCT", "productId"],
+  ["LEFT", "quantity"],
+];
+
+/** `folio stock allotments` */
+export function allotmentsCommand(): Command {
+  const command = new Command("allotments")
+    .description("show the stock reserved for stores (administrators)")
+    .option("--store <id>", "only this store");
+  return talksToStock(choosesOutput(command), "", ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
+    async ({ store = "", output, ...connection }: StockConnection & { store?: string; output: OutputFormat }) => {
+      const body = await callStock(connection, `admin/allotments?${new URLSearchParams({ storeId: store })}`);
+      writeListing(output, body, { list: "allotments", columns });
+    },
+  );
+}
+
+/** `folio stock allot` */
+export function allotCommand(): Command {
+  const command = new Command("allot")
+    .description("reserve stock that a store can sell even while offline (administrators)")
+    .argument("<store>", "its STORE_ID")
+    .argument("<product>", "the product's id")
+    .argument("<quantity>", "the store's new share", counter)
+    .option("--force", "allow a smaller share, even if the store may have sold some of it in the meantime");
+  return talksToStock(command, "", ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]).action(allot);
+}
+
+async function allot(
+  storeId: string,
+  productId: string,
+  quantity: number,
+  { force = false, ...connection }: StockConnection & { readonly force?: boolean },
+): Promise<void> {
+  const { results } = await callStock<{
+    readonly results: readonly { readonly errorType?: string; readonly errorMessage?: string }[];
+  }>(connection, "admin/allotments/set", { allotments: [{ storeId, productId, quantity, force }] }, "PUT");
+  for (const { errorType, errorMessage = "nothing was done" } of results) {
+    if (errorType === undefined) continue;
+    throw new CommandFailure(errorType === "not_found" ? exitCode.notFound : exitCode.conflict, errorMessage);
+  }
+  writeLine(`${quantity} of ${productId} are set aside for ${storeId}`);
+}

@@ -1,0 +1,74 @@
+import { type Command, Option } from "commander";
+import { CommandFailure } from "../../cli/command-failure.js";
+import { type ExitCode, exitCode, exitCodeHelp } from "../../cli/exit-code.js";
+import { takesKey } from "../../cli/key-option.js";
+
+export interface StockConnection {
+  /** Base address of a node's port for stock. */
+  readonly server: string;
+  readonly apiKey: string;
+}
+
+const CODES: Readonly<Record<number, ExitCode>> = {
+  400: exitCode.usage,
+  401: exitCode.forbidden,
+  403: exitCode.forbidden,
+  404: exitCode.notFound,
+  429: exitCode.notExecuted,
+  503: exitCode.notExecuted,
+};
+const PATIENCE_MS = 30_000;
+export const ITS_PORT =
+  "name it with --server. A node has one where INVENTORY_PORT is set, such as 8090 after: INVENTORY_PORT=8090 npm start";
+
+/** @param preset the key, unless one is given */
+export function talksToStock(command: Command, preset: string, examples: readonly string[]): Command {
+  return takesKey(command, preset)
+    .addOption(
+      new Option("--server <address>", "a node's port for stock (INVENTORY_PORT)")
+        .env("FOLIO_STOCK_SERVER")
+        .default("http://127.0.0.1:8081"),
+    )
+    .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`);
+}
+
+/** @param method of a call with a body @returns the answer's JSON @throws CommandFailure */
+export async function callStock<Answer>(
+  { server, apiKey }: StockConnection,
+  path: string,
+  body?: object,
+  method: "POST" | "PUT" = "POST",
+): Promise<Answer> {
+  const url = `${server.replace(/\/+$/, "")}/v1/${path}`;
+  if (!URL.canParse(url)) throw new CommandFailure(exitCode.usage, `--server is ${server}; expected http://host:port`);
+  const answer = await fetch(url, {
+    headers: { "x-api-key": apiKey, "content-type": "application/json" },
+    signal: AbortSignal.timeout(PATIENCE_MS),
+    ...(body === undefined ? {} : { method, body: JSON.stringify(body) }),
+  }).catch((error: Error) => {
+    const { message } = error.cause instanceof Error ? error.cause : error;
+    throw new CommandFailure(exitCode.notExecuted, `${server} does not answer: ${message || "no connection"}`);
+  });
+  const text = await answer.text();
+  if (answer.ok) return JSON.parse(text) as Answer;
+  // Only a node's own REST port speaks so.
+  if (answer.headers.get("content-type")?.startsWith("application/problem+json") === true) {
+    throw new CommandFailure(
+      exitCode.usage,
+      `${server} is a node's REST port, and stock has a port of its own: ${ITS_PORT}`,
+    );
+  }
+  throw new CommandFailure(CODES[answer.status] ?? exitCode.unexpected, `${server} refuses: ${messageIn(text)}`);
+}
+
+function messageIn(text: string): string {
+  try {
+    const { message = text.slice(0, 200), details = [] } = JSON.parse(text) as {
+      readonly message?: string;
+      readonly details?: readonly { readonly field: string; readonly issue: string }[];
+    };
+    return [message, ...details.map(({ field, issue }) => `${field} ${issue}`)].join("; ");
+  } catch {
+    return text.slice(0, 200);
+  }
+}

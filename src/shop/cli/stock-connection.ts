@@ -1,0 +1,50 @@
+import type { Command } from "commander";
+import { CommandFailure } from "../../cli/command-failure.js";
+import { type ConnectionOptions, connect, talksToServer } from "../../cli/connection.js";
+import { exitCode } from "../../cli/exit-code.js";
+import { FolioError } from "../../client/error.js";
+import type { FolioRestClient, RestCall } from "../../client/rest-client.js";
+import { ITS_PORT } from "./stock-calls.js";
+
+const SERVER = "FOLIO_STOCK_SERVER";
+/** What a port for stock takes where nobody has chosen keys. */
+const PRESET_KEY = "demo";
+
+/** Stock is served by nodes' own ports, and by their ports for stock. */
+export function asksForStock(command: Command, examples: readonly string[]): Command {
+  return talksToServer(command, examples, SERVER);
+}
+
+export function connectToStock(options: ConnectionOptions): FolioRestClient {
+  const { server = process.env["FOLIO_SERVER"] } = options;
+  return connect(server === undefined ? options : { apiKey: PRESET_KEY, ...options, server });
+}
+
+interface ListAnswer<Item> {
+  readonly data: readonly Item[];
+  readonly meta: { readonly total_count: number; readonly next_cursor?: string };
+}
+
+/** @throws CommandFailure where the node serves no stock */
+export async function callList<Item extends object>(
+  client: FolioRestClient,
+  call: RestCall,
+): Promise<ListAnswer<Item>> {
+  try {
+    return (await client.call(call)) as ListAnswer<Item>;
+  } catch (error) {
+    if (!(error instanceof FolioError) || error.code !== "NOT_FOUND") throw error;
+    throw new CommandFailure(exitCode.usage, `this is a node's REST port without stock (ORDERS_ENABLED): ${ITS_PORT}`);
+  }
+}
+
+/** Page by page, each thing once, whatever changes meanwhile. */
+export async function* eachListed<Item extends object>(client: FolioRestClient, path: string): AsyncGenerator<Item> {
+  for (let cursor: string | undefined; ; ) {
+    const query = { page_size: 100, cursor };
+    const { data, meta } = await callList<Item>(client, { method: "GET", path, query, repeatability: "read" });
+    yield* data;
+    cursor = meta.next_cursor;
+    if (cursor === undefined) return;
+  }
+}

@@ -1,0 +1,59 @@
+import { aboutList } from "../../cli/list-options.js";
+import { listFile } from "../../number-lists/list-file.js";
+import { type ListedProduct, readProductList } from "../lists/product-list.js";
+
+/** A product as nodes tell it. */
+export interface StockedProduct {
+  readonly product_id: string;
+  readonly name: string;
+  readonly available: number;
+  readonly price: number;
+  readonly updated_at: string;
+  readonly version: number;
+  readonly set_aside: number;
+  readonly location: string;
+  readonly supplier: string;
+  readonly reorder_level: number;
+}
+
+/** @param path for the message, too @throws CommandFailure that names the line, the product and the field */
+export async function readStockFile(
+  path: string,
+  options: Parameters<typeof readProductList>[1],
+): Promise<readonly ListedProduct[]> {
+  return aboutList(path, async () => {
+    const file = await listFile(path);
+    const products = productsOfOldSystem(file);
+    if (products === undefined) return readProductList(file, options);
+    return products.length === 0 ? [] : readProductList(Buffer.from(JSON.stringify(products)));
+  });
+}
+
+/** Its readable file has products by id, and what they were when. undefined: it is another list. */
+function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
+  if (!file.subarray(0, 100).toString().trimStart().startsWith("{")) return undefined;
+  try {
+    const { products } = JSON.parse(file.toString()) as { readonly products?: unknown };
+    return typeof products === "object" && products !== null ? Object.values(products) : undefined;
+  } catch {
+    // An object a line is a list, too; whoever reads it says what is wrong.
+    return undefined;
+  }
+}
+
+/** So that the old system could read it. @param nextOffset of the next event */
+export function stockFileOf(products: readonly StockedProduct[], nextOffset: number): string {
+  const byId = products.map((product) => {
+    const { product_id: productId, name, available, version, updated_at: lastUpdated, price } = product;
+    const { set_aside: setAside, location, supplier, reorder_level: reorderLevel } = product;
+    const more = { setAside, location, supplier, reorderLevel };
+    return [productId, { productId, name, available, version, lastUpdated, price, ...more }];
+  });
+  const lastUpdated = products.map((product) => product.updated_at).sort();
+  const metadata = {
+    lastOffset: Math.max(0, nextOffset - 1),
+    totalProducts: products.length,
+    lastUpdated: lastUpdated.at(-1) ?? "",
+  };
+  return `${JSON.stringify({ products: Object.fromEntries(byId), metadata }, undefined, 2)}\n`;
+}

@@ -1,0 +1,211 @@
+import { useState } from "preact/hooks";
+import { linkTo } from "../../../console/address.js";
+import { newKey } from "../../../console/draw.js";
+import { Failure } from "../../../console/parts/feedback.js";
+import { useLoaded, useShared } from "../../../console/state.js";
+import { count, money } from "../../../console/words.js";
+import { NoProducts } from "../parts/no-products.js";
+import { ProductForm } from "../parts/product-form.js";
+import { type Buyer, UserChoice, UserNumber } from "../parts/user-choice.js";
+import type { List, One, Order, Product } from "../shop.js";
+
+const PAGE = 20;
+const EVERY_MS = 3000;
+
+interface Line {
+  readonly product: Product;
+  readonly quantity: number;
+}
+
+interface Cart {
+  /** By product. */
+  readonly lines: ReadonlyMap<string, Line>;
+  /** However often the cart is sent, it is one order. */
+  readonly key: string;
+}
+
+const EMPTY: Cart = { lines: new Map(), key: newKey() };
+
+/** From products to an order: who orders, what, and how many. */
+export function CartPage() {
+  const { connection, cluster } = useShared();
+  const [user, setUser] = useState<Buyer>();
+  const [cart, setCart] = useState(EMPTY);
+  const [page, setPage] = useState(1);
+  const [isAdding, setAdding] = useState(false);
+  const { value, error, reload } = useLoaded<List<Product>>(
+    (signal) => connection.get("api/v1/products", { query: { page, page_size: PAGE }, signal }),
+    String(page),
+    EVERY_MS,
+  );
+  const put = (product: Product, quantity: number): void => {
+    // Another quantity is another order: its key must be new.
+    setCart(({ lines }) => ({ lines: new Map(lines).set(product.product_id, { product, quantity }), key: newKey() }));
+  };
+  const add = (product: Product) => put(product, (cart.lines.get(product.product_id)?.quantity ?? 0) + 1);
+  return (
+    <>
+      <div class="title">
+        <h1>New order</h1>
+        <span class="aside">Number, stock and order in one step</span>
+        <button type="button" onClick={() => setAdding(true)}>
+          New product
+        </button>
+      </div>
+      <Failure error={error} onRetry={reload} />
+      <div class="shop">
+        <section aria-label="Products">
+          {value?.data.length === 0 && page === 1 && <NoProducts onAdded={reload} />}
+          <ul class="products">
+            {value?.data.map((product) => (
+              <ProductCard key={product.product_id} product={product} onAdd={() => add(product)} />
+            ))}
+          </ul>
+          {value !== undefined && value.meta.total_pages > 1 && (
+            <nav class="pager" aria-label="More products">
+              <button type="button" disabled={page === 1} onClick={() => setPage(page - 1)}>
+                Back
+              </button>
+              <button type="button" disabled={page >= value.meta.total_pages} onClick={() => setPage(page + 1)}>
+                More products
+              </button>
+            </nav>
+          )}
+        </section>
+        <div>
+          {cluster?.users_elsewhere === true ? (
+            <UserNumber onChoose={setUser} />
+          ) : (
+            <UserChoice chosen={user} onChoose={setUser} />
+          )}
+          <CartCard cart={cart} user={user} onQuantity={put} onCart={setCart} />
+        </div>
+      </div>
+      {isAdding && <ProductForm onClose={() => setAdding(false)} onSaved={reload} />}
+    </>
+  );
+}
+
+function ProductCard({ product, onAdd }: { readonly product: Product; readonly onAdd: () => void }) {
+  const { product_id: id, name, available, price } = product;
+  return (
+    <li class="card">
+      <h2>{name}</h2>
+      <span class="aside">{id}</span>
+      <p>
+        <strong>{money(price)}</strong>{" "}
+        <span class="aside">{available === 0 ? "sold out" : `${count(available)} left`}</span>
+      </p>
+      <button type="button" disabled={available === 0} aria-label={`Add ${name} to the cart`} onClick={onAdd}>
+        Add
+      </button>
+    </li>
+  );
+}
+
+interface CartCardProps {
+  readonly cart: Cart;
+  readonly user: Buyer | undefined;
+  readonly onQuantity: (product: Product, quantity: number) => void;
+  readonly onCart: (cart: Cart) => void;
+}
+
+function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
+  const { connection, withKey, tell } = useShared();
+  const [isOrdering, setOrdering] = useState(false);
+  const [refusal, setRefusal] = useState<string>();
+  const lines = [...cart.lines.values()];
+  const order = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
+    if (user === undefined) return;
+    const body = {
+      ...{ user_id: user.id, currency: new FormData(event.currentTarget as HTMLFormElement).get("currency") },
+      // Prices are those of stock, and what customers pay.
+      ...{ taxes_included: true, total_price: sumOf(lines) },
+      lines: lines.map(({ product, quantity }) => ({ product_id: product.product_id, quantity })),
+    };
+    setOrdering(true);
+    try {
+      const { data } = await withKey(() => connection.post<One<Order>>("api/v1/orders", { body, key: cart.key }));
+      tell(`Ordered: ${data.invoice_number}`);
+      location.hash = linkTo(["orders", String(data.id)]);
+    } catch (failure) {
+      setRefusal((failure as Error).message);
+      setOrdering(false);
+    }
+  };
+  return (
+    <section class="card" aria-label="Cart">
+      <h2>Cart</h2>
+      {lines.length === 0 && <p class="aside">Nothing is in it yet.</p>}
+      <ul class="cart">
+        {lines.map((line) => (
+          <CartLine
+            key={line.product.product_id}
+            line={line}
+            onQuantity={onQuantity}
+            onDrop={() => onCart(without(cart, line))}
+          />
+        ))}
+      </ul>
+      {lines.length > 0 && (
+        <form onSubmit={(event) => void order(event)}>
+          <label>
+            Currency
+            <input name="currency" defaultValue="EUR" required pattern="[A-Z]{3}" />
+          </label>
+          {refusal !== undefined && (
+            <p class="bad-text" role="alert">
+              {refusal}
+            </p>
+          )}
+          <button type="submit" class="primary whole" disabled={isOrdering || user === undefined}>
+            {user === undefined ? "Choose who orders" : `Order for ${money(sumOf(lines))}`}
+          </button>
+        </form>
+      )}
+    </section>
+  );
+}
+
+interface CartLineProps {
+  readonly line: Line;
+  readonly onQuantity: (product: Product, quantity: number) => void;
+  readonly onDrop: () => void;
+}
+
+function CartLine({ line, onQuantity, onDrop }: CartLineProps) {
+  const { product, quantity } = line;
+  // While somebody types it may be no quantity yet.
+  const [typed, setTyped] = useState<string>();
+  const type = (text: string): void => {
+    setTyped(text);
+    if (/^[1-9][0-9]{0,8}$/.test(text)) onQuantity(product, Number(text));
+  };
+  return (
+    <li>
+      <span>{product.name}</span>
+      <input
+        type="number"
+        min={1}
+        aria-label={`How many: ${product.name}`}
+        value={typed ?? quantity}
+        onInput={({ currentTarget }) => type(currentTarget.value)}
+        onBlur={() => setTyped(undefined)}
+      />
+      <span class="number">{money(sumOf([line]))}</span>
+      <button type="button" class="quiet" aria-label={`Take ${product.name} out of the cart`} onClick={onDrop}>
+        ×
+      </button>
+    </li>
+  );
+}
+
+function without({ lines }: Cart, { product }: Line): Cart {
+  return { lines: new Map([...lines].filter(([id]) => id !== product.product_id)), key: newKey() };
+}
+
+/** As exact as any currency: 3 × 0.1 is 0.3. */
+function sumOf(lines: readonly Line[]): number {
+  return Math.round(lines.reduce((sum, { product, quantity }) => sum + product.price * quantity, 0) * 1e4) / 1e4;
+}

@@ -1,0 +1,263 @@
+import { useState } from "preact/hooks";
+import { linkTo } from "../../../console/address.js";
+import { CallFailure } from "../../../console/connection.js";
+import { Failure } from "../../../console/parts/feedback.js";
+import { FormDialog } from "../../../console/parts/form-dialog.js";
+import { Records } from "../../../console/parts/records.js";
+import { saveAs } from "../../../console/save-as.js";
+import { useLoaded, useShared } from "../../../console/state.js";
+import type { TrailRecord } from "../../../console/trail-record.js";
+import { count, instant, money, whoIs } from "../../../console/words.js";
+import { Status } from "../parts/status.js";
+import { type List, NEXT_STATUS, type One, type Order, type OrderStatus, type Product, piecesOf } from "../shop.js";
+
+const EVERY_MS = 2000;
+/** Shown of an order. */
+const CHANGES_MAX = 50;
+
+/** The order, what its number went through, and what is left in stock. */
+export function OrderPage({ id }: { readonly id: string }) {
+  const { connection, withKey, tell } = useShared();
+  const [isEnding, setEnding] = useState(false);
+  const path = `api/v1/orders/${encodeURIComponent(id)}`;
+  const { value, error, reload } = useLoaded(
+    (signal) => connection.versioned<One<Order>>(path, { signal }),
+    id,
+    EVERY_MS,
+  );
+  if (value === undefined) return <Failure error={error} onRetry={reload} />;
+  const { data: order, etag } = value;
+  const next = NEXT_STATUS[order.status];
+  const goOn = async (status: OrderStatus): Promise<void> => {
+    try {
+      const { data } = await withKey(() => connection.put<One<Order>>(path, { status }, etag));
+      tell(`Order ${id} is ${data.status}`);
+    } catch (failure) {
+      tell((failure as Error).message, "bad");
+    }
+    reload();
+  };
+  const cancel = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
+    await connection.put(path, { status: "cancelled", reason }, etag);
+    tell(`Order ${id} is cancelled${order.invoice_number === "" ? "" : `, and ${order.invoice_number} is void`}`);
+    reload();
+  };
+  const credit = async ({ reason, restock }: Readonly<Record<string, string>>): Promise<void> => {
+    const body = { reason, restock: restock === "yes" };
+    const { data } = await connection.post<One<{ readonly number: string }>>(`${path}/credit-notes`, { body });
+    tell(`${data.number} credits ${order.invoice_number}`);
+    reload();
+  };
+  const save = async (): Promise<void> => {
+    try {
+      const page = await withKey(() => connection.file(`${path}/invoice`, {}, "text/html"));
+      saveAs(page, `${order.invoice_number}.html`);
+    } catch (failure) {
+      tell((failure as Error).message, "bad");
+    }
+  };
+  // Its customer has the invoice.
+  const isCredited = order.lines !== undefined && order.status === "delivered";
+  return (
+    <>
+      <div class="title">
+        <h1>Order {order.id}</h1>
+        <Status status={order.status} />
+        {order.invoice_number !== "" && (
+          <button type="button" onClick={() => void save()}>
+            Save the invoice
+          </button>
+        )}
+        {order.status !== "cancelled" && (
+          <button type="button" onClick={() => setEnding(true)}>
+            {isCredited ? "Credit the rest" : "Cancel the order"}
+          </button>
+        )}
+        {next !== undefined && (
+          <button type="button" class="primary" onClick={() => void goOn(next.status)}>
+            {next.action}
+          </button>
+        )}
+      </div>
+      <Failure error={error} onRetry={reload} />
+      <Steps status={order.status} />
+      <Facts order={order} />
+      <div class="columns">
+        <History order={order} />
+        {order.invoice_number !== "" && <NumberLife order={order} />}
+        <Stock order={order} />
+      </div>
+      {isEnding && isCredited && (
+        <FormDialog
+          title={`Credit order ${order.id}`}
+          action="Credit it"
+          save={credit}
+          onClose={() => setEnding(false)}
+        >
+          <label>
+            Reason
+            <input name="reason" required maxLength={500} placeholder="it came back" />
+          </label>
+          <label>
+            Can be sold again
+            <select name="restock">
+              <option>yes</option>
+              <option>no</option>
+            </select>
+          </label>
+        </FormDialog>
+      )}
+      {isEnding && !isCredited && (
+        <FormDialog
+          title={`Cancel order ${order.id}`}
+          action="Cancel the order"
+          isDangerous
+          dismissal="Keep the order"
+          save={cancel}
+          onClose={() => setEnding(false)}
+        >
+          <p>
+            {order.invoice_number !== "" && `${order.invoice_number} becomes void for good, with your reason. `}
+            Stock gets back {piecesOf(order)}. All of it happens in one step, or nothing does.
+          </p>
+          <label>
+            Reason
+            <input name="reason" required maxLength={500} placeholder="the customer changed their mind" />
+          </label>
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+const STEPS: readonly (readonly [OrderStatus, string])[] = [
+  ["pending", "Ordered"],
+  ["confirmed", "Paid"],
+  ["shipped", "Shipped"],
+  ["delivered", "Delivered"],
+];
+
+/** How far it is. */
+function Steps({ status }: { readonly status: OrderStatus }) {
+  const reached = STEPS.findIndex(([step]) => step === status);
+  if (status === "cancelled") return null;
+  return (
+    <ol class="life" aria-label="How far the order is">
+      {STEPS.map(([step, name], place) => (
+        <li key={step} class={place <= reached ? "done" : ""} aria-current={place === reached ? "step" : undefined}>
+          {name}
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+function Facts({ order }: { readonly order: Order }) {
+  const { user, invoice_number: invoice, status } = order;
+  return (
+    <dl class="figures">
+      <div>
+        <dt>Invoice</dt>
+        <dd class={`full-number ${status === "cancelled" ? "void" : ""}`}>
+          {invoice === "" ? "once it is paid" : invoice}
+        </dd>
+      </div>
+      <div>
+        <dt>User</dt>
+        <dd>{user?.name ?? `User ${order.user_id}`}</dd>
+      </div>
+      <div>
+        <dt>Product</dt>
+        <dd>{piecesOf(order)}</dd>
+      </div>
+      <div>
+        <dt>Total</dt>
+        <dd>{money(order.total_price)}</dd>
+      </div>
+    </dl>
+  );
+}
+
+interface Change {
+  readonly id: number;
+  readonly actor: string;
+  readonly description: string;
+  readonly created_at: string;
+}
+
+/** Who did what to it, oldest first. */
+function History({ order: { id, updated_at: version } }: { readonly order: Order }) {
+  const { connection } = useShared();
+  const query = { resource_type: "order", resource_id: id, page_size: CHANGES_MAX };
+  const { value, error, reload } = useLoaded<List<Change>>(
+    (signal) => connection.get("api/v1/audit-logs", { query, signal }),
+    `${id} ${version}`,
+  );
+  return (
+    <section class="card">
+      <h2>What happened</h2>
+      <Failure error={error} onRetry={reload} />
+      <ol class="log">
+        {[...(value?.data ?? [])].reverse().map((change) => (
+          <li key={change.id}>
+            <time>{instant(change.created_at)}</time> {change.description}
+            {change.actor !== "" && (
+              <span class="aside"> by {whoIs({ principal: change.actor, generated_by: "" })}</span>
+            )}
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+interface Life {
+  readonly generated_at: string;
+  readonly message_id: string;
+  readonly principal: string;
+  readonly generated_by: string;
+  readonly changes: readonly TrailRecord[];
+}
+
+/** Why the invoice's number is what it is. */
+function NumberLife({ order: { id, invoice_number: invoice, updated_at: version } }: { readonly order: Order }) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded<{ readonly numbers: readonly Life[] }>(
+    (signal) => connection.get("api/v1/numbers", { query: { full_number: invoice }, signal }),
+    `${invoice} ${version}`,
+  );
+  const records = value?.numbers.flatMap(({ generated_at: time, changes, ...draw }) => [
+    { ...draw, kind: "drawn", prefix: invoice, time, first_full_number: invoice, document_ref: `order ${id}` },
+    ...changes.map((change) => ({ ...change, prefix: invoice })),
+  ]);
+  return (
+    <section class="card">
+      <h2>
+        Invoice <a href={linkTo(["numbers"], { q: invoice })}>{invoice}</a>
+      </h2>
+      <Failure error={error} onRetry={reload} />
+      <Records records={records ?? []} />
+    </section>
+  );
+}
+
+function Stock({ order: { product_id: id } }: { readonly order: Order }) {
+  const { connection } = useShared();
+  const { value, error } = useLoaded<One<Product>>(
+    (signal) => connection.get(`api/v1/products/${encodeURIComponent(id)}`, { signal }),
+    id,
+    EVERY_MS,
+  );
+  const isUnknown = error instanceof CallFailure && error.status === 404;
+  return (
+    <section class="card">
+      <h2>Stock</h2>
+      {isUnknown && <p class="aside">Stock does not know {id}: it is sold without.</p>}
+      {value !== undefined && (
+        <p>
+          {value.data.name}: <strong>{count(value.data.available)}</strong> left
+        </p>
+      )}
+    </section>
+  );
+}

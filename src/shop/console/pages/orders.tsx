@@ -1,0 +1,115 @@
+import { linkTo } from "../../../console/address.js";
+import { Empty, Failure } from "../../../console/parts/feedback.js";
+import { type Column, Table } from "../../../console/parts/table.js";
+import { useLoaded, useShared } from "../../../console/state.js";
+import { count, instant, money } from "../../../console/words.js";
+import { Pager } from "../parts/pager.js";
+import { Status } from "../parts/status.js";
+import { type List, type Order, piecesOf, useNames } from "../shop.js";
+
+const PAGE = 20;
+const EVERY_MS = 3000;
+const STATUSES = ["pending", "confirmed", "shipped", "delivered", "cancelled"] as const;
+const FILTERS = ["status", "product_id", "user_id"] as const;
+
+/** All orders, newest first. The filters are in the address, so that each view can be linked to. */
+export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
+  const { connection } = useShared();
+  const filters = Object.fromEntries(FILTERS.map((name) => [name, query.get(name) ?? ""]));
+  const asked = { ...filters, cursor: query.get("cursor") ?? "", page_size: PAGE };
+  const { value, error, reload } = useLoaded<List<Order>>(
+    (signal) => connection.get("api/v1/orders", { query: asked, signal }),
+    JSON.stringify(asked),
+    EVERY_MS,
+  );
+  const choose = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const given = new FormData(event.currentTarget as HTMLFormElement);
+    location.hash = linkTo(["orders"], Object.fromEntries(FILTERS.map((name) => [name, textOf(given, name)])));
+  };
+  const isFiltered = FILTERS.some((name) => filters[name] !== "");
+  return (
+    <>
+      <div class="title">
+        <h1>Orders</h1>
+        <span class="aside">{value !== undefined && count(value.meta.total_count)}</span>
+        <a class="button primary" href={linkTo(["orders", "new"])}>
+          New order
+        </a>
+      </div>
+      <form class="draw filters" key={query.toString()} onSubmit={choose}>
+        <label>
+          Status
+          <select name="status">
+            <option value="">any</option>
+            {STATUSES.map((status) => (
+              <option key={status} value={status} selected={status === filters["status"]}>
+                {status}
+              </option>
+            ))}
+          </select>
+        </label>
+        <label>
+          Product
+          <input name="product_id" maxLength={200} placeholder="SKU-001" defaultValue={filters["product_id"]} />
+        </label>
+        <label>
+          User's number
+          <input name="user_id" inputMode="numeric" pattern="[0-9]{1,15}" defaultValue={filters["user_id"]} />
+        </label>
+        <button type="submit">Show</button>
+      </form>
+      <Failure error={error} onRetry={reload} />
+      {value !== undefined && (
+        <>
+          <OrderTable orders={value.data} isFiltered={isFiltered} />
+          <Pager meta={value.meta} path="orders" query={filters} />
+        </>
+      )}
+    </>
+  );
+}
+
+function textOf(form: FormData, name: string): string {
+  return String(form.get(name) ?? "").trim();
+}
+
+function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[]; readonly isFiltered: boolean }) {
+  const names = useNames(orders.map((order) => order.user_id));
+  if (orders.length === 0) {
+    return <Empty>{isFiltered ? "No order fits." : "Nobody has ordered anything yet."}</Empty>;
+  }
+  const columns: readonly Column<Order>[] = [
+    {
+      title: "Order",
+      cell: (order) => (
+        <>
+          <a href={linkTo(["orders", String(order.id)])}>{order.id}</a>
+          <span class="aside">{piecesOf(order)}</span>
+        </>
+      ),
+      by: ({ id }) => id,
+    },
+    {
+      title: "Invoice",
+      cell: ({ invoice_number: number, status }) => <span class={status === "cancelled" ? "void" : ""}>{number}</span>,
+      by: ({ invoice_number: number }) => number,
+      class: "full-number",
+    },
+    { title: "User", cell: ({ user_id: id }) => names.get(id) ?? "…", by: ({ user_id: id }) => names.get(id) ?? "" },
+    {
+      title: "Total",
+      cell: ({ total_price: total }) => money(total),
+      by: ({ total_price: total }) => total,
+      class: "number",
+    },
+    { title: "Status", cell: ({ status }) => <Status status={status} />, by: ({ status }) => status },
+    {
+      title: "Ordered",
+      cell: ({ created_at: time }) => instant(time),
+      by: ({ created_at: time }) => time,
+      class: "short wide",
+    },
+  ];
+  return <Table label="Orders" rows={orders} columns={columns} keyOf={({ id }) => id} />;
+}

@@ -1,0 +1,144 @@
+import { useState } from "preact/hooks";
+import { linkTo } from "../../../console/address.js";
+import { Empty, Failure } from "../../../console/parts/feedback.js";
+import { type Column, Table } from "../../../console/parts/table.js";
+import { useLoaded, useShared } from "../../../console/state.js";
+import { count, instant, whoIs, wordOf } from "../../../console/words.js";
+import { NoProducts } from "../parts/no-products.js";
+import { ProductForm } from "../parts/product-form.js";
+import { StockForm, type StockTask } from "../parts/stock-form.js";
+import type { List, Product, StockChange } from "../shop.js";
+
+const PAGE = 20;
+const EVERY_MS = 3000;
+
+/** What there is, and who changed it. Which products and which changes is in the address. */
+export function StockPage({ query }: { readonly query: URLSearchParams }) {
+  const { connection } = useShared();
+  const [isAdding, setAdding] = useState(false);
+  const [changing, setChanging] = useState<Product>();
+  const [task, setTask] = useState<StockTask>();
+  const cursor = query.get("cursor") ?? "";
+  const { value, error, reload } = useLoaded<List<Product>>(
+    (signal) => connection.get("api/v1/products", { query: { page_size: PAGE, cursor }, signal }),
+    cursor,
+    EVERY_MS,
+  );
+  const next = value?.meta.next_cursor;
+  return (
+    <>
+      <div class="title">
+        <h1>Stock</h1>
+        <span class="aside">{value !== undefined && count(value.meta.total_count)}</span>
+        <button type="button" class="primary" onClick={() => setAdding(true)}>
+          New product
+        </button>
+      </div>
+      <Failure error={error} onRetry={reload} />
+      {value?.meta.total_count === 0 && <NoProducts onAdded={reload} />}
+      {value !== undefined && value.data.length > 0 && (
+        <ProductTable products={value.data} onTask={setTask} onChange={setChanging} />
+      )}
+      {(cursor !== "" || next !== undefined) && (
+        <nav class="pager" aria-label="Pages of products">
+          {cursor !== "" && <a href={linkTo(["stock"])}>First products</a>}
+          {next !== undefined && <a href={linkTo(["stock"], { cursor: next })}>More products</a>}
+        </nav>
+      )}
+      <History productId={query.get("product_id") ?? ""} before={query.get("before") ?? ""} />
+      {isAdding && <ProductForm onClose={() => setAdding(false)} onSaved={reload} />}
+      {changing !== undefined && (
+        <ProductForm product={changing} onClose={() => setChanging(undefined)} onSaved={reload} />
+      )}
+      {task !== undefined && <StockForm task={task} onClose={() => setTask(undefined)} onSaved={reload} />}
+    </>
+  );
+}
+
+interface TableProps {
+  readonly products: readonly Product[];
+  readonly onTask: (task: StockTask) => void;
+  readonly onChange: (product: Product) => void;
+}
+
+function ProductTable({ products, onTask, onChange }: TableProps) {
+  const columns: readonly Column<Product>[] = [
+    {
+      title: "Product",
+      cell: (product) => (
+        <>
+          <a href={linkTo(["stock"], { product_id: product.product_id })}>{product.name}</a>
+          {product.reorder_level > 0 && product.available <= product.reorder_level && (
+            <span class="status cancelled">reorder</span>
+          )}
+          <span class="aside">{product.product_id}</span>
+        </>
+      ),
+      by: ({ name }) => name,
+    },
+    {
+      title: "Available",
+      cell: ({ available }) => count(available),
+      by: ({ available }) => available,
+      class: "number",
+    },
+    { title: "Location", cell: ({ location }) => location, by: ({ location }) => location },
+    {
+      title: "To do",
+      cell: (product) => (
+        <span class="buttons">
+          {(["Top up", "Count"] as const).map((kind) => (
+            <button
+              key={kind}
+              type="button"
+              aria-label={`${kind} ${product.name}`}
+              onClick={() => onTask({ kind, product })}
+            >
+              {kind}
+            </button>
+          ))}
+          <button type="button" aria-label={`Change ${product.name}`} onClick={() => onChange(product)}>
+            Change
+          </button>
+        </span>
+      ),
+    },
+  ];
+  return <Table label="Products" rows={products} columns={columns} keyOf={(product) => product.product_id} />;
+}
+
+function History({ productId, before }: { readonly productId: string; readonly before: string }) {
+  const { connection } = useShared();
+  const query = { product_id: productId, cursor: before, page_size: PAGE };
+  const { value, error, reload } = useLoaded<List<StockChange>>(
+    (signal) => connection.get("api/v1/stock/changes", { query, signal }),
+    `${productId} ${before}`,
+    EVERY_MS,
+  );
+  const next = value?.meta.next_cursor;
+  return (
+    <section class="card">
+      <h2>Who changed what{productId !== "" && `: ${productId}`}</h2>
+      {productId !== "" && <a href={linkTo(["stock"])}>All products</a>}
+      <Failure error={error} onRetry={reload} />
+      {value?.data.length === 0 && <Empty>Nothing has changed yet.</Empty>}
+      <ol class="log">
+        {value?.data.map((change) => (
+          <li key={change.id}>
+            <time>{instant(change.time)}</time> {told(change)}
+          </li>
+        ))}
+      </ol>
+      {next !== undefined && <a href={linkTo(["stock"], { product_id: productId, before: next })}>Older</a>}
+    </section>
+  );
+}
+
+/** SKU-001 −2 (8 left), order 7, by Ada: broken */
+function told(change: StockChange): string {
+  const { product_id: id, kind, pieces, available, reference, reason, store_id: store, by, generated_by } = change;
+  const moved = pieces === null || pieces === 0 ? wordOf(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;
+  const who = by === "" && generated_by === "" ? "" : `by ${whoIs({ generated_by, principal: by })}`;
+  const parts = [reference, store && `store ${store}`, who].filter((part) => part !== "");
+  return [`${id} ${moved} (${count(available)} left)`, ...parts].join(", ") + (reason && `: ${reason}`);
+}

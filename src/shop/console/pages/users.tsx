@@ -1,0 +1,146 @@
+import { useState } from "preact/hooks";
+import { linkTo } from "../../../console/address.js";
+import { Confirm } from "../../../console/parts/dialog.js";
+import { Empty, Failure } from "../../../console/parts/feedback.js";
+import { type Column, Table } from "../../../console/parts/table.js";
+import { useLoaded, useSettled, useShared } from "../../../console/state.js";
+import { instant } from "../../../console/words.js";
+import { Pager } from "../parts/pager.js";
+import { UserForm } from "../parts/user-form.js";
+import type { List, User } from "../shop.js";
+
+const PAGE = 20;
+const EVERY_MS = 3000;
+
+/** Whoever orders: found by a part of the name or the address. */
+export function UsersPage({ query }: { readonly query: URLSearchParams }) {
+  const { connection } = useShared();
+  const searched = query.get("search") ?? "";
+  const active = query.get("active") ?? "";
+  const [search, setSearch] = useState(searched);
+  const [isAdding, setAdding] = useState(false);
+  const wanted = useSettled(search.trim());
+  // Another search begins with its first page.
+  const cursor = wanted === searched ? (query.get("cursor") ?? "") : "";
+  const asked = { search: wanted, active, cursor, page_size: PAGE };
+  const { value, error, reload } = useLoaded<List<User>>(
+    (signal) => connection.get("api/v1/users", { query: asked, signal }),
+    JSON.stringify(asked),
+    EVERY_MS,
+  );
+  return (
+    <>
+      <div class="title">
+        <h1>Users</h1>
+        <input
+          type="search"
+          aria-label="Find a user by name or e-mail address"
+          placeholder="Name or e-mail"
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+        <select
+          class="filter"
+          aria-label="Which users"
+          value={active}
+          onChange={(event) => {
+            location.hash = linkTo(["users"], { search: wanted, active: event.currentTarget.value });
+          }}
+        >
+          <option value="">all users</option>
+          <option value="true">who may order</option>
+          <option value="false">who may not</option>
+        </select>
+        <button type="button" class="primary" onClick={() => setAdding(true)}>
+          New user
+        </button>
+      </div>
+      <Failure error={error} onRetry={reload} />
+      {value !== undefined && (
+        <>
+          <UserTable users={value.data} isFiltered={wanted !== "" || active !== ""} onChanged={reload} />
+          <Pager meta={value.meta} path="users" query={{ search: wanted, active }} />
+        </>
+      )}
+      {isAdding && <UserForm onClose={() => setAdding(false)} onSaved={reload} />}
+    </>
+  );
+}
+
+interface TableProps {
+  readonly users: readonly User[];
+  readonly isFiltered: boolean;
+  readonly onChanged: () => void;
+}
+
+function UserTable({ users, isFiltered, onChanged }: TableProps) {
+  const { connection, withKey, tell } = useShared();
+  const [changing, setChanging] = useState<User>();
+  const [deleting, setDeleting] = useState<User>();
+  const remove = async ({ id, name }: User): Promise<void> => {
+    try {
+      await withKey(() => connection.delete(`api/v1/users/${id}`));
+      tell(`${name} is deleted`);
+    } catch (error) {
+      tell((error as Error).message, "bad");
+    }
+    onChanged();
+  };
+  if (users.length === 0) {
+    return (
+      <Empty>{isFiltered ? "No user fits." : "There is no user yet. Add the first one, who can then order."}</Empty>
+    );
+  }
+  const columns: readonly Column<User>[] = [
+    {
+      title: "User",
+      cell: (user) => (
+        <>
+          <a href={linkTo(["orders"], { user_id: String(user.id) })}>{user.name}</a>
+          {!user.active && <span class="status cancelled">may not order</span>}
+          <span class="aside">{user.email}</span>
+        </>
+      ),
+      by: ({ name }) => name,
+    },
+    { title: "Age", cell: ({ age }) => age, by: ({ age }) => age, class: "number wide" },
+    {
+      title: "Since",
+      cell: ({ created_at: time }) => instant(time),
+      by: ({ created_at: time }) => time,
+      class: "wide",
+    },
+    {
+      title: "To do",
+      cell: (user) => (
+        <span class="buttons">
+          <button type="button" aria-label={`Change ${user.name}`} onClick={() => setChanging(user)}>
+            Change
+          </button>
+          <button type="button" aria-label={`Delete ${user.name}`} onClick={() => setDeleting(user)}>
+            Delete
+          </button>
+        </span>
+      ),
+    },
+  ];
+  return (
+    <>
+      <Table label="Users" rows={users} columns={columns} keyOf={({ id }) => id} />
+      {changing !== undefined && (
+        <UserForm user={changing} onClose={() => setChanging(undefined)} onSaved={onChanged} />
+      )}
+      {deleting !== undefined && (
+        <Confirm
+          title={`Delete ${deleting.name}`}
+          action="Delete"
+          isDangerous
+          onConfirm={() => void remove(deleting)}
+          onClose={() => setDeleting(undefined)}
+        >
+          <p>Orders and invoices stay. The address {deleting.email} stays taken, too.</p>
+        </Confirm>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,32 @@
+import { Empty } from "../../../console/parts/feedback.js";
+import { useShared } from "../../../console/state.js";
+
+/** For whoever only wants to see how it goes. */
+const SAMPLES = [
+  { product_id: "SKU-001", name: "Lamp", available: 10, price: 39.9 },
+  { product_id: "SKU-002", name: "Teapot", available: 6, price: 24.5 },
+  { product_id: "SKU-003", name: "Notebook", available: 120, price: 4.95 },
+  { product_id: "SKU-004", name: "Armchair", available: 2, price: 349 },
+] as const;
+
+/** An empty stock, and a way to fill it. */
+export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
+  const { connection, withKey, tell } = useShared();
+  const add = async (): Promise<void> => {
+    try {
+      for (const body of SAMPLES) await withKey(() => connection.post("api/v1/products", { body }));
+      tell(`${SAMPLES.length} products are in stock`);
+    } catch (error) {
+      tell((error as Error).message, "bad");
+    }
+    onAdded();
+  };
+  return (
+    <div class="card">
+      <Empty>Stock is empty. Put a first product into it, or look around with some samples.</Empty>
+      <button type="button" onClick={() => void add()}>
+        Add samples
+      </button>
+    </div>
+  );
+}

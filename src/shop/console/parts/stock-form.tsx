@@ -1,0 +1,55 @@
+import { useRef } from "preact/hooks";
+import { newKey } from "../../../console/draw.js";
+import { Field } from "../../../console/parts/field.js";
+import { FormDialog } from "../../../console/parts/form-dialog.js";
+import { useShared } from "../../../console/state.js";
+import { count } from "../../../console/words.js";
+import type { One, Product, StockChange } from "../shop.js";
+
+export interface StockTask {
+  readonly kind: "Top up" | "Count";
+  readonly product: Product;
+}
+
+interface StockFormProps {
+  readonly task: StockTask;
+  readonly onClose: () => void;
+  readonly onSaved: () => void;
+}
+
+/** Pieces that have come, or how many there are. */
+export function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps) {
+  const { connection, tell } = useShared();
+  const isCount = kind === "Count";
+  // One for all attempts: what went through without an answer is not done again.
+  const key = useRef(newKey()).current;
+  const save = async ({ pieces, reference, reason, generated_by }: Readonly<Record<string, string>>): Promise<void> => {
+    const { product_id } = product;
+    const changed = isCount ? { counted: Number(pieces) } : { pieces: Number(pieces) };
+    const told = Object.entries({ reference, reason, generated_by }).filter(([, text]) => text);
+    const body = { product_id, ...changed, ...Object.fromEntries(told) };
+    const { data } = await connection.post<One<StockChange>>("api/v1/stock/changes", { body, key });
+    tell(`${product.name}: ${count(data.available)} are available`);
+    onSaved();
+  };
+  return (
+    <FormDialog title={`${kind} ${product.name}`} action="Save" save={save} onClose={onClose}>
+      <p>{count(product.available)} are available.</p>
+      <div class="columns">
+        <Field
+          label={isCount ? "How many there are" : "How many have come"}
+          name="pieces"
+          type="number"
+          required
+          min={isCount ? 0 : 1}
+        />
+        <Field
+          label={isCount ? "Reason for a difference" : "Delivery"}
+          name={isCount ? "reason" : "reference"}
+          maxLength={200}
+        />
+        <Field label="Your name" name="generated_by" maxLength={200} />
+      </div>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,72 @@
+import { useState } from "preact/hooks";
+import { Failure } from "../../../console/parts/feedback.js";
+import { useLoaded, useSettled, useShared } from "../../../console/state.js";
+import type { List, User } from "../shop.js";
+import { UserForm } from "./user-form.js";
+
+const SHOWN = 5;
+
+export type Buyer = Pick<User, "id"> & Partial<User>;
+
+interface UserChoiceProps {
+  readonly chosen: Buyer | undefined;
+  readonly onChoose: (user: Buyer) => void;
+}
+
+/** For whom an order is, where users live in another service: it has no list for this page. */
+export function UserNumber({ onChoose }: { readonly onChoose: (user: Buyer | undefined) => void }) {
+  const choose = (typed: string) => onChoose(/^[1-9][0-9]{0,14}$/.test(typed) ? { id: Number(typed) } : undefined);
+  return (
+    <fieldset class="card choices">
+      <legend>Who orders?</legend>
+      <label>
+        Their number in the user service
+        <input type="text" inputMode="numeric" onInput={({ currentTarget }) => choose(currentTarget.value)} />
+      </label>
+    </fieldset>
+  );
+}
+
+/** For whom an order is: somebody who is found, or somebody new. */
+export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
+  const { connection } = useShared();
+  const [search, setSearch] = useState("");
+  const [isAdding, setAdding] = useState(false);
+  const wanted = useSettled(search.trim());
+  const { value, error, reload } = useLoaded<List<User>>(
+    (signal) => connection.get("api/v1/users", { query: { search: wanted, active: "true", page_size: SHOWN }, signal }),
+    wanted,
+  );
+  const found = value?.data ?? [];
+  const shown = chosen === undefined || found.some(({ id }) => id === chosen.id) ? found : [chosen, ...found];
+  return (
+    <fieldset class="card choices">
+      <legend>Who orders?</legend>
+      <div class="search">
+        <input
+          type="search"
+          aria-label="Find whoever orders"
+          placeholder="Name or e-mail"
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+        <button type="button" onClick={() => setAdding(true)}>
+          New user
+        </button>
+      </div>
+      <Failure error={error} onRetry={reload} />
+      {value !== undefined && shown.length === 0 && (
+        <p class="aside">{wanted === "" ? "There is no user yet: add one." : "Nobody is called that."}</p>
+      )}
+      {shown.map((user) => (
+        <label key={user.id} class="check">
+          <input type="radio" name="user" checked={user.id === chosen?.id} onChange={() => onChoose(user)} />
+          <span>
+            {user.name} <span class="aside">{user.email}</span>
+          </span>
+        </label>
+      ))}
+      {isAdding && <UserForm onClose={() => setAdding(false)} onSaved={onChoose} />}
+    </fieldset>
+  );
+}

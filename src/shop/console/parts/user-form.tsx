@@ -1,0 +1,57 @@
+import { ChoiceField, Field } from "../../../console/parts/field.js";
+import { FormDialog } from "../../../console/parts/form-dialog.js";
+import { useShared } from "../../../console/state.js";
+import type { One, User } from "../shop.js";
+
+interface UserFormProps {
+  /** Absent: a new one. */
+  readonly user?: User;
+  readonly onClose: () => void;
+  readonly onSaved: (user: User) => void;
+}
+
+const STATES = [
+  ["active", "yes"],
+  ["inactive", "no"],
+] as const;
+
+export function UserForm({ user, onClose, onSaved }: UserFormProps) {
+  const { connection, tell } = useShared();
+  const save = async ({ email, name, age, state }: Readonly<Record<string, string>>): Promise<void> => {
+    const { data } =
+      user === undefined
+        ? await connection.post<One<User>>("api/v1/users", { body: { email, name, age: Number(age) } })
+        : await connection.put<One<User>>(
+            `api/v1/users/${user.id}`,
+            changesOf(user, { name, age: Number(age), active: state === "active" }),
+          );
+    tell(user === undefined ? `${data.name} is here` : `${data.name} is changed`);
+    onSaved(data);
+  };
+  const title = user === undefined ? "New user" : `Change ${user.name}`;
+  return (
+    <FormDialog title={title} action={user === undefined ? "Add the user" : "Save"} save={save} onClose={onClose}>
+      <Field label="Name" name="name" required minLength={2} maxLength={100} defaultValue={user?.name} />
+      {user === undefined && <Field label="E-mail" name="email" type="email" required maxLength={254} />}
+      <div class="columns">
+        <Field
+          label="Age"
+          name="age"
+          type="number"
+          required
+          min={1}
+          max={150}
+          defaultValue={user && String(user.age)}
+        />
+        {user !== undefined && (
+          <ChoiceField label="May order" name="state" choices={STATES} chosen={user.active ? "active" : "inactive"} />
+        )}
+      </div>
+    </FormDialog>
+  );
+}
+
+/** What somebody else changed meanwhile stays. */
+function changesOf(user: User, given: Readonly<Record<string, unknown>>): object {
+  return Object.fromEntries(Object.entries(given).filter(([field, value]) => user[field as keyof User] !== value));
+}

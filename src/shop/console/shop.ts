@@ -1,0 +1,110 @@
+import { useEffect, useState } from "preact/hooks";
+import { useShared } from "../../console/state.js";
+import { count } from "../../console/words.js";
+
+/** What the calls for users, orders and products answer, as far as the pages read it. */
+
+export interface User {
+  readonly id: number;
+  readonly email: string;
+  readonly name: string;
+  readonly age: number;
+  readonly active: boolean;
+  readonly created_at: string;
+}
+
+export type OrderStatus = "pending" | "confirmed" | "shipped" | "delivered" | "cancelled";
+
+export interface Order {
+  readonly id: number;
+  readonly user_id: number;
+  readonly product_id: string;
+  readonly quantity: number;
+  readonly total_price: number;
+  readonly status: OrderStatus;
+  readonly created_at: string;
+  readonly updated_at: string;
+  /** Empty while its pieces are only held for it. */
+  readonly invoice_number: string;
+  readonly lines?: readonly { readonly line: number; readonly product_id: string; readonly quantity: number }[];
+  /** Not in lists, nor while nobody can be asked. */
+  readonly user?: Pick<User, "id" | "email" | "name">;
+}
+
+export interface Product {
+  readonly product_id: string;
+  readonly name: string;
+  readonly available: number;
+  readonly price: number;
+  readonly version: number;
+  readonly location: string;
+  readonly supplier: string;
+  /** 0: none. */
+  readonly reorder_level: number;
+}
+
+/** One line of stock's history. */
+export interface StockChange {
+  readonly id: number;
+  readonly time: string;
+  readonly product_id: string;
+  readonly kind: string;
+  /** How many more; null: nobody kept it. */
+  readonly pieces: number | null;
+  readonly available: number;
+  readonly by: string;
+  readonly generated_by: string;
+  readonly store_id: string;
+  readonly reference: string;
+  readonly reason: string;
+}
+
+export interface One<Item> {
+  readonly data: Item;
+}
+
+export interface List<Item> {
+  readonly data: readonly Item[];
+  readonly meta: {
+    readonly page: number;
+    readonly page_size: number;
+    readonly total_pages: number;
+    readonly total_count: number;
+    /** Of the pages beside this one. */
+    readonly previous_cursor?: string;
+    readonly next_cursor?: string;
+  };
+}
+
+/** What was ordered, in words. */
+export function piecesOf({ lines, ...single }: Order): string {
+  return (lines ?? [single]).map(({ quantity, product_id: id }) => `${count(quantity)} × ${id}`).join(", ");
+}
+
+/** How an order goes on, and what the button says that takes it there. */
+export const NEXT_STATUS: Partial<Record<OrderStatus, { readonly status: OrderStatus; readonly action: string }>> = {
+  pending: { status: "confirmed", action: "It is paid" },
+  confirmed: { status: "shipped", action: "Ship it" },
+  shipped: { status: "delivered", action: "It has arrived" },
+  cancelled: { status: "pending", action: "Take it up again" },
+};
+
+/** Lists of orders name users by id only. */
+export function useNames(ids: readonly number[]): ReadonlyMap<number, string> {
+  const { connection } = useShared();
+  const [names, setNames] = useState<ReadonlyMap<number, string>>(new Map());
+  const missing = [...new Set(ids)].filter((id) => !names.has(id));
+  useEffect(() => {
+    if (missing.length === 0) return;
+    const nameOf = async (id: number): Promise<readonly [number, string]> => {
+      try {
+        return [id, (await connection.get<One<User>>(`api/v1/users/${id}`)).data.name];
+      } catch {
+        // Deleted, or kept elsewhere.
+        return [id, `User ${id}`];
+      }
+    };
+    void Promise.all(missing.map(nameOf)).then((found) => setNames((before) => new Map([...before, ...found])));
+  }, [missing.join()]);
+  return names;
+}

@@ -1,0 +1,79 @@
+/** What a store answers; see src/shop/api/inventory/store-routes.ts. */
+
+export interface Product {
+  readonly productId: string;
+  readonly name: string;
+  readonly available: number;
+  readonly version: number;
+  readonly price: number;
+}
+
+export interface ProductList {
+  readonly products: readonly Product[];
+  readonly pagination: { readonly offset: number; readonly limit: number; readonly total_count: number };
+}
+
+export interface Standing {
+  readonly storeId: string;
+  readonly lastSyncSuccess: boolean;
+  readonly ageSeconds: number;
+  readonly unsettledSales: number;
+}
+
+export interface SaleAnswer {
+  readonly applied?: boolean;
+  readonly newQuantity?: number;
+  readonly newVersion?: number;
+  readonly errorType?: string;
+  readonly errorMessage?: string;
+}
+
+const TIMEOUT_MS = 10_000;
+
+/** The store asks for a key. */
+export class KeyNeeded extends Error {}
+
+export class StoreCalls {
+  readonly #base: string;
+  /** In the memory of the page only. */
+  #key = "demo";
+
+  constructor(base: string) {
+    this.#base = base;
+  }
+
+  setKey(key: string): void {
+    this.#key = key;
+  }
+
+  products(offset: number, limit: number): Promise<ProductList> {
+    return this.#call(`inventory?offset=${offset}&limit=${limit}`);
+  }
+
+  standing(): Promise<Standing> {
+    return this.#call("sync/status");
+  }
+
+  sell(sale: {
+    readonly productId: string;
+    readonly delta: number;
+    readonly version: number;
+    readonly idempotencyKey: string;
+  }): Promise<SaleAnswer> {
+    return this.#call("inventory/updates", sale);
+  }
+
+  /** @returns what a refusal says, too @throws KeyNeeded, and Error when there is no answer */
+  async #call<Answer>(path: string, body?: object): Promise<Answer> {
+    const response = await fetch(new URL(path, this.#base), {
+      method: body === undefined ? "GET" : "POST",
+      headers: { "x-api-key": this.#key, ...(body === undefined ? {} : { "content-type": "application/json" }) },
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+      cache: "no-store",
+      credentials: "omit",
+    });
+    if (response.status === 401) throw new KeyNeeded("This store asks for another key.");
+    return (await response.json()) as Answer;
+  }
+}

@@ -1,0 +1,54 @@
+import type { Allotment, Outcome } from "../../../generated/folio/inventory/v1/inventory.js";
+import { recordChange } from "./history.js";
+import { outcomeOf, refused } from "./outcome.js";
+import type { StockContext, StockState } from "./state.js";
+
+/** Makes a store's share of a product what is asked for, out of what is available, or back to it. To ask again does no harm. */
+export function allot(state: StockState, allotment: Allotment, context: StockContext): Outcome {
+  const { storeId, productId, quantity, force } = allotment;
+  if (storeId === "") return refused("validation_error", "storeId is missing");
+  if (!Number.isSafeInteger(quantity) || quantity < 0) {
+    return refused("validation_error", "quantity is a whole number from 0 on");
+  }
+  const product = state.product(productId);
+  if (product === undefined) return refused("not_found", `product not found: ${productId}`);
+  const share = state.share(storeId, productId);
+  const more = quantity - share;
+  if (more === 0) return outcomeOf(product);
+  if (more < 0 && !force) {
+    return refused(
+      "share_in_use",
+      `the share of ${storeId} is ${share}, and some of it may be sold already: force lowers it all the same`,
+    );
+  }
+  if (more > product.available) {
+    return refused(
+      "insufficient_inventory",
+      `insufficient inventory: ${product.available} available, ${more} asked for`,
+    );
+  }
+  if (!Number.isSafeInteger(Math.max(product.setAside, state.store(storeId).setAside) + more)) {
+    return refused("validation_error", "quantity is too large: more would be set aside than can be counted");
+  }
+  const changed = {
+    ...product,
+    available: product.available - more,
+    setAside: product.setAside + more,
+    version: product.version + 1,
+    lastUpdated: context.time,
+  };
+  changeShare(state, { storeId, productId }, more);
+  recordChange(state, { kind: "set_aside", before: product, after: changed }, context);
+  return outcomeOf(changed);
+}
+
+interface SharePlace {
+  readonly storeId: string;
+  readonly productId: string;
+}
+
+export function changeShare(state: StockState, { storeId, productId }: SharePlace, more: number): void {
+  const { journal, setAside } = state.store(storeId);
+  state.putStore(storeId, { journal, setAside: setAside + more });
+  state.putShare(storeId, productId, state.share(storeId, productId) + more);
+}

@@ -1,0 +1,164 @@
+import type { Change, Outcome } from "../../../generated/folio/inventory/v1/inventory.js";
+import { changeShare } from "./allotments.js";
+import { recordChange } from "./history.js";
+import {
+  CHANGE_KNOWN_MS,
+  KEYED_REQUEST_LEVEL,
+  keptUnder,
+  keyedRequest,
+  keyProblem,
+  REFUSAL_KNOWN_MS,
+} from "./keyed-request.js";
+import { outcomeOf, refused, versionConflict } from "./outcome.js";
+import type { Product, StockContext, StockState } from "./state.js";
+
+/** A change, and what its command says of it. */
+export interface AskedChange {
+  readonly change: Change;
+  /** "": it names none. */
+  readonly storeId: string;
+  readonly keyRetentionMs: number;
+}
+
+/** What a change comes to; nothing of it has happened. */
+export interface Decision {
+  readonly verdict: "acts" | "refuses" | "repeats";
+  /** The key belongs to another request, and goes on doing so. */
+  readonly isKeyTaken: boolean;
+  readonly outcome: Outcome;
+  /** undefined: nothing changes. */
+  readonly effect: Effect | undefined;
+}
+
+interface Effect {
+  readonly before: Product;
+  readonly after: Product;
+  readonly moves: readonly Move[];
+}
+
+/** How many pieces more there are at a store; "": available to all. */
+interface Move {
+  readonly storeId: string;
+  readonly more: number;
+}
+
+/**
+ * Checks in this order, the first that fails answers: product and key are named; the key is new; the product exists; its
+ * version is the one that the caller saw, if he names one; the stock stays within bounds.
+ */
+export function decide(state: StockState, asked: AskedChange, context: StockContext): Decision {
+  const { productId, version, idempotencyKey, anyVersion = false } = asked.change;
+  if (productId === "") return refuses(refused("missing_product_id", "invalid request: productId is missing"));
+  if (idempotencyKey === "") return refuses(refused("invalid_request", "invalid request: idempotencyKey is missing"));
+  const known = knownUnderKey(state, asked, context);
+  if (known !== undefined) return known;
+  const product = state.product(productId);
+  if (product === undefined) return refuses(refused("product_not_found", `product not found: ${productId}`));
+  if (version !== product.version && !anyVersion) return refuses(versionConflict(product, version));
+  const moves = movesOf(asked.change, product);
+  const problem = moves.map((move) => problemOf(state, product, move)).find((found) => found !== undefined);
+  if (problem !== undefined) return refuses(problem);
+  const after = {
+    ...product,
+    available: product.available + piecesIn(moves, (storeId) => storeId === ""),
+    setAside: product.setAside + piecesIn(moves, (storeId) => storeId !== ""),
+    version: product.version + 1,
+    lastUpdated: context.time,
+  };
+  const outcome = {
+    ...outcomeOf(after),
+    documentNumber: context.told?.[0] ?? "",
+    ...(asked.change.counted === undefined ? {} : { difference: after.available - product.available }),
+  };
+  return { verdict: "acts", isKeyTaken: false, outcome, effect: { before: product, after, moves } };
+}
+
+function movesOf({ delta, counted, transfer }: Change, { available }: Product): readonly Move[] {
+  if (transfer === undefined) return [{ storeId: "", more: counted === undefined ? delta : counted - available }];
+  return [
+    { storeId: transfer.fromStore, more: -delta },
+    { storeId: transfer.toStore, more: delta },
+  ];
+}
+
+function piecesIn(moves: readonly Move[], isMeant: (storeId: string) => boolean): number {
+  return moves.reduce((sum, { storeId, more }) => (isMeant(storeId) ? sum + more : sum), 0);
+}
+
+function problemOf(state: StockState, product: Product, { storeId, more }: Move): Outcome | undefined {
+  const { productId, available, setAside } = product;
+  const there = storeId === "" ? available : state.share(storeId, productId);
+  if (there + more < 0) {
+    const place = storeId === "" ? "available" : `at store ${storeId}`;
+    return refused("insufficient_inventory", `insufficient inventory: ${there} ${place}, ${-more} asked for`);
+  }
+  const most = storeId === "" ? there : Math.max(setAside, state.store(storeId).setAside);
+  return Number.isSafeInteger(most + more)
+    ? undefined
+    : refused("invalid_request", "invalid delta: there would be too many to count");
+}
+
+/** undefined: the key is new, or forgotten. */
+function knownUnderKey(
+  state: StockState,
+  { change, storeId }: AskedChange,
+  { steadyTime, level }: StockContext,
+): Decision | undefined {
+  const kept = keptUnder(state, { key: change.idempotencyKey, storeId, now: steadyTime });
+  if (kept === undefined) return undefined;
+  const problem =
+    level < KEYED_REQUEST_LEVEL ? undefined : keyProblem(kept.request, keyedRequest(change, storeId, steadyTime));
+  return problem === undefined
+    ? { verdict: "repeats", isKeyTaken: true, outcome: kept.outcome, effect: undefined }
+    : { verdict: "refuses", isKeyTaken: true, outcome: problem, effect: undefined };
+}
+
+function refuses(outcome: Outcome): Decision {
+  return { verdict: "refuses", isKeyTaken: false, outcome, effect: undefined };
+}
+
+/** Changes the stock, and remembers under the change's key what came of it. */
+export function applyChange(state: StockState, asked: AskedChange, context: StockContext): Outcome {
+  const { isKeyTaken, outcome, effect } = decide(state, asked, context);
+  if (effect !== undefined) {
+    const { before, after, moves } = effect;
+    const { productId } = after;
+    for (const { storeId, more } of moves) if (storeId !== "") changeShare(state, { storeId, productId }, more);
+    const { documentNumber } = outcome;
+    recordChange(state, { kind: kindOf(asked.change), before, after, documentNumber }, context);
+  }
+  if (!isKeyTaken) keep(state, asked, outcome, context);
+  return outcome;
+}
+
+function kindOf({ counted, transfer }: Change): "changed" | "counted" | "transferred" {
+  if (transfer !== undefined) return "transferred";
+  return counted === undefined ? "changed" : "counted";
+}
+
+/** Remembers a refusal that somebody else decided. */
+export function forgoChange(state: StockState, asked: AskedChange, why: string, context: StockContext): Outcome {
+  const known = context.level < KEYED_REQUEST_LEVEL ? undefined : knownUnderKey(state, asked, context);
+  if (known !== undefined) return known.outcome;
+  const outcome = refused("document_refused", why);
+  keep(state, asked, outcome, context);
+  return outcome;
+}
+
+/** Of a request that lacks a product or a key nothing is kept: its sender mends it and sends it again. */
+function keep(state: StockState, asked: AskedChange, outcome: Outcome, context: StockContext): void {
+  const { change, storeId } = asked;
+  const { productId, idempotencyKey } = change;
+  if (productId === "" || idempotencyKey === "") return;
+  const { steadyTime, level } = context;
+  const request = level < KEYED_REQUEST_LEVEL ? undefined : keyedRequest(change, storeId, steadyTime);
+  const expires = steadyTime + knownMs(asked, outcome, level);
+  state.keepOutcome(idempotencyKey, { outcome, expires, request }, steadyTime);
+}
+
+function knownMs({ change, keyRetentionMs }: AskedChange, { refusal }: Outcome, level: number): number {
+  if (level < KEYED_REQUEST_LEVEL) return keyRetentionMs;
+  if (refusal !== "") return Math.min(keyRetentionMs, REFUSAL_KNOWN_MS);
+  // Whoever has seen no version sees to it in another way that nothing happens twice.
+  return change.anyVersion === true ? keyRetentionMs : Math.max(keyRetentionMs, CHANGE_KNOWN_MS);
+}

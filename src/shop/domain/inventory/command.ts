@@ -1,0 +1,149 @@
+import { invariant } from "../../../assert.js";
+import type { Change, Command, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
+import { allot } from "./allotments.js";
+import { type AskedChange, applyChange, type Decision, decide, forgoChange } from "./change.js";
+import { causeOf, HISTORY_LEVEL } from "./history.js";
+import { KEYED_REQUEST_LEVEL, keyProblemsIn } from "./keyed-request.js";
+import { refused } from "./outcome.js";
+import { createProduct, deleteProduct, setProduct } from "./products.js";
+import { openStore, settle } from "./settlement.js";
+import type { StockContext, StockState } from "./state.js";
+
+export type StockCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
+
+/** The cluster's level from which on there is stock. */
+export const STOCK_LEVEL = 3;
+/** From this one on an order takes several products, and stock is told whose pieces they are. */
+export const ORDER_STOCK_LEVEL = 5;
+
+/** The cluster's level from which on the command can be given. */
+export function levelOf({ reference, reason, generatedBy, body }: StockCommand): number {
+  const items: readonly object[] =
+    body.$case === "update" ? body.value.changes : "products" in body.value ? body.value.products : [];
+  const isNew = (item: object) => NEW_FIELDS.some((name) => Reflect.get(item, name) !== undefined);
+  return (reference ?? reason ?? generatedBy) !== undefined || items.some(isNew) ? HISTORY_LEVEL : STOCK_LEVEL;
+}
+
+const NEW_FIELDS = ["counted", "transfer", "location", "supplier", "reorderLevel"] as const satisfies readonly (
+  | keyof Change
+  | keyof ProductChange
+)[];
+
+/**
+ * The domain's one way to change: one outcome for each item, in their order. It pauses between the items of a list, which stand alone:
+ * earlier versions wrote ten thousand into one command.
+ */
+export function* applying(
+  state: StockState,
+  command: StockCommand,
+  asked: StockContext,
+): Generator<void, Outcome[], void> {
+  const { body } = command;
+  const context = asked.level < HISTORY_LEVEL ? asked : { ...asked, cause: causeOf(command) };
+  switch (body.$case) {
+    case "update": {
+      if (body.value.ofOrder === true) return applyTogether(state, command, context);
+      const problems = context.level < KEYED_REQUEST_LEVEL ? [] : keyProblemsIn(body.value.changes);
+      return yield* oneByOne(
+        changesOf(command),
+        (change, place) => problems[place] ?? applyChange(state, change, context),
+      );
+    }
+    case "create":
+      return yield* oneByOne(body.value.products, (product) => createProduct(state, product, context));
+    case "set":
+      return yield* oneByOne(body.value.products, (product) => setProduct(state, product, context));
+    case "delete":
+      return yield* oneByOne(body.value.productIds, (productId) => deleteProduct(state, productId, context));
+    case "allot":
+      return yield* oneByOne(body.value.allotments, (allotment) => allot(state, allotment, context));
+    case "openStore":
+      return [openStore(state, body.value)];
+    case "settle":
+      return settle(state, body.value, context);
+  }
+}
+
+function* oneByOne<Item>(
+  items: readonly Item[],
+  apply: (item: Item, place: number) => Outcome,
+): Generator<void, Outcome[], void> {
+  const outcomes: Outcome[] = [];
+  for (const [place, item] of items.entries()) {
+    if (place > 0) yield;
+    outcomes.push(apply(item, place));
+  }
+  return outcomes;
+}
+
+/** Nothing of it is carried out, because of who sent it. Nothing is remembered: the same keys may come again from somebody else. */
+export function refuseCommand({ body }: StockCommand, why: string): Outcome[] {
+  return Array.from({ length: itemCountOf(body) }, () => refused("unauthenticated", why));
+}
+
+function itemCountOf(body: StockCommand["body"]): number {
+  switch (body.$case) {
+    case "update":
+      return body.value.changes.length;
+    case "create":
+    case "set":
+      return body.value.products.length;
+    case "delete":
+      return body.value.productIds.length;
+    case "allot":
+      return body.value.allotments.length;
+    case "openStore":
+      return 1;
+    case "settle":
+      return body.value.sales.length;
+  }
+}
+
+/** What the command would come to; of a command that belongs together with others. */
+export function judgeCommand(state: StockState, command: StockCommand, context: StockContext): Decision {
+  const changes = changesTogether(command);
+  const decisions = changes.map((asked) => {
+    const decision = decide(state, asked, contextOf(command, context));
+    if (decision.verdict === "acts" || changes.length === 1) return decision;
+    const detail = `${asked.change.productId}: ${decision.outcome.detail}`;
+    return { ...decision, outcome: { ...decision.outcome, detail } };
+  });
+  const decisive = decisions.find(({ verdict }) => verdict !== "acts") ?? decisions[0];
+  invariant(decisive !== undefined, "a part changes something");
+  return decisive;
+}
+
+function applyTogether(state: StockState, command: StockCommand, context: StockContext): Outcome[] {
+  const changes = changesTogether(command);
+  const { verdict, outcome } = judgeCommand(state, command, context);
+  if (verdict !== "acts") return changes.map(() => outcome);
+  return changes.map((asked) => applyChange(state, asked, contextOf(command, context)));
+}
+
+/** What is told to an order's part ends with the order. */
+function contextOf({ body }: StockCommand, context: StockContext): StockContext {
+  if (body.$case !== "update" || body.value.ofOrder !== true) return context;
+  const { told = [] } = context;
+  return { ...context, told: told.slice(0, -1), order: told.at(-1) };
+}
+
+/** Another part of the command was refused: the key of this one, which is that of the whole, remembers it. */
+export function forgoCommand(state: StockState, command: StockCommand, why: string, context: StockContext): Outcome[] {
+  return changesTogether(command).map((asked) => forgoChange(state, asked, why, context));
+}
+
+function changesOf({ author, body }: StockCommand): readonly AskedChange[] {
+  if (body.$case !== "update") return [];
+  const { changes, keyRetentionMs } = body.value;
+  return changes.map((change) => ({ change, storeId: author?.storeId ?? "", keyRetentionMs }));
+}
+
+/** Several changes are each on their own, and so none of them goes together with anything, unless they are one order's. */
+function changesTogether(command: StockCommand): readonly AskedChange[] {
+  const changes = changesOf(command);
+  const isOrder = command.body.$case === "update" && command.body.value.ofOrder === true;
+  const products = new Set(changes.map(({ change }) => change.productId));
+  invariant(isOrder || changes.length === 1, "one change goes with other parts");
+  invariant(products.size === changes.length && changes.length > 0, "each product is changed once");
+  return changes;
+}

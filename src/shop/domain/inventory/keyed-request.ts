@@ -1,0 +1,84 @@
+import type { Change, KeyedRequest, Sale } from "../../../generated/folio/inventory/v1/inventory.js";
+import { type Outcome, refused } from "./outcome.js";
+import type { KeptOutcome, StockState } from "./state.js";
+
+export type { KeyedRequest };
+
+/** The cluster's level from which on a key belongs to one request, and is remembered for a day. */
+export const KEYED_REQUEST_LEVEL = 4;
+/** Whoever was cut off may repeat a change as late as that. */
+export const CHANGE_KNOWN_MS = 24 * 3_600_000;
+/** Nothing happened, so that its sender may soon try the same again. */
+export const REFUSAL_KNOWN_MS = 120_000;
+/** Callers of the old system repeat a request with the version that they have seen since. That system forgot keys after as long. */
+const ANY_VERSION_MS = 120_000;
+
+const KEY_REFUSED = "invalid_idempotency_key";
+
+/** @param time when it was asked for, by the time that never goes back */
+export function keyedRequest(
+  { productId, delta, version, anyVersion = false, numberSequence = "", counted, transfer }: Change,
+  storeId: string,
+  time: number,
+): KeyedRequest {
+  const movement = transfer && `${transfer.fromStore}/${transfer.toStore}`;
+  return {
+    ...{ storeId, productId, delta: counted ?? delta, version: anyVersion ? undefined : version, numberSequence, time },
+    movement: counted === undefined ? movement : "count",
+  };
+}
+
+export function requestOfSale({ productId, quantity, version, time }: Sale, storeId: string): KeyedRequest {
+  return { storeId, productId, delta: -quantity, version, numberSequence: "", time };
+}
+
+/** What callers send to a store is a key of that store: tills that count alike do not meet. No store's name has a slash. */
+export function keyAtStore(storeId: string, key: string): string {
+  return `store-${storeId}/${key}`;
+}
+
+/**
+ * What a key has come to, whether it came to the store itself or, with the store's name, to any other port.
+ * @param now by the time that never goes back
+ * @returns undefined: it is new, or forgotten
+ */
+export function keptUnder(
+  state: Pick<StockState, "keptOutcome">,
+  { key, storeId, now }: { readonly key: string; readonly storeId: string; readonly now: number },
+): KeptOutcome | undefined {
+  const kept = state.keptOutcome(key);
+  if (kept !== undefined && kept.expires > now) return kept;
+  if (storeId === "") return undefined;
+  const own = keyAtStore(storeId, "");
+  const elsewhere = state.keptOutcome(key.startsWith(own) ? key.slice(own.length) : own + key);
+  return elsewhere !== undefined && elsewhere.expires > now && elsewhere.request?.storeId === storeId
+    ? elsewhere
+    : undefined;
+}
+
+/** @returns why the key does not stand for this request; undefined: it does, so that this one is a repeat */
+export function keyProblem(first: KeyedRequest | undefined, request: KeyedRequest): Outcome | undefined {
+  if (first === undefined) return undefined;
+  const others = (["storeId", "productId", "delta", "numberSequence", "movement"] as const).filter(
+    (field) => first[field] !== request[field],
+  );
+  const versions = first.version !== undefined && request.version !== undefined && first.version !== request.version;
+  const isLate = request.time - first.time >= ANY_VERSION_MS;
+  const names = versions && isLate ? [...others, "version"] : others;
+  if (names.length === 0) return undefined;
+  const detail = `this idempotencyKey belongs to a request with another ${names.join(" and ")}: take a new key`;
+  return refused(KEY_REFUSED, detail);
+}
+
+/** For each change of a list, whether one above it has its key: they are two changes, and no repeat of one. */
+export function keyProblemsIn(changes: readonly Change[]): readonly (Outcome | undefined)[] {
+  const used = new Set<string>();
+  return changes.map(({ productId, idempotencyKey: key }) => {
+    if (productId === "" || key === "") return undefined;
+    if (used.has(key)) {
+      return refused(KEY_REFUSED, "a change above in this list has the same idempotencyKey: each needs its own");
+    }
+    used.add(key);
+    return undefined;
+  });
+}

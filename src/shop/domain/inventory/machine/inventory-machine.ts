@@ -1,0 +1,96 @@
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
+import { invariant } from "../../../../assert.js";
+import { Command, type Outcome, Result } from "../../../../generated/folio/inventory/v1/inventory.js";
+import type { Applied, CommandContext, Judgement, Machine, SenderCheck } from "../../../../machine/machine.js";
+import { atOnce, type Steps } from "../../../../machine/steps.js";
+import type { StateStore } from "../../../../storage/state-store.js";
+import { applying, forgoCommand, judgeCommand, refuseCommand, type StockCommand } from "../command.js";
+import { StockTables } from "./stock-tables.js";
+
+/** Tags the domain's commands in the log, for ever. */
+export const INVENTORY_MACHINE_ID = 2;
+
+/** Stock as a machine that can be mounted; its state has the keys of keys.ts. */
+export class InventoryMachine implements Machine {
+  readonly id = INVENTORY_MACHINE_ID;
+  readonly name = "inventory";
+  readonly localRanges = [];
+  /** For queries: always the newest applied state. */
+  readonly tables: StockTables;
+  /** Called when an entry has brought events. */
+  onEvents: (() => void) | undefined;
+  readonly #senderProblem: SenderCheck;
+  readonly #writer = new BinaryWriter();
+  #toldEvents: number;
+
+  /** @param senderProblem default: everybody's commands are carried out */
+  constructor(state: StateStore, senderProblem: SenderCheck = () => undefined) {
+    this.#senderProblem = senderProblem;
+    this.tables = new StockTables(state);
+    this.#toldEvents = this.tables.eventCount;
+  }
+
+  apply(payload: Uint8Array, context: CommandContext): Applied {
+    return atOnce(this.applying(payload, context));
+  }
+
+  *applying(payload: Uint8Array, context: CommandContext): Steps<Applied> {
+    const command = decodeCommand(payload);
+    const problem = this.#problemOf(command, context);
+    if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
+    return this.#applied(yield* applying(this.tables, command, context));
+  }
+
+  judge(payload: Uint8Array, context: CommandContext): Judgement {
+    const command = decodeCommand(payload);
+    const problem = this.#problemOf(command, context);
+    if (problem !== undefined) return { verdict: "refuses", tells: problem };
+    const { verdict, outcome } = judgeCommand(this.tables, command, context);
+    return { verdict, tells: outcome.detail };
+  }
+
+  forgo(payload: Uint8Array, context: CommandContext, why: string): Applied {
+    const command = decodeCommand(payload);
+    const problem = this.#problemOf(command, context);
+    // The other part was refused for the same sender, perhaps: the key may come again from somebody else.
+    if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
+    return this.#applied(forgoCommand(this.tables, command, why, context));
+  }
+
+  #problemOf({ author }: StockCommand, { steadyTime }: CommandContext): string | undefined {
+    return author && this.#senderProblem(author, steadyTime);
+  }
+
+  #applied(outcomes: Outcome[]): Applied {
+    return { result: outcomes, record: Result.encode({ outcomes }, this.#writer).finish() };
+  }
+
+  endEntry(): void {
+    if (this.tables.eventCount === this.#toldEvents) return;
+    this.#toldEvents = this.tables.eventCount;
+    this.onEvents?.();
+  }
+
+  flush(): void {
+    this.tables.flush();
+  }
+
+  reload(): void {
+    this.tables.reload();
+    this.endEntry();
+  }
+
+  outcomeOf(_payload: Uint8Array, record: Uint8Array): Outcome[] {
+    return Result.decode(record).outcomes;
+  }
+}
+
+export function encodeCommand(command: StockCommand): Uint8Array {
+  return Command.encode(command).finish();
+}
+
+export function decodeCommand(payload: Uint8Array): StockCommand {
+  const { body, ...command } = Command.decode(payload);
+  invariant(body !== undefined, "a command has a kind that this node knows");
+  return { ...command, body };
+}

@@ -1,0 +1,113 @@
+import { hash } from "node:crypto";
+import { indexKey } from "../../../../machine/journal.js";
+import type { RowRange } from "../../../../machine/machine.js";
+
+/**
+ * Where the rows of stock stand.
+ *
+ * | key | row |
+ * |---|---|
+ * | m2/counts | StoredCounts |
+ * | m2/p/product | StoredProduct; products stand in the order of their ids, byte by byte |
+ * | m2/d/product | StoredDeletion |
+ * | m2/e/offset | StoredEvent |
+ * | m2/h/product/offset | nothing: the product has that event; from level 5 on |
+ * | m2/k/hash of a key | StoredKey |
+ * | m2/o/place | StoredKeyPlace: keys in the order in which they came |
+ * | m2/a/store/product | StoredShare |
+ * | m2/s/store | StoredStore |
+ * | m2/j/journal | StoredJournal |
+ */
+export const COUNTS_KEY = "m2/counts";
+
+const PRODUCTS = "m2/p/";
+
+export function productKey(productId: string): string {
+  return PRODUCTS + hexOf(productId);
+}
+
+export function shareKey(storeId: string, productId: string): string {
+  return `m2/a/${hexOf(storeId)}/${hexOf(productId)}`;
+}
+
+export function storeKey(storeId: string): string {
+  return `m2/s/${hexOf(storeId)}`;
+}
+
+export function journalKey(journal: string): string {
+  return `m2/j/${hexOf(journal)}`;
+}
+
+/** Rows have keys of printable ASCII. */
+function hexOf(text: string): string {
+  return Buffer.from(text, "utf8").toString("hex");
+}
+
+function textOf(hex: string): string {
+  return Buffer.from(hex, "hex").toString("utf8");
+}
+
+/** Of a product's row, or of its deletion's. */
+export function productIdOf(key: string): string {
+  return textOf(key.slice(PRODUCTS.length));
+}
+
+/** Products after the given row; "": all. */
+export function productRange(after: string): RowRange {
+  return { gte: after === "" ? PRODUCTS : `${after}!`, lt: "m2/p0" };
+}
+
+const DELETED = "m2/d/";
+
+export function deletionKey(productId: string): string {
+  return DELETED + hexOf(productId);
+}
+
+export const ALL_DELETIONS: RowRange = { gte: DELETED, lt: "m2/d0" };
+
+export function eventKey(offset: number): string {
+  return `m2/e/${indexKey(offset)}`;
+}
+
+export function productEventKey(productId: string, offset: number): string {
+  return `m2/h/${hexOf(productId)}/${indexKey(offset)}`;
+}
+
+/** A product's events before that offset. */
+export function productEventRange(productId: string, before: number): RowRange {
+  return { gte: productEventKey(productId, 0), lt: productEventKey(productId, before) };
+}
+
+/** Of an event's row, or of its entry among those of its product. */
+export function offsetOf(key: string): number {
+  return Number(key.slice(key.lastIndexOf("/") + 1));
+}
+
+/** What is set aside for a store; "": for all of them. */
+export function shareRange(storeId: string): RowRange {
+  return storeId === "" ? { gte: "m2/a/", lt: "m2/a0" } : { gte: shareKey(storeId, ""), lt: `m2/a/${hexOf(storeId)}0` };
+}
+
+/** Whose share of what it is. */
+export function sharePlaceOf(key: string): { readonly storeId: string; readonly productId: string } {
+  const [, , storeId = "", productId = ""] = key.split("/");
+  return { storeId: textOf(storeId), productId: textOf(productId) };
+}
+
+/** Events from that offset on. */
+export function eventRange(offset: number): RowRange {
+  return { gte: eventKey(offset), lt: "m2/e0" };
+}
+
+export function eventsBefore(offset: number): RowRange {
+  return { gte: eventKey(0), lt: eventKey(offset) };
+}
+
+/** Callers choose these, and LevelDB compares whole keys. */
+export function idempotencyRowKey(key: string): string {
+  return `m2/k/${hash("sha256", key, "hex")}`;
+}
+
+export function keyPlaceKey(place: number): string {
+  return `m2/o/${indexKey(place)}`;
+}

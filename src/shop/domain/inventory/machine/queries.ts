@@ -1,0 +1,198 @@
+import { invariant } from "../../../../assert.js";
+import { StoredEvent, StoredProduct, StoredShare } from "../../../../generated/folio/inventory/v1/inventory.js";
+import { eachRow, scanRows } from "../../../../machine/row-scan.js";
+import type { StateStore } from "../../../../storage/state-store.js";
+import type { HistoryFilter, HistoryPage, PastChange } from "../history.js";
+import { ProductSpellings } from "../product-spellings.js";
+import type { EventKind, Product, StockEvent } from "../state.js";
+import type { InventoryMachine } from "./inventory-machine.js";
+import {
+  ALL_DELETIONS,
+  eventKey,
+  eventRange,
+  eventsBefore,
+  offsetOf,
+  productEventRange,
+  productIdOf,
+  productKey,
+  productRange,
+  sharePlaceOf,
+  shareRange,
+} from "./keys.js";
+import { productOf } from "./stock-tables.js";
+
+const ROWS_PER_SCAN = 1000;
+const HISTORY_ROWS_PER_SCAN = 200;
+const SHARES_MAX = 10_000;
+
+/** What is set aside of a product for a store. */
+export interface Share {
+  readonly storeId: string;
+  readonly productId: string;
+  readonly quantity: number;
+}
+
+export interface ProductWindow {
+  readonly offset: number;
+  readonly limit: number;
+  /** Only those whose ids come after this one; undefined: all. */
+  readonly behind?: string | undefined;
+}
+
+export interface ProductPage {
+  readonly products: readonly Product[];
+  /** Of all products. */
+  readonly total: number;
+}
+
+export interface EventPage {
+  /** Offsets are consecutive, from the one that was asked for. */
+  readonly events: readonly StockEvent[];
+  /** The offset of the next event that there will be. */
+  readonly end: number;
+}
+
+/** Which product a caller means who writes its id as people do. */
+export type MeantProduct =
+  | { readonly kind: "known"; readonly productId: string }
+  /** Several would do, and none has this very id. */
+  | { readonly kind: "ambiguous"; readonly productIds: readonly string[] }
+  | { readonly kind: "deleted"; readonly productId: string }
+  | { readonly kind: "unknown" };
+
+/** Reads stock from the newest applied state. */
+export class InventoryQueries {
+  readonly #state: StateStore;
+  readonly #machine: InventoryMachine;
+  readonly #pause: () => Promise<void>;
+  /** Made when somebody first names a product that is not there by this very id, and kept up from then on. */
+  #spellings: Promise<ProductSpellings> | undefined;
+
+  /** @param pause lets the node do whatever else is due */
+  constructor(state: StateStore, machine: InventoryMachine, pause: () => Promise<void>) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#pause = pause;
+  }
+
+  product(productId: string): Product | undefined {
+    return this.#machine.tables.product(productId);
+  }
+
+  /** The product of this very id, or else the only one whose id differs just in case, blanks or hyphens. @throws StorageFailure */
+  async meant(productId: string): Promise<MeantProduct> {
+    const { tables } = this.#machine;
+    if (tables.product(productId) !== undefined) return { kind: "known", productId };
+    const like = (await this.#readSpellings()).like(productId);
+    const there = like.filter((id) => tables.product(id) !== undefined);
+    const [only, ...others] = there;
+    if (others.length > 0) return { kind: "ambiguous", productIds: there };
+    if (only !== undefined) return { kind: "known", productId: only };
+    const deleted = like.find((id) => tables.isDeleted(id));
+    return deleted === undefined ? { kind: "unknown" } : { kind: "deleted", productId: deleted };
+  }
+
+  #readSpellings(): Promise<ProductSpellings> {
+    if (this.#spellings !== undefined) return this.#spellings;
+    const reading = this.#spelled();
+    this.#spellings = reading;
+    // Whoever asks next tries again.
+    reading.catch(() => {
+      if (this.#spellings === reading) this.#spellings = undefined;
+    });
+    return reading;
+  }
+
+  async #spelled(): Promise<ProductSpellings> {
+    const { tables } = this.#machine;
+    const spellings = new ProductSpellings();
+    tables.observer = {
+      created: (productId) => spellings.add(productId),
+      reloaded: () => {
+        tables.observer = undefined;
+        this.#spellings = undefined;
+      },
+    };
+    // What was changed last are rows only then.
+    tables.flush();
+    for (const range of [productRange(""), ALL_DELETIONS]) {
+      const rows = eachRow(this.#state, { ...range, limit: ROWS_PER_SCAN }, this.#pause);
+      for await (const { key } of rows) spellings.add(productIdOf(key));
+    }
+    return spellings;
+  }
+
+  /** In the order of their ids. @throws StorageFailure */
+  async products({ offset, limit, behind }: ProductWindow): Promise<ProductPage> {
+    const { tables } = this.#machine;
+    const total = tables.productCount;
+    // What was changed last are rows only then.
+    tables.flush();
+    let after = behind === undefined ? "" : productKey(behind);
+    for (let skipped = 0; skipped < Math.min(offset, total); ) {
+      const rows = await scanRows(this.#state, {
+        ...productRange(after),
+        limit: Math.min(ROWS_PER_SCAN, offset - skipped),
+      });
+      const last = rows.at(-1);
+      if (last === undefined) break;
+      skipped += rows.length;
+      after = last.key;
+      await this.#pause();
+    }
+    if (offset >= total) return { products: [], total };
+    const rows = await scanRows(this.#state, { ...productRange(after), limit });
+    const products = rows.map(({ key, value }) => productOf(productIdOf(key), StoredProduct.decode(value)));
+    return { products, total };
+  }
+
+  /** In the order of their ids. @param storeId "": of all stores @throws StorageFailure */
+  async shares(storeId: string): Promise<readonly Share[]> {
+    const rows = await scanRows(this.#state, { ...shareRange(storeId), limit: SHARES_MAX });
+    return rows.map(({ key, value }) => ({ ...sharePlaceOf(key), quantity: StoredShare.decode(value).quantity }));
+  }
+
+  /** Newest first. @throws StorageFailure */
+  async history({ from, to, limit, ...place }: HistoryFilter): Promise<HistoryPage> {
+    const found: PastChange[] = [];
+    for await (const change of this.#changesBefore(place)) {
+      // Time goes back only where somebody set the clock: what stands behind such a place happened before.
+      if (change.time < from) break;
+      if (change.time >= to) continue;
+      if (found.length === limit) return { changes: found, next: found.at(-1)?.offset };
+      found.push(change);
+    }
+    return { changes: found, next: undefined };
+  }
+
+  async *#changesBefore({
+    productId,
+    before,
+  }: Pick<HistoryFilter, "productId" | "before">): AsyncGenerator<PastChange> {
+    for (let end = Math.min(before, this.#machine.tables.eventCount); ; await this.#pause()) {
+      const range = productId === undefined ? eventsBefore(end) : productEventRange(productId, end);
+      const rows = await scanRows(this.#state, { ...range, limit: HISTORY_ROWS_PER_SCAN, reverse: true });
+      for (const { key, value } of rows) {
+        end = offsetOf(key);
+        const row = productId === undefined ? value : this.#state.get(eventKey(end));
+        invariant(row !== undefined, () => `event ${end} is there`);
+        yield { ...eventOf(StoredEvent.decode(row)), offset: end };
+      }
+      if (rows.length < HISTORY_ROWS_PER_SCAN) return;
+    }
+  }
+
+  /** @throws StorageFailure */
+  async events({ offset, limit }: { readonly offset: number; readonly limit: number }): Promise<EventPage> {
+    const end = this.#machine.tables.eventCount;
+    if (offset >= end) return { events: [], end };
+    const rows = await scanRows(this.#state, { ...eventRange(offset), limit: Math.min(limit, end - offset) });
+    return { events: rows.map(({ value }) => eventOf(StoredEvent.decode(value))), end };
+  }
+}
+
+function eventOf({ kind, productId, product, time, documentNumber, movement }: StoredEvent): StockEvent {
+  invariant(product !== undefined, "an event has a product");
+  // Only the domain writes them.
+  return { kind: kind as EventKind, product: productOf(productId, product), time, documentNumber, movement };
+}

@@ -1,0 +1,216 @@
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
+import { invariant } from "../../../../assert.js";
+import {
+  StoredCounts,
+  StoredDeletion,
+  StoredEvent,
+  StoredJournal,
+  StoredKey,
+  StoredKeyPlace,
+  StoredProduct,
+  StoredShare,
+  StoredStore,
+} from "../../../../generated/folio/inventory/v1/inventory.js";
+import { Table } from "../../../../machine/table.js";
+import type { StateStore } from "../../../../storage/state-store.js";
+import type { KeptOutcome, KnownStore, Product, StockEvent, StockState } from "../state.js";
+import {
+  COUNTS_KEY,
+  deletionKey,
+  eventKey,
+  idempotencyRowKey,
+  journalKey,
+  keyPlaceKey,
+  productEventKey,
+  productKey,
+  shareKey,
+  storeKey,
+} from "./keys.js";
+
+/** Of rows whose keys say everything. */
+const NOTHING = new Uint8Array();
+const PRODUCTS_KEPT = 20_000;
+/** Of the oldest keys, so many are looked at for each new one: so those whose time has passed become fewer. */
+const FORGOTTEN_PER_KEY = 2;
+
+/** Told from apply. No result depends on it. */
+export interface ProductObserver {
+  /** There is one of that id from now on. */
+  created(productId: string): void;
+  /** All rows were replaced. */
+  reloaded(): void;
+}
+
+/** The domain's state over a state store. Products are hot: they stay decoded in memory and become rows in `flush`. */
+export class StockTables implements StockState {
+  readonly #state: Pick<StateStore, "get" | "put" | "delete">;
+  readonly #products: Table<Product>;
+  /** Used again and again: empty between two rows. */
+  readonly #writer = new BinaryWriter();
+  #counts: StoredCounts;
+  /** Nodes of earlier versions have no such row: there is none before there is stock. */
+  #countsAreDirty = false;
+  observer: ProductObserver | undefined;
+  /** What stands at the first place, where it was found to be remembered still: every new key asks. */
+  #oldestKey: { readonly key: string; readonly expires: number } | undefined;
+
+  constructor(state: Pick<StateStore, "get" | "put" | "delete">) {
+    this.#state = state;
+    this.#products = new Table({
+      capacity: PRODUCTS_KEPT,
+      load: (productId) => {
+        const bytes = state.get(productKey(productId));
+        return bytes && productOf(productId, StoredProduct.decode(bytes));
+      },
+      store: (productId, product) =>
+        state.put(productKey(productId), StoredProduct.encode(product, this.#writer).finish()),
+    });
+    this.#counts = this.#readCounts();
+  }
+
+  #readCounts(): StoredCounts {
+    const bytes = this.#state.get(COUNTS_KEY);
+    return bytes === undefined ? { products: 0, events: 0, firstKey: 0, nextKey: 0 } : StoredCounts.decode(bytes);
+  }
+
+  get productCount(): number {
+    return this.#counts.products;
+  }
+
+  /** The offset of the next event. */
+  get eventCount(): number {
+    return this.#counts.events;
+  }
+
+  flush(): void {
+    this.#products.flush();
+    if (!this.#countsAreDirty) return;
+    this.#countsAreDirty = false;
+    this.#state.put(COUNTS_KEY, StoredCounts.encode(this.#counts, this.#writer).finish());
+  }
+
+  /** The store's content was replaced. */
+  reload(): void {
+    this.#products.clear();
+    this.#counts = this.#readCounts();
+    this.#countsAreDirty = false;
+    this.#oldestKey = undefined;
+    this.observer?.reloaded();
+  }
+
+  /** Whoever counts something changes a row. */
+  #counted(): StoredCounts {
+    this.#countsAreDirty = true;
+    return this.#counts;
+  }
+
+  product(productId: string): Product | undefined {
+    return this.#products.get(productId);
+  }
+
+  putProduct(product: Product, isNew: boolean): void {
+    if (isNew) this.#added(product.productId);
+    this.#products.put(product.productId, product);
+  }
+
+  #added(productId: string): void {
+    this.#counted().products++;
+    if (this.isDeleted(productId)) this.#state.delete(deletionKey(productId));
+    this.observer?.created(productId);
+  }
+
+  deleteProduct(productId: string): void {
+    this.#counted().products--;
+    this.#products.remove(productId);
+    this.#state.delete(productKey(productId));
+  }
+
+  markDeleted(productId: string, time: number): void {
+    this.#state.put(deletionKey(productId), StoredDeletion.encode({ time }, this.#writer).finish());
+  }
+
+  /** There was such a product, and there is none now. */
+  isDeleted(productId: string): boolean {
+    return this.#state.get(deletionKey(productId)) !== undefined;
+  }
+
+  keptOutcome(key: string): KeptOutcome | undefined {
+    const bytes = this.#state.get(idempotencyRowKey(key));
+    if (bytes === undefined) return undefined;
+    const { outcome, expires, request } = StoredKey.decode(bytes);
+    invariant(outcome !== undefined, "a key has an outcome");
+    return { outcome, expires, request };
+  }
+
+  keepOutcome(key: string, kept: KeptOutcome, now: number): void {
+    for (let looked = 0; looked < FORGOTTEN_PER_KEY; looked++) this.#forgetOldest(now);
+    const place = this.#counted().nextKey++;
+    if (key === this.#oldestKey?.key) this.#oldestKey = undefined;
+    this.#state.put(idempotencyRowKey(key), StoredKey.encode({ ...kept, place }, this.#writer).finish());
+    this.#state.put(keyPlaceKey(place), StoredKeyPlace.encode({ key }, this.#writer).finish());
+  }
+
+  /** Unless its time has yet to come; one that was used again meanwhile stands at a later place. */
+  #forgetOldest(now: number): void {
+    const { firstKey, nextKey } = this.#counts;
+    if (firstKey === nextKey || (this.#oldestKey !== undefined && this.#oldestKey.expires > now)) return;
+    this.#oldestKey = undefined;
+    const bytes = this.#state.get(keyPlaceKey(firstKey));
+    invariant(bytes !== undefined, () => `place ${firstKey} has a key`);
+    const { key } = StoredKeyPlace.decode(bytes);
+    const row = idempotencyRowKey(key);
+    const stored = this.#state.get(row);
+    const kept = stored === undefined ? undefined : StoredKey.decode(stored);
+    if (kept?.place === firstKey) {
+      if (kept.expires > now) {
+        this.#oldestKey = { key, expires: kept.expires };
+        return;
+      }
+      this.#state.delete(row);
+    }
+    this.#state.delete(keyPlaceKey(firstKey));
+    this.#counted().firstKey++;
+  }
+
+  addEvent({ product, ...told }: StockEvent): void {
+    const { productId } = product;
+    const offset = this.#counted().events++;
+    this.#state.put(eventKey(offset), StoredEvent.encode({ ...told, productId, product }, this.#writer).finish());
+    if (told.movement !== undefined) this.#state.put(productEventKey(productId, offset), NOTHING);
+  }
+
+  share(storeId: string, productId: string): number {
+    const bytes = this.#state.get(shareKey(storeId, productId));
+    return bytes === undefined ? 0 : StoredShare.decode(bytes).quantity;
+  }
+
+  putShare(storeId: string, productId: string, quantity: number): void {
+    const key = shareKey(storeId, productId);
+    if (quantity === 0) this.#state.delete(key);
+    else this.#state.put(key, StoredShare.encode({ quantity }, this.#writer).finish());
+  }
+
+  store(storeId: string): KnownStore {
+    const bytes = this.#state.get(storeKey(storeId));
+    return bytes === undefined ? { journal: "", setAside: 0 } : StoredStore.decode(bytes);
+  }
+
+  putStore(storeId: string, store: KnownStore): void {
+    this.#state.put(storeKey(storeId), StoredStore.encode(store, this.#writer).finish());
+  }
+
+  settledSales(journal: string): number {
+    const bytes = this.#state.get(journalKey(journal));
+    return bytes === undefined ? 0 : StoredJournal.decode(bytes).settled;
+  }
+
+  putSettledSales(journal: string, settled: number): void {
+    this.#state.put(journalKey(journal), StoredJournal.encode({ settled }, this.#writer).finish());
+  }
+}
+
+export function productOf(productId: string, stored: StoredProduct): Product {
+  const { name, available, setAside, price, version, lastUpdated, details } = stored;
+  const product = { productId, name, available, price, version, lastUpdated, setAside };
+  return details === undefined ? product : { ...product, details };
+}

@@ -1,0 +1,83 @@
+import type { OpenStore, Outcome, Sale, Settle } from "../../../generated/folio/inventory/v1/inventory.js";
+import { changeShare } from "./allotments.js";
+import { recordChange } from "./history.js";
+import { KEYED_REQUEST_LEVEL, keptUnder, keyProblem, requestOfSale } from "./keyed-request.js";
+import { outcomeOf, refused } from "./outcome.js";
+import type { KnownStore, StockContext, StockState } from "./state.js";
+
+/** Whether another journal sells the store's shares. */
+export function isTaken(store: KnownStore, journal: string): boolean {
+  return store.journal !== "" && store.journal !== journal && store.setAside > 0;
+}
+
+/** Shares are sold with one journal only: two nodes that are cut off would sell the same goods twice. */
+export function openStore(state: StockState, { storeId, journal, closes }: OpenStore): Outcome {
+  const store = state.store(storeId);
+  if (closes) {
+    if (store.journal === journal) state.putStore(storeId, { ...store, journal: "" });
+  } else if (store.journal !== journal) {
+    if (isTaken(store, journal)) {
+      return refused("store_taken", `another node is store ${storeId}, and has stock that was set aside for it`);
+    }
+    state.putStore(storeId, { ...store, journal });
+  }
+  return { refusal: "", detail: "", quantity: store.setAside, version: 0, lastUpdated: 0, documentNumber: "" };
+}
+
+/**
+ * Each sale counts once, however often it is told, for ever; also those of a journal that another one has followed. Its sender
+ * begins with the oldest that it has: numbers that are missing were settled in another cluster.
+ */
+export function settle(state: StockState, settlement: Settle, context: StockContext): Outcome[] {
+  return settlement.sales.map((sale) => {
+    const { journal } = settlement;
+    const settled = state.settledSales(journal);
+    if (sale.number <= settled) return NOTHING_LEFT;
+    state.putSettledSales(journal, sale.number);
+    return settleSale(state, sale, { settlement, context });
+  });
+}
+
+const NOTHING_LEFT: Outcome = {
+  refusal: "",
+  detail: "",
+  quantity: 0,
+  version: 0,
+  lastUpdated: 0,
+  documentNumber: "",
+};
+
+function settleSale(
+  state: StockState,
+  sale: Sale,
+  { settlement, context }: { readonly settlement: Settle; readonly context: StockContext },
+): Outcome {
+  const { productId, quantity, idempotencyKey } = sale;
+  const { storeId, keyRetentionMs } = settlement;
+  const { steadyTime, level } = context;
+  const request = level < KEYED_REQUEST_LEVEL ? undefined : requestOfSale(sale, storeId);
+  const kept = keptUnder(state, { key: idempotencyKey, storeId, now: steadyTime });
+  // The cluster had the same sale, and the store was cut off before it heard of that.
+  // A store that knows of the key sells nothing else under it: another version is one that it had not heard of.
+  const isOther = request !== undefined && keyProblem(kept?.request, { ...request, version: undefined }) !== undefined;
+  if (kept?.outcome.refusal === "" && !isOther) return kept.outcome;
+  const product = state.product(productId);
+  if (product === undefined) return refused("product_not_found", `product not found: ${productId}`);
+  // It is less only where an administrator took some of it back meanwhile.
+  const fromShare = Math.min(quantity, state.share(storeId, productId));
+  const fromAvailable = Math.min(quantity - fromShare, product.available);
+  const missing = quantity - fromShare - fromAvailable;
+  const changed = {
+    ...product,
+    available: product.available - fromAvailable,
+    setAside: product.setAside - fromShare,
+    version: product.version + 1,
+    lastUpdated: context.time,
+  };
+  changeShare(state, { storeId, productId }, -fromShare);
+  recordChange(state, { kind: "settled", before: product, after: changed }, context);
+  const outcome = outcomeOf(changed);
+  state.keepOutcome(idempotencyKey, { outcome, expires: steadyTime + keyRetentionMs, request }, steadyTime);
+  // The goods have left the store: whoever repeats the sale hears that it was made.
+  return missing === 0 ? outcome : { ...outcome, detail: `${missing} of ${quantity} sold were not in stock` };
+}

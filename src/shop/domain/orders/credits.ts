@@ -1,0 +1,61 @@
+import type { CreditOrder, Order } from "../../../generated/folio/orders/v1/orders.js";
+import { creditedPieces } from "./money.js";
+import { changedMeanwhile, liveOrder, noOrder } from "./orders.js";
+import { acts, type Decision, refuses } from "./outcome.js";
+import type { OrdersContext, OrdersState } from "./state.js";
+
+export const CREDIT_NOTES_MAX = 100;
+
+/** What was invoiced is credited piece by piece, and never more than that. */
+export function orderCredited(state: OrdersState, credit: CreditOrder, context: OrdersContext): Decision {
+  const { id, revision, reason, reference, lines, restocks } = credit;
+  const order = liveOrder(state, id);
+  if (order === undefined) return noOrder(id);
+  const known = order.creditNotes.find((note) => note.reference === reference);
+  if (known !== undefined) {
+    const asked = [lines, reason, restocks];
+    const isSame = JSON.stringify([known.lines, known.reason, known.restocks]) === JSON.stringify(asked);
+    if (!isSame) return refuses("conflict", `the key was used for another credit note: ${known.number}`);
+    return { verdict: "repeats", outcome: { refusal: "", detail: "", user: undefined, order } };
+  }
+  if (order.revision !== revision) return changedMeanwhile(id);
+  const problem = creditProblem(order, lines);
+  if (problem !== undefined) return refuses("conflict", problem);
+  const { time, by, told } = context;
+  const note = { number: told?.[0] ?? "", createdAt: time, createdBy: by, reason, reference, lines, restocks };
+  const creditNotes = [...order.creditNotes, note];
+  return acts({ order: { ...order, creditNotes, updatedAt: time, updatedBy: by, revision: revision + 1 } });
+}
+
+/** All that is left to credit. */
+export function creditedLines({ cart, creditNotes }: Order): CreditOrder["lines"] {
+  if (cart === undefined) return [];
+  const pieces = creditedPieces(
+    cart,
+    creditNotes.flatMap((note) => note.lines),
+  );
+  const left = cart.lines.map(({ quantity }, place) => ({
+    line: place + 1,
+    quantity: quantity - (pieces[place] ?? 0),
+  }));
+  return left.filter(({ quantity }) => quantity > 0);
+}
+
+function creditProblem({ id, cart, status, invoiceNumber, creditNotes }: Order, lines: CreditOrder["lines"]) {
+  if (cart === undefined) return `order ${id} was placed without lines: cancel it instead`;
+  if (status === "cancelled") return `order ${id} was cancelled: its invoice is void`;
+  if (invoiceNumber === "") return `order ${id} has no invoice yet: cancel it instead`;
+  if (creditNotes.length >= CREDIT_NOTES_MAX)
+    return `order ${id} has ${CREDIT_NOTES_MAX} credit notes, which is the most`;
+  // First of all: pieces are counted by line, and callers may name any.
+  const unknown = lines.find(({ line }) => cart.lines[line - 1] === undefined);
+  if (unknown !== undefined) return `order ${id} has no line ${unknown.line}`;
+  const before = creditNotes.flatMap((note) => note.lines);
+  const pieces = creditedPieces(cart, [...before, ...lines]);
+  const over = pieces.findIndex((quantity, place) => quantity > (cart.lines[place]?.quantity ?? 0));
+  if (over !== -1) {
+    const left = (cart.lines[over]?.quantity ?? 0) - (creditedPieces(cart, before)[over] ?? 0);
+    return `line ${over + 1} of order ${id} has ${left} pieces left to credit`;
+  }
+  return lines.length === 0 ? `all of order ${id} was credited` : undefined;
+}

@@ -1,0 +1,160 @@
+import { Command, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
+import { type JournaledCommand, journalEntryOf, journalKey, readJournal } from "../../../../machine/journal.js";
+import { eachRow } from "../../../../machine/row-scan.js";
+import type { StateStore } from "../../../../storage/state-store.js";
+import type { AuditEntry, AuditFilter } from "../audit.js";
+import { ORDER_STATUSES } from "../orders.js";
+import { type Page, PageOfIds, type Window } from "../pages.js";
+import { GrowingColumn } from "./growing-column.js";
+import { ORDERS_MACHINE_ID } from "./orders-machine.js";
+
+interface Kind {
+  readonly resource: "user" | "order";
+  readonly action: string;
+  /** Goes on behind "Order 7 ". */
+  readonly told: string;
+}
+
+const KINDS: readonly Kind[] = [
+  { resource: "user", action: "user.create", told: "was created" },
+  { resource: "user", action: "user.update", told: "was changed" },
+  { resource: "user", action: "user.delete", told: "was deleted" },
+  { resource: "user", action: "user.restore", told: "was restored" },
+  { resource: "order", action: "order.create", told: "was placed" },
+  { resource: "order", action: "order.credit", told: "was credited" },
+  { resource: "order", action: "order.delete", told: "was deleted" },
+  ...ORDER_STATUSES.map((status) => ({ resource: "order", action: "order.update", told: `is ${status}` }) as const),
+];
+const ACTIONS = {
+  createUser: "user.create",
+  changeUser: "user.update",
+  deleteUser: "user.delete",
+  createOrder: "order.create",
+  changeOrder: "order.update",
+  deleteOrder: "order.delete",
+  restoreUser: "user.restore",
+  creditOrder: "order.credit",
+} as const;
+
+const ROWS_PER_SCAN = 500;
+/** Between two looks at whatever else the node has to do. */
+const ENTRIES_PER_TURN = 50_000;
+
+/**
+ * Finds in the journal what became of users and orders. The first call reads the journal once, later ones what has come since; where each
+ * change stands, and what lists go by, is kept in memory: some 25 MB for a million.
+ */
+export class AuditTrail {
+  readonly #state: StateStore;
+  readonly #pause: () => Promise<void>;
+  /** By id. */
+  readonly #entries = new GrowingColumn((length) => new Float64Array(length));
+  readonly #ordinals = new GrowingColumn((length) => new Uint32Array(length));
+  readonly #kinds = new GrowingColumn((length) => new Uint8Array(length));
+  readonly #resources = new GrowingColumn((length) => new Float64Array(length));
+  readonly #actors = new GrowingColumn((length) => new Uint32Array(length));
+  readonly #actorPlaces = new Map<string, number>();
+  #newest = 0;
+  #newestOrder = 0;
+  #nextIndex = 0;
+  #reading: Promise<void> = Promise.resolve();
+
+  constructor(state: StateStore, pause: () => Promise<void>) {
+    this.#state = state;
+    this.#pause = pause;
+  }
+
+  /** Newest first. @throws StorageFailure */
+  async page(filter: AuditFilter, window: Window): Promise<Page<AuditEntry>> {
+    await this.#catchUp();
+    const actor = filter.actor === undefined ? undefined : (this.#actorPlaces.get(filter.actor) ?? Number.NaN);
+    const search = filter.search?.toLowerCase();
+    const kinds = KINDS.map(
+      ({ action, resource }) => (filter.action ?? action) === action && (filter.resource ?? resource) === resource,
+    );
+    const isWanted = (id: number): boolean => {
+      if (kinds[this.#kinds.values[id] ?? 0] !== true) return false;
+      if (actor !== undefined && this.#actors.values[id] !== actor) return false;
+      if (filter.resourceId !== undefined && String(this.#resources.values[id]) !== filter.resourceId) return false;
+      return search === undefined || this.#described(id).toLowerCase().includes(search);
+    };
+    const found = new PageOfIds(window);
+    for (let id = this.#newest; id > 0; id--) {
+      if (id % ENTRIES_PER_TURN === 0) await this.#pause();
+      if (isWanted(id)) found.add(id);
+    }
+    const { ids, ...place } = found.page;
+    return { items: ids.flatMap((id) => this.#read(id) ?? []), ...place };
+  }
+
+  /** @throws StorageFailure */
+  async entry(id: number): Promise<AuditEntry | undefined> {
+    await this.#catchUp();
+    return id < 1 || id > this.#newest ? undefined : this.#read(id);
+  }
+
+  #catchUp(): Promise<void> {
+    // One after the other, and each to the end as it is then; who comes after a failure tries again.
+    this.#reading = this.#reading.catch(() => undefined).then(() => this.#follow());
+    return this.#reading;
+  }
+
+  async #follow(): Promise<void> {
+    const range = { gte: journalKey(this.#nextIndex), lt: journalKey(Number.MAX_SAFE_INTEGER), limit: ROWS_PER_SCAN };
+    for await (const { value } of eachRow(this.#state, range, this.#pause)) {
+      const { index, commands } = journalEntryOf(value);
+      for (const command of commands) this.#add(index, command);
+      this.#nextIndex = index + 1;
+    }
+  }
+
+  #add(index: number, command: JournaledCommand): void {
+    if (command.machine !== ORDERS_MACHINE_ID || command.record.length === 0) return;
+    const { refusal, user, order } = Outcome.decode(command.record);
+    const { author, body } = Command.decode(command.payload);
+    const resource = order ?? user;
+    if (refusal !== "" || resource === undefined || body === undefined) return;
+    if (body.$case === "createOrder") {
+      // A repeat is told of the order that there is.
+      if (resource.id <= this.#newestOrder) return;
+      this.#newestOrder = resource.id;
+    }
+    const action = ACTIONS[body.$case];
+    const told = `is ${order?.status}`;
+    const kind = KINDS.findIndex((one) => one.action === action && (action !== "order.update" || one.told === told));
+    const actor = author?.principal ?? "";
+    const place = this.#actorPlaces.get(actor) ?? this.#actorPlaces.size + 1;
+    this.#actorPlaces.set(actor, place);
+    const id = ++this.#newest;
+    this.#entries.set(id, index);
+    this.#ordinals.set(id, command.ordinal);
+    this.#kinds.set(id, kind);
+    this.#resources.set(id, resource.id);
+    this.#actors.set(id, place);
+  }
+
+  #described(id: number): string {
+    const { resource, told } = this.#kindOf(id);
+    return `${resource === "user" ? "User" : "Order"} ${this.#resources.values[id]} ${told}`;
+  }
+
+  #kindOf(id: number): Kind {
+    const kind = KINDS[this.#kinds.values[id] ?? 0];
+    if (kind === undefined) throw new Error("each change is of a kind");
+    return kind;
+  }
+
+  #read(id: number): AuditEntry | undefined {
+    const [index = 0, ordinal = 0] = [this.#entries.values[id], this.#ordinals.values[id]];
+    const entry = readJournal(this.#state, index);
+    const command = entry?.commands[ordinal];
+    if (entry === undefined || command === undefined) return undefined;
+    const { author } = Command.decode(command.payload);
+    const { resource, action } = this.#kindOf(id);
+    return {
+      ...{ id, action, resource, resourceId: this.#resources.values[id] ?? 0, description: this.#described(id) },
+      ...{ actor: author?.principal ?? "", requestId: author?.requestId ?? "" },
+      ...{ time: entry.time, messageId: `${index}-${ordinal}` },
+    };
+  }
+}

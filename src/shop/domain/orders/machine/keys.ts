@@ -1,0 +1,53 @@
+import { hash } from "node:crypto";
+import { indexKey } from "../../../../machine/journal.js";
+import type { RowRange } from "../../../../machine/machine.js";
+
+/**
+ * Where the rows of users and orders stand.
+ *
+ * | key | row |
+ * |---|---|
+ * | m3/counts | StoredCounts |
+ * | m3/u/id | User |
+ * | m3/o/id | Order |
+ * | m3/e/hash of an e-mail address | StoredPlace of its user |
+ * | m3/r/hash of a reference | StoredPlace of its order |
+ * | m3/h/time/id | StoredPlace of an order whose pieces are held until then |
+ */
+export const COUNTS_KEY = "m3/counts";
+
+export function userKey(id: number): string {
+  return `m3/u/${indexKey(id)}`;
+}
+
+export const ALL_USERS: RowRange = { gte: "m3/u/", lt: "m3/u0" };
+
+export function orderKey(id: number): string {
+  return `m3/o/${indexKey(id)}`;
+}
+
+export const ALL_ORDERS: RowRange = { gte: "m3/o/", lt: "m3/o0" };
+
+/** @param freeAt by the time that never goes back */
+export function holdKey(freeAt: number, id: number): string {
+  return `m3/h/${indexKey(freeAt)}/${indexKey(id)}`;
+}
+
+/** Whose time is over by then. */
+export function endedHolds(now: number): RowRange {
+  return { gte: "m3/h/", lt: holdKey(now + 1, 0) };
+}
+
+/** Callers choose both texts, and LevelDB compares whole keys. */
+function hashOf(text: string): string {
+  return hash("sha256", text, "hex");
+}
+
+/** Mail servers tell no case apart, whatever they may. ASCII only: other letters are folded by tables that differ between versions. */
+export function emailKey(email: string): string {
+  return `m3/e/${hashOf(email.replace(/[A-Z]/g, (letter) => letter.toLowerCase()))}`;
+}
+
+export function referenceKey(reference: string): string {
+  return `m3/r/${hashOf(reference)}`;
+}

@@ -1,0 +1,70 @@
+import { invariant } from "../../../../assert.js";
+import { Command, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
+import type { Applied, CommandContext, Judgement, Machine, SenderCheck } from "../../../../machine/machine.js";
+import type { StateStore } from "../../../../storage/state-store.js";
+import { applyCommand, decideCommand, type OrdersCommand } from "../command.js";
+import { INVOICES_LEVEL } from "../orders.js";
+import { type Decision, refuses } from "../outcome.js";
+import { OrdersTables } from "./orders-tables.js";
+
+/** Tags the domain's commands in the log, for ever. */
+export const ORDERS_MACHINE_ID = 3;
+
+/** Users and orders as a machine that can be mounted; its state has the keys of keys.ts. */
+export class OrdersMachine implements Machine {
+  readonly id = ORDERS_MACHINE_ID;
+  readonly name = "orders";
+  readonly localRanges = [];
+  /** For queries: always the newest applied state. */
+  readonly tables: OrdersTables;
+
+  readonly #senderProblem: SenderCheck;
+
+  /** @param senderProblem default: everybody's commands are carried out */
+  constructor(state: StateStore, senderProblem: SenderCheck = () => undefined) {
+    this.#senderProblem = senderProblem;
+    this.tables = new OrdersTables(state);
+  }
+
+  apply(payload: Uint8Array, context: CommandContext): Applied {
+    const command = decodeCommand(payload);
+    const outcome = this.#refusalOf(command, context)?.outcome ?? applyCommand(this.tables, command, context);
+    return { result: outcome, record: Outcome.encode(outcome).finish() };
+  }
+
+  judge(payload: Uint8Array, context: CommandContext): Judgement {
+    const command = decodeCommand(payload);
+    const { verdict, outcome } = this.#refusalOf(command, context) ?? decideCommand(this.tables, command, context);
+    const { order, detail } = outcome;
+    // Stock keeps whose pieces they are.
+    const isTold = verdict === "acts" && order !== undefined && context.level >= INVOICES_LEVEL;
+    return { verdict, tells: isTold ? `order ${order.id}` : detail };
+  }
+
+  #refusalOf({ author }: OrdersCommand, { steadyTime }: CommandContext): Decision | undefined {
+    const problem = author && this.#senderProblem(author, steadyTime);
+    return problem === undefined ? undefined : refuses("unauthorized", problem);
+  }
+
+  flush(): void {
+    this.tables.flush();
+  }
+
+  reload(): void {
+    this.tables.reload();
+  }
+
+  outcomeOf(_payload: Uint8Array, record: Uint8Array): Outcome {
+    return Outcome.decode(record);
+  }
+}
+
+export function encodeCommand(command: OrdersCommand): Uint8Array {
+  return Command.encode(command).finish();
+}
+
+function decodeCommand(payload: Uint8Array): OrdersCommand {
+  const { author, body } = Command.decode(payload);
+  invariant(body !== undefined, "a command has a kind that this node knows");
+  return { author, body };
+}

@@ -1,0 +1,117 @@
+import { Order, StoredPlace, User } from "../../../../generated/folio/orders/v1/orders.js";
+import type { RowRange } from "../../../../machine/machine.js";
+import { eachRow, scanRows } from "../../../../machine/row-scan.js";
+import type { StateStore } from "../../../../storage/state-store.js";
+import { liveOrder } from "../orders.js";
+import type { OrderFilter, Page, Window } from "../pages.js";
+import { liveUser } from "../users.js";
+import { ALL_ORDERS, ALL_USERS, endedHolds } from "./keys.js";
+import { OrderList } from "./order-list.js";
+import type { OrdersMachine } from "./orders-machine.js";
+import { type UserFilter, UserList } from "./user-list.js";
+
+const ROWS_PER_SCAN = 5000;
+/** An invoice's number is one order's, unless a forced reset repeated it. */
+const FEW: Window = { offset: 0, limit: 100 };
+
+interface Lists {
+  readonly users: UserList;
+  readonly orders: OrderList;
+}
+
+/** Reads users and orders from the newest applied state. */
+export class OrdersQueries {
+  readonly #state: StateStore;
+  readonly #machine: OrdersMachine;
+  readonly #pause: () => Promise<void>;
+  /** Made when somebody first asks for a list, and kept up from then on. */
+  #lists: Promise<Lists> | undefined;
+
+  /** @param pause lets the node do whatever else is due */
+  constructor(state: StateStore, machine: OrdersMachine, pause: () => Promise<void>) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#pause = pause;
+  }
+
+  user(id: number): User | undefined {
+    return liveUser(this.#machine.tables, id);
+  }
+
+  order(id: number): Order | undefined {
+    return liveOrder(this.#machine.tables, id);
+  }
+
+  /** Deleted ones, too. */
+  placedOrder(id: number): Order | undefined {
+    return this.#machine.tables.order(id);
+  }
+
+  orderWithReference(reference: string): Order | undefined {
+    const { tables } = this.#machine;
+    return tables.order(tables.orderWithReference(reference) ?? 0);
+  }
+
+  /** @throws StorageFailure */
+  async users(filter: UserFilter, window: Window): Promise<Page<User>> {
+    const { users } = await this.#readLists();
+    const { ids, ...place } = await users.page(filter, window, this.#pause);
+    return { items: ids.flatMap((id) => this.#machine.tables.user(id) ?? []), ...place };
+  }
+
+  /** @throws StorageFailure */
+  async orders(filter: OrderFilter, window: Window): Promise<Page<Order>> {
+    const { orders } = await this.#readLists();
+    const { invoiceNumber } = filter;
+    const { ids, ...place } = orders.page(filter, invoiceNumber === undefined ? window : FEW);
+    const items = ids.flatMap((id) => this.#machine.tables.order(id) ?? []);
+    if (invoiceNumber === undefined) return { items, ...place };
+    const exact = items.filter((order) => order.invoiceNumber === invoiceNumber);
+    return { items: exact, newer: 0, total: exact.length };
+  }
+
+  /** Orders whose user is still to be asked for. @throws StorageFailure */
+  async ordersToCheck(): Promise<readonly Order[]> {
+    const { orders } = await this.#readLists();
+    return orders.unchecked.flatMap((id) => this.order(id) ?? []);
+  }
+
+  /** Orders whose pieces were held for a time that is over by now, the oldest first. @param now the time that never goes back */
+  async heldTooLong(now: number): Promise<readonly Order[]> {
+    const rows = await scanRows(this.#state, { ...endedHolds(now), limit: ROWS_PER_SCAN });
+    return rows.flatMap(({ value }) => this.order(StoredPlace.decode(value).id) ?? []);
+  }
+
+  #readLists(): Promise<Lists> {
+    if (this.#lists !== undefined) return this.#lists;
+    const reading = this.#read();
+    this.#lists = reading;
+    // Whoever asks next tries again.
+    reading.catch(() => {
+      if (this.#lists === reading) this.#lists = undefined;
+    });
+    return reading;
+  }
+
+  async #read(): Promise<Lists> {
+    const { tables } = this.#machine;
+    const lists = { users: new UserList(), orders: new OrderList() };
+    tables.observer = {
+      user: (user) => lists.users.put(user),
+      order: (order) => lists.orders.put(order),
+      reloaded: () => {
+        tables.observer = undefined;
+        this.#lists = undefined;
+      },
+    };
+    // What was changed last are rows only then.
+    tables.flush();
+    for await (const { value } of this.#rows(ALL_USERS)) lists.users.putOlder(User.decode(value));
+    for await (const { value } of this.#rows(ALL_ORDERS)) lists.orders.putOlder(Order.decode(value));
+    return lists;
+  }
+
+  #rows(range: RowRange) {
+    return eachRow(this.#state, { ...range, limit: ROWS_PER_SCAN }, this.#pause);
+  }
+}

@@ -1,0 +1,134 @@
+import type { ChangeOrder, CreateOrder, DeleteOrder } from "../../../generated/folio/orders/v1/orders.js";
+import { acts, type Decision, outdated, refuses } from "./outcome.js";
+import type { Order, OrdersContext, OrdersState } from "./state.js";
+import { liveUser, noUser } from "./users.js";
+
+export const ORDER_STATUSES = ["pending", "confirmed", "shipped", "delivered", "cancelled"] as const;
+export type OrderStatus = (typeof ORDER_STATUSES)[number];
+export const CANCELLED: OrderStatus = "cancelled";
+
+/** The level from which on orders have several lines and an invoice that stays as it was. */
+export const INVOICES_LEVEL = 5;
+
+/** Its pieces are with whoever ordered them, or on their way. */
+export function hasLeft({ status }: { readonly status: string }): boolean {
+  return status === "shipped" || status === "delivered";
+}
+
+/** One that is there for callers. */
+export function liveOrder(state: OrdersState, id: number): Order | undefined {
+  const order = state.order(id);
+  return order === undefined || order.deleted ? undefined : order;
+}
+
+export function orderCreated(state: OrdersState, created: CreateOrder, context: OrdersContext): Decision {
+  const { userId, productId, askedProductId, quantity, totalPrice, reference, takesStock, cart, holdMs } = created;
+  const known = state.order(state.orderWithReference(reference) ?? 0);
+  if (known !== undefined) {
+    if (!isRepeated(known, created)) return refuses("conflict", `the key was used for another order: ${known.id}`);
+    return { verdict: "repeats", outcome: { refusal: "", detail: "", user: undefined, order: known } };
+  }
+  let { customer } = created;
+  if (!created.foreignUser) {
+    const user = liveUser(state, userId);
+    if (user === undefined) return noUser(userId);
+    if (!user.active) return refuses("bad_request", `user ${userId} is not active`);
+    customer = { name: user.name, email: user.email };
+  }
+  const { time, steadyTime, by } = context;
+  const order = {
+    ...{ id: state.nextOrderId(), userId, productId, quantity, totalPrice, status: "pending", reference, takesStock },
+    ...{ createdAt: time, updatedAt: time, deleted: false, revision: 1, invoiceNumber: "", creditNotes: [] },
+    ...{ uncheckedUser: created.uncheckedUser, createdBy: by, updatedBy: by, askedProductId },
+    ...(context.level < INVOICES_LEVEL ? {} : { cart, customer }),
+  };
+  if (holdMs === undefined) return acts({ order: { ...order, ...invoiced(created, context) } });
+  return acts({ order: { ...order, hold: { until: time + holdMs, freeAt: steadyTime + holdMs } } });
+}
+
+/** Its number, and who sells on that day. */
+function invoiced({ seller }: Pick<CreateOrder, "seller">, { time, told, level }: OrdersContext) {
+  const invoiceNumber = told?.[0] ?? "";
+  return level < INVOICES_LEVEL ? { invoiceNumber } : { invoiceNumber, seller, invoicedAt: time };
+}
+
+function isRepeated(known: Order, created: CreateOrder): boolean {
+  if (known.userId !== created.userId || known.cart?.request !== created.cart?.request) return false;
+  if (known.cart !== undefined) return true;
+  const { quantity, totalPrice } = created;
+  return askedOf(known) === askedOf(created) && known.quantity === quantity && known.totalPrice === totalPrice;
+}
+
+/** A repeat is known by what its caller wrote, whichever product that was taken for. */
+function askedOf({ productId, askedProductId }: Pick<Order, "productId" | "askedProductId">): string {
+  return askedProductId || productId;
+}
+
+/**
+ * The caller chose the command's other parts by the order that it saw: what an order gives back or takes again when it is
+ * cancelled, or no longer, follows from how it stands. If that has changed, nothing happens.
+ */
+export function orderChanged(state: OrdersState, change: ChangeOrder, context: OrdersContext): Decision {
+  const order = liveOrder(state, change.id);
+  if (order === undefined) return noOrder(change.id);
+  if (order.revision !== change.revision) return changedMeanwhile(order.id);
+  const problem = statusProblem(order, change, context);
+  if (problem !== undefined) return refuses("conflict", problem);
+  const { time, by } = context;
+  const isRevived = order.status === CANCELLED && change.status !== CANCELLED;
+  const respelled = change.productId === "" ? {} : { productId: change.productId, askedProductId: askedOf(order) };
+  return acts({
+    order: {
+      ...order,
+      ...respelled,
+      status: change.status,
+      updatedAt: time,
+      updatedBy: by,
+      revision: order.revision + 1,
+      // The old number of a revived one is void for good.
+      ...(takesNumber(order, change.status) ? invoiced(change, context) : {}),
+      hold: isHeld(change.status) ? order.hold : undefined,
+      takesStock: isRevived ? change.movesStock : order.takesStock,
+      cart: change.cart ?? order.cart,
+      uncheckedUser: order.uncheckedUser && !change.userChecked,
+      ...(context.level < INVOICES_LEVEL ? {} : { customer: order.customer ?? change.customer }),
+    },
+  });
+}
+
+/** Whether its invoice's number is drawn with this status: its pieces were only held so far, or had come back. */
+export function takesNumber({ status, hold }: Order, next: string): boolean {
+  if (next === CANCELLED) return false;
+  return status === CANCELLED || (hold !== undefined && !isHeld(next));
+}
+
+function isHeld(status: string): boolean {
+  return status === "pending";
+}
+
+/** Orders of the older dialects may change to any status. */
+function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steadyTime }: OrdersContext) {
+  const { id, cart, hold, creditNotes } = order;
+  if (endsHold === true && (hold === undefined || hold.freeAt > steadyTime))
+    return `order ${id} is not held, or still is`;
+  if (cart === undefined || status === order.status) return undefined;
+  if (order.status === "delivered") return `order ${id} was delivered: credit what comes back`;
+  return status === CANCELLED && creditNotes.length > 0 ? `order ${id} has credit notes: credit the rest` : undefined;
+}
+
+/** Its number stays taken, and its pieces stay away: whoever wants them back cancels it first. */
+export function orderDeleted(state: OrdersState, { id, revision }: DeleteOrder, { time, by }: OrdersContext): Decision {
+  const order = liveOrder(state, id);
+  if (order === undefined) return noOrder(id);
+  if (revision !== undefined && revision !== order.revision) return outdated(`order ${id}`, order.revision);
+  if (order.hold !== undefined) return refuses("conflict", `pieces are held for order ${id}: cancel it first`);
+  return acts({ order: { ...order, deleted: true, updatedAt: time, updatedBy: by, revision: order.revision + 1 } });
+}
+
+export function changedMeanwhile(id: number): Decision {
+  return refuses("changed_meanwhile", `order ${id} was changed by somebody else: try again`);
+}
+
+export function noOrder(id: number): Decision {
+  return refuses("not_found", `there is no order ${id}`);
+}

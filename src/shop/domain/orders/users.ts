@@ -1,0 +1,77 @@
+import type { ChangeUser, CreateUser, DeleteUser, RestoreUser } from "../../../generated/folio/orders/v1/orders.js";
+import { acts, type Decision, outdated, refuses } from "./outcome.js";
+import type { OrdersContext, OrdersState, User } from "./state.js";
+
+/** One that is there for callers. */
+export function liveUser(state: OrdersState, id: number): User | undefined {
+  const user = state.user(id);
+  return user === undefined || user.deleted ? undefined : user;
+}
+
+/** Another one after each change. */
+export function versionOf({ revision, updatedAt }: Pick<User, "revision" | "updatedAt">): number {
+  return revision === 0 ? updatedAt : revision;
+}
+
+/** From this level on changes of users are counted. */
+const REVISIONS_LEVEL = 4;
+
+/** From this one on deleted ones can be taken back. */
+const RESTORING_LEVEL = 5;
+
+function revisionAfter({ revision }: Pick<User, "revision">, { level }: OrdersContext): number {
+  return level < REVISIONS_LEVEL ? revision : revision + 1;
+}
+
+export function userCreated(state: OrdersState, { email, name, age }: CreateUser, context: OrdersContext): Decision {
+  const { time, by } = context;
+  // Also of a deleted user: invoices may still go there.
+  const holder = state.userWithEmail(email);
+  if (holder !== undefined) {
+    const isTold = context.level >= RESTORING_LEVEL && state.user(holder)?.deleted === true;
+    const whose = isTold ? ` by user ${holder}, who was deleted and can be restored` : "";
+    return refuses("conflict", `the e-mail address ${email} is in use${whose}`);
+  }
+  const id = state.nextUserId();
+  const told = { createdAt: time, updatedAt: time, createdBy: by, updatedBy: by };
+  const revision = revisionAfter({ revision: 0 }, context);
+  return acts({ user: { id, email, name, age, active: true, ...told, deleted: false, revision } });
+}
+
+export function userChanged(state: OrdersState, change: ChangeUser, context: OrdersContext): Decision {
+  return changed(state, change, context, (user) => {
+    const { name = user.name, age = user.age, active = user.active } = change;
+    return { name, age, active };
+  });
+}
+
+export function userDeleted(state: OrdersState, deletion: DeleteUser, context: OrdersContext): Decision {
+  return changed(state, deletion, context, () => ({ deleted: true }));
+}
+
+export function userRestored(state: OrdersState, { id }: RestoreUser, context: OrdersContext): Decision {
+  const user = state.user(id);
+  if (user === undefined) return noUser(id);
+  // Asked for again, it is as it should be.
+  if (!user.deleted) return acts({ user });
+  const { time: updatedAt, by: updatedBy } = context;
+  return acts({ user: { ...user, deleted: false, updatedAt, updatedBy, revision: revisionAfter(user, context) } });
+}
+
+function changed(
+  state: OrdersState,
+  { id, revision: seen }: DeleteUser,
+  context: OrdersContext,
+  change: (user: User) => Partial<User>,
+): Decision {
+  const user = liveUser(state, id);
+  if (user === undefined) return noUser(id);
+  const inForce = versionOf(user);
+  if (seen !== undefined && seen !== inForce) return outdated(`user ${id}`, inForce);
+  const { time: updatedAt, by: updatedBy } = context;
+  return acts({ user: { ...user, ...change(user), updatedAt, updatedBy, revision: revisionAfter(user, context) } });
+}
+
+export function noUser(id: number): Decision {
+  return refuses("not_found", `there is no user ${id}`);
+}

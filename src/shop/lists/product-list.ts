@@ -1,0 +1,165 @@
+import { plainName } from "../../number-lists/column-names.js";
+import { ListFault, placeIn } from "../../number-lists/list-fault.js";
+import { sheetsOf } from "../../number-lists/number-list.js";
+import { numberReading } from "../../number-lists/number-text.js";
+import { type Line, type Row, type Sheet, textsIn } from "../../number-lists/rows.js";
+
+/** What a list may say of a product: the likeliest names of a column first. */
+const COLUMNS = {
+  product_id: [
+    /^(?:productid|productnumber|sku|itemnumber|itemno)$/,
+    /^(?:variantsku|articleno|articlenumber|artikelnummer|artikelnr|artnr|produktnummer|referencia|reference|codigo|code)$/,
+    /^(?:id|product|article|artikel|item|producto|produit)$/,
+  ],
+  name: [
+    /^(?:name|productname|title|itemname)$/,
+    /^(?:bezeichnung|artikelbezeichnung|nombre|nom|naam|nome|description)$/,
+  ],
+  available: [
+    /^(?:available|quantity|qty|stock|instock|onhand|pieces)$/,
+    /^(?:bestand|lagerbestand|menge|anzahl|stuck|cantidad|existencias|quantite|giacenza|voorraad)$/,
+  ],
+  price: [/^(?:price|unitprice|salesprice)$/, /^(?:preis|vk|verkaufspreis|precio|prix|prezzo|prijs)$/],
+  location: [/^(?:location|shelf|bin|place)$/, /^(?:lagerort|lagerplatz|regal|ubicacion|emplacement)$/],
+  supplier: [/^(?:supplier|vendor|lieferant|proveedor|fournisseur|fornitore|leverancier)$/],
+  reorder_level: [/^(?:reorderlevel|reorderpoint|minimumstock|minstock|meldebestand|mindestbestand|stockminimo)$/],
+  version: [/^version$/],
+  set_aside: [/^setaside$/],
+} as const satisfies Readonly<Record<string, readonly RegExp[]>>;
+
+/** An apostrophe that keeps a spreadsheet from calculating a text, as Folio's own exports have it. */
+const MARKED = /(?<=(?:^|[;\t\r\n])"*)'(?=[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])/g;
+
+type Role = keyof typeof COLUMNS;
+const COUNTS: ReadonlySet<Role> = new Set(["available", "reorder_level", "version", "set_aside"]);
+const TITLE_ROWS_MAX = 30;
+
+/** As the calls take it; what the list does not tell is absent. */
+export type ListedProduct = { readonly product_id: string } & Readonly<Partial<Record<Role, string | number>>>;
+
+interface ListReading {
+  readonly encoding?: string | undefined;
+  readonly separator?: string | undefined;
+}
+
+/**
+ * Products from CSV, xlsx or JSON, as people save them.
+ * @throws ListFault for the first thing that is wrong or may mean two things: it names the line and what to do
+ */
+export async function readProductList(file: Buffer, options: ListReading = {}): Promise<readonly ListedProduct[]> {
+  const { sheets } = await sheetsOf(file, options);
+  const lists = sheets.flatMap((sheet) => {
+    const columns = columnsOf(sheet);
+    return columns === undefined ? [] : [{ sheet, columns }];
+  });
+  if (lists.length === 0) {
+    throw new ListFault("no column is named product_id, sku or the like: the first row must name the columns");
+  }
+  const lines = new Map<string, Line>();
+  const products = lists.flatMap(({ sheet, columns }) =>
+    productsIn(sheet, columns).map(({ line, product }) => {
+      const place = lists.length > 1 ? placeIn(sheet.name, line) : line;
+      const { product_id: id } = product;
+      const other = lines.get(id);
+      if (other !== undefined) throw new ListFault(`${id} stands in line ${other}, too: keep one of them`, place);
+      lines.set(id, place);
+      return product;
+    }),
+  );
+  if (products.length === 0) throw new ListFault("no product stands below the names of its columns");
+  return products;
+}
+
+interface Columns {
+  readonly places: ReadonlyMap<Role, number>;
+  /** The list begins below it. */
+  readonly line: number;
+}
+
+/** Below titles and addresses, the first row that names products. */
+function columnsOf(sheet: Sheet): Columns | undefined {
+  if (sheet.columnNames !== undefined) return columnsIn({ cells: sheet.columnNames, line: 0 });
+  const top: Row[] = [];
+  sheet.each((cells, line) => top.push({ cells, line }), TITLE_ROWS_MAX);
+  const found = top.map(columnsIn).filter((columns) => columns !== undefined);
+  return found.find(({ places }) => places.size > 1) ?? found[0];
+}
+
+function columnsIn({ cells, line }: Row): Columns | undefined {
+  const names = cells.map(plainName);
+  const places = new Map<Role, number>();
+  for (const [role, likely] of Object.entries(COLUMNS) as [Role, readonly RegExp[]][]) {
+    const known = likely.find((pattern) => names.some((name) => pattern.test(name)));
+    if (known === undefined) continue;
+    const fitting = names.flatMap((name, place) => (known.test(name) ? [place] : []));
+    const [place = 0, other] = fitting;
+    if (other !== undefined) {
+      throw new ListFault(
+        `both ${cells[place]} and ${cells[other]} may be the ${role}: rename one of them`,
+        line || undefined,
+      );
+    }
+    places.set(role, place);
+  }
+  return places.has("product_id") ? { places, line } : undefined;
+}
+
+function productsIn(sheet: Sheet, { places, line: top }: Columns) {
+  const rows: Row[] = [];
+  sheet.each((cells, line) => {
+    if (line > top) rows.push({ cells, line });
+  });
+  const isExact = sheet.columnNames !== undefined;
+  const readers = [...places].map(([role, place]) => ({
+    role,
+    place,
+    read: readerOf(role, textsIn(rows, place), isExact),
+  }));
+  const idPlace = places.get("product_id") ?? 0;
+  return rows.flatMap(({ cells, line }) => {
+    const id = cells[idPlace] ?? "";
+    // A remark below the list names no product.
+    if (id === "") return [];
+    const fields = readers.flatMap(({ role, place, read }) => {
+      const text = cells[place] ?? "";
+      if (text === "") return [];
+      const value = read(text);
+      if (typeof value !== "object") return [[role, value] as const];
+      throw new ListFault(`product ${id}: ${role}: expected ${value.expected}, found ${text}`, line);
+    });
+    return [{ line, product: Object.fromEntries(fields) as ListedProduct }];
+  });
+}
+
+type Reader = (text: string) => string | number | { readonly expected: string };
+
+/** @param texts all of the column @param isExact numbers are written as programs write them */
+function readerOf(role: Role, texts: readonly string[], isExact: boolean): Reader {
+  if (COUNTS.has(role)) {
+    const plain = numberReading(() => false, texts);
+    return (text) => (/^\d{1,15}$/.test(plain(text)) ? Number(plain(text)) : { expected: "a whole number from 0 on" });
+  }
+  if (role === "price") return isExact ? exactAmount : writtenAmount;
+  return (text) =>
+    role === "product_id" && SHORTENED.test(text)
+      ? { expected: "all of its digits, which a spreadsheet has shortened: format the column as text" }
+      : text.replace(MARKED, "");
+}
+
+const SHORTENED = /^\d+(?:[.,]\d+)?E\+?\d+$/i;
+/** Digits with decimals, or in groups, with decimals behind another sign. */
+const AMOUNT = /^(?:(\d+)(?:[.,](\d+))?|(\d{1,3}([.,'’ ])\d{3}(?:\4\d{3})*)(?:(?!\4)[.,](\d+))?)$/;
+const CURRENCY = /^(?:\p{Sc}|[A-Z]{3})?(.*?)(?:\p{Sc}|[A-Z]{3})?$/u;
+
+function exactAmount(text: string): ReturnType<Reader> {
+  return Number(text) >= 0 ? Number(text) : { expected: "an amount from 0 on" };
+}
+
+function writtenAmount(text: string): ReturnType<Reader> {
+  const written = text.normalize("NFKC").replace(/^'/, "").trim();
+  const amount = (CURRENCY.exec(written)?.[1] ?? "").trim();
+  if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(amount)) return { expected: "two decimals, as it may be a thousand" };
+  const [, plain, fraction, grouped = "", , rest] = AMOUNT.exec(amount) ?? [];
+  const whole = (plain ?? grouped).replace(/\D/g, "");
+  return whole === "" ? { expected: "an amount such as 39.90" } : Number(`${whole}.${fraction ?? rest ?? 0}`);
+}

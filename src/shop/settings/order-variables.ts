@@ -1,0 +1,137 @@
+import { type Static, Type } from "typebox";
+import type { LoginSettings } from "../../access/own-tokens.js";
+import { ConfigError } from "../../config/config-values.js";
+import { described, flag, integer } from "../../config/variable-schemas.js";
+
+const optionalPort = () =>
+  described(
+    Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
+    "a port from 1 to 65535 (or 0 for any free one)",
+  );
+
+const name = (preset: string) =>
+  described(Type.String({ default: preset, minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
+
+/** Without limits here: what breaks one is shown. */
+const secret = () => described(Type.String({ default: "" }), "a secret");
+/** As long as what HS256 makes of it (RFC 7518 §3.2). */
+const SECRET_LENGTH_MIN = 32;
+
+/** Of the ports for users and orders; the limits have the names that they had in the old services. */
+export const orderVariables = {
+  ORDERS_ENABLED: flag(false),
+  USERS_PORT: optionalPort(),
+  ORDERS_PORT: optionalPort(),
+  AUDIT_LOGS_PORT: optionalPort(),
+  ORDERS_INVOICE_SEQUENCE: described(
+    Type.String({ default: "INV", minLength: 1, maxLength: 64 }),
+    "the prefix of a sequence, such as INV",
+  ),
+  ORDERS_STOCK_ONLY: flag(false),
+  ORDERS_SELLER: described(Type.String({ default: "", maxLength: 1000 }), "a text of at most 1000 characters"),
+  USER_SERVICE_RATE_LIMIT: integer(1, 1_000_000, 100),
+  ORDER_SERVICE_RATE_LIMIT: integer(1, 1_000_000, 100),
+  AUDIT_LOG_SERVICE_RATE_LIMIT: integer(1, 1_000_000, 100),
+  ORDER_SERVICE_USER_SERVICE_URL: described(
+    Type.String({ default: "", pattern: "^(https?://[^/?#\\s]+/?)?$" }),
+    "the address of a user service, such as http://users.example:8081",
+  ),
+  CIRCUIT_BREAKER_INTERVAL: integer(1, 86_400, 60),
+  CIRCUIT_BREAKER_TIMEOUT: integer(1, 86_400, 30),
+  CIRCUIT_BREAKER_MAX_REQUESTS: integer(1, 100, 3),
+  AUTH_JWT_SECRET: secret(),
+  AUTH_JWT_ISSUER: name("folio"),
+  AUTH_JWT_AUDIENCE: name("folio"),
+  AUTH_TOKEN_TTL_MINUTES: integer(1, 525_600, 60),
+  AUTH_CLIENT_ID: name("admin"),
+  AUTH_CLIENT_SECRET: secret(),
+  AUTH_CLIENT_ROLES: name("admin"),
+  AUTH_SERVICE_SUBJECT: name("order-service"),
+  AUTH_SERVICE_ROLES: name("service"),
+};
+
+/** A port that one of the two services answers at. */
+export interface ServiceConfig {
+  readonly port: number;
+  /** Calls a second of one address; twice as many at once. */
+  readonly rateLimit: number;
+}
+
+export interface OrdersConfig {
+  /** At the node's own REST port, with its keys, and in the console. */
+  readonly atRest: boolean;
+  /** undefined: there is no such port. */
+  readonly users: ServiceConfig | undefined;
+  readonly orders: ServiceConfig | undefined;
+  readonly auditLogs: ServiceConfig | undefined;
+  readonly invoicePrefix: string;
+  /** Orders for products that stock does not know are rejected. */
+  readonly sellsStockOnly: boolean;
+  /** On invoices: name, address and tax number. */
+  readonly seller: string;
+  /** Of callers at these ports; undefined: nobody logs in. */
+  readonly login: LoginSettings | undefined;
+  /** Users live elsewhere; undefined: here. */
+  readonly userService:
+    | {
+        readonly url: string;
+        /** Of its circuit breaker: how long calls are counted, and how long nobody is asked once too many failed. */
+        readonly intervalMs: number;
+        readonly openMs: number;
+        /** How often it must then answer in a row before all ask it again. */
+        readonly trials: number;
+      }
+    | undefined;
+}
+
+/** undefined: nobody logs in. @throws ConfigError */
+function loginOf(variables: Static<typeof together>): LoginSettings | undefined {
+  const { AUTH_JWT_SECRET: secret, AUTH_CLIENT_SECRET: clientSecret } = variables;
+  if (secret === "" && clientSecret === "") return undefined;
+  for (const absent of ["AUTH_JWT_SECRET", "AUTH_CLIENT_SECRET"] as const) {
+    if (variables[absent] === "")
+      throw new ConfigError(absent, `${absent} is empty; expected both secrets, or neither.`);
+  }
+  if (secret.length < SECRET_LENGTH_MIN) {
+    const expected = `expected at least ${SECRET_LENGTH_MIN} random characters`;
+    throw new ConfigError("AUTH_JWT_SECRET", `AUTH_JWT_SECRET is too short; ${expected}.`);
+  }
+  return {
+    ...{ secret, clientSecret, issuer: variables.AUTH_JWT_ISSUER, audience: variables.AUTH_JWT_AUDIENCE },
+    ...{ lifetimeMinutes: variables.AUTH_TOKEN_TTL_MINUTES, clientId: variables.AUTH_CLIENT_ID },
+    clientRoles: listed(variables.AUTH_CLIENT_ROLES),
+    serviceSubject: variables.AUTH_SERVICE_SUBJECT,
+    serviceRoles: listed(variables.AUTH_SERVICE_ROLES),
+  };
+}
+
+function listed(text: string): readonly string[] {
+  return text.split(",").flatMap((part) => part.trim() || []);
+}
+
+const together = Type.Object(orderVariables);
+
+export function ordersConfig(variables: Static<typeof together>): OrdersConfig {
+  const service = (port: number | undefined, rateLimit: number) =>
+    port === undefined ? undefined : { port, rateLimit };
+  const { ORDER_SERVICE_USER_SERVICE_URL: url } = variables;
+  const circuit = {
+    intervalMs: variables.CIRCUIT_BREAKER_INTERVAL * 1000,
+    openMs: variables.CIRCUIT_BREAKER_TIMEOUT * 1000,
+    trials: variables.CIRCUIT_BREAKER_MAX_REQUESTS,
+  };
+  const users = service(variables.USERS_PORT, variables.USER_SERVICE_RATE_LIMIT);
+  const orders = service(variables.ORDERS_PORT, variables.ORDER_SERVICE_RATE_LIMIT);
+  const auditLogs = service(variables.AUDIT_LOGS_PORT, variables.AUDIT_LOG_SERVICE_RATE_LIMIT);
+  return {
+    atRest: variables.ORDERS_ENABLED || [users, orders, auditLogs].some((port) => port !== undefined),
+    userService: url === "" ? undefined : { url, ...circuit },
+    users,
+    orders,
+    auditLogs,
+    login: loginOf(variables),
+    invoicePrefix: variables.ORDERS_INVOICE_SEQUENCE,
+    sellsStockOnly: variables.ORDERS_STOCK_ONLY,
+    seller: variables.ORDERS_SELLER,
+  };
+}

@@ -1,0 +1,69 @@
+import { type Static, Type } from "typebox";
+import { described, integer, port } from "../../config/variable-schemas.js";
+
+const LIMIT_TYPES = ["ip", "global", "both"] as const;
+
+/** Of the ports for callers of the old inventory system; but for the first, they have the names that they had there. */
+export const stockVariables = {
+  INVENTORY_PORT: described(
+    Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
+    "a port from 1 to 65535 (or 0 for any free one)",
+  ),
+  INVENTORY_METRICS_PORT: described(
+    Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
+    "a port from 1 to 65535 (or 0 for any free one)",
+  ),
+  STORE_ID: described(
+    Type.String({ default: "", pattern: "^[A-Za-z0-9_-]{0,50}$" }),
+    "at most 50 letters, digits, hyphens and underscores",
+  ),
+  STORE_PORT: port(8083),
+  STORE_PAGE_PORT: described(
+    Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
+    "a port from 1 to 65535 (or 0 for any free one)",
+  ),
+  RATE_LIMIT_TYPE: described(Type.Enum(LIMIT_TYPES, { default: "ip" }), `one of ${LIMIT_TYPES.join(", ")}`),
+  RATE_LIMIT_REQUESTS_PER_MINUTE: integer(1, 1_000_000_000, 100),
+  RATE_LIMIT_ADMIN_REQUESTS_PER_MINUTE: integer(1, 1_000_000_000, 50),
+  RATE_LIMIT_WINDOW_MINUTES: integer(1, 1440, 1),
+};
+
+export interface StockConfig {
+  readonly port: number;
+  /** For those who read metrics by their old names only; undefined: there is no such port. */
+  readonly metricsPort: number | undefined;
+  /** In a window, of callers and of administrators. */
+  readonly calls: number;
+  readonly administratorCalls: number;
+  readonly type: (typeof LIMIT_TYPES)[number];
+  readonly windowMinutes: number;
+}
+
+export interface StoreConfig {
+  readonly id: string;
+  readonly port: number;
+  /** undefined: it has no page. */
+  readonly pagePort: number | undefined;
+}
+
+const together = Type.Object(stockVariables);
+
+/** undefined: there is no such port. */
+export function stockConfig(variables: Static<typeof together>): StockConfig | undefined {
+  const { INVENTORY_PORT: port } = variables;
+  if (port === undefined) return undefined;
+  return {
+    port,
+    metricsPort: variables.INVENTORY_METRICS_PORT,
+    calls: variables.RATE_LIMIT_REQUESTS_PER_MINUTE,
+    administratorCalls: variables.RATE_LIMIT_ADMIN_REQUESTS_PER_MINUTE,
+    type: variables.RATE_LIMIT_TYPE,
+    windowMinutes: variables.RATE_LIMIT_WINDOW_MINUTES,
+  };
+}
+
+/** undefined: this node is no store. */
+export function storeConfig(variables: Static<typeof together>): StoreConfig | undefined {
+  const { STORE_ID: id, STORE_PORT, STORE_PAGE_PORT: pagePort } = variables;
+  return id === "" ? undefined : { id, port: STORE_PORT, pagePort };
+}

@@ -1,0 +1,96 @@
+import { createHash } from "node:crypto";
+import { pino } from "pino";
+import t, { type Test } from "tap";
+import { ApiKeys } from "../../../../src/access/api-keys.js";
+import { isRole } from "../../../../src/access/roles.js";
+import { ClusterCallers } from "../../../../src/api/cluster-callers.js";
+import { RefusalLog } from "../../../../src/api/refusal-log.js";
+import { HeldKeys } from "../../../../src/node/cluster-keys.js";
+import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/key-ring.js";
+import { startStockEdge } from "./stock-edge.js";
+
+/** The port for stock, whose callers may come with keys of the cluster called `erp`, `held` and `slow`, and with tokens that are a role's name. */
+async function start(test: Test) {
+  let ring = new KeyRing([], false);
+  const held = new HeldKeys(
+    () => ring,
+    () => 1,
+  );
+  const tokens = {
+    areNeeded: true,
+    bearer: async (token: string) =>
+      isRole(token) ? { principal: "token:ada", role: token } : { fault: "it is none of ours" },
+  };
+  const access = new ApiKeys({ clients: [], admins: [] }, held, tokens);
+  const lines: Record<string, unknown>[] = [];
+  const logger = pino({ level: "warn" }, { write: (line) => lines.push(JSON.parse(line)) });
+  const edge = await startStockEdge(test, { callers: new ClusterCallers(access), refusals: new RefusalLog(logger) });
+  const holder = (name: string, limits: object) => ({
+    ...{ name, role: "drawer", limits: { ...NO_LIMITS, ...limits }, formerNames: [], changedAt: 1, changedBy: "boss" },
+    keys: [{ digest: createHash("sha256").update(name).digest("hex"), madeAt: 1 }],
+  });
+  ring = new KeyRing(
+    [holder("erp", {}), holder("held", { prefixes: ["INV"] }), holder("slow", { callsPerMinute: 1 })],
+    true,
+  );
+  edge.replica.sequence.tables.putKeyRing(ring);
+  const asked = async (method: "GET" | "POST", url: string, headers: Record<string, string>, payload?: object) => {
+    const answer = await edge.app.inject({ method, url, headers, ...(payload === undefined ? {} : { payload }) });
+    return { status: answer.statusCode, headers: answer.headers, body: answer.json() as Record<string, unknown> };
+  };
+  return { asked, lines, replica: edge.replica };
+}
+
+const UPDATES = "/v1/inventory/updates";
+const lamp = { products: [{ productId: "A", name: "Lamp", available: 5, price: 1 }] };
+const one = (version: number) => ({ productId: "A", delta: -1, version, idempotencyKey: `k${version}` });
+
+t.test("tokens and keys of the cluster count at the port for stock, with their roles and limits", async (t) => {
+  const { asked, lines } = await start(t);
+  const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
+  const create = "/v1/admin/products/create";
+  t.match(await asked("POST", create, bearer("drawer"), lamp), {
+    status: 403,
+    body: { message: /needs the role operator/ },
+  });
+  t.match(await asked("POST", create, bearer("operator"), lamp), {
+    status: 200,
+    body: { summary: { totalRequests: 1 } },
+  });
+  t.match(await asked("POST", UPDATES, bearer("reader"), one(1)), { status: 403 });
+  t.match(await asked("POST", UPDATES, bearer("forged"), one(1)), { status: 401, body: { message: /none of ours/ } });
+  t.match(await asked("POST", UPDATES, bearer("drawer"), one(1)), { status: 200, body: { newQuantity: 4 } });
+  t.match(await asked("POST", UPDATES, { "x-api-key": "erp" }, one(2)), { status: 200, body: { newQuantity: 3 } });
+  t.match(await asked("POST", UPDATES, { "x-api-key": "held" }, one(3)), { status: 403, body: { message: /held to/ } });
+  t.match(await asked("GET", "/v1/inventory", { "x-api-key": "held" }), { status: 200 });
+  t.match(await asked("GET", "/v1/inventory", { "x-api-key": "slow" }), { status: 200 });
+  const spent = await asked("GET", "/v1/inventory", { "x-api-key": "slow" });
+  t.match(spent, { status: 429, headers: { "retry-after": /^[1-9][0-9]?$/ } });
+  t.match(
+    await asked("POST", UPDATES, { "x-api-key": "demo" }, one(3)),
+    { status: 200 },
+    "keys of the settings as before",
+  );
+  t.match(await asked("POST", UPDATES, { "x-api-key": "nobody's" }, one(4)), { status: 401 });
+  t.match(
+    await asked("GET", "/v1/inventory", { "x-api-key": "demo", ...bearer("of-a-gateway") }),
+    { status: 200 },
+    "a token that is for others shuts out nobody with a key",
+  );
+  const line = { msg: "change refused", role: "drawer", method: "POST", url: UPDATES, caller: "127.0.0.1" };
+  t.match(lines, [
+    { ...line, role: "operator", url: create, code: "forbidden", principal: "token:ada" },
+    { ...line, code: "forbidden", detail: /role drawer/, principal: "token:ada" },
+    { ...line, code: "unauthorized", principal: undefined },
+    { ...line, detail: /held to/, principal: "held" },
+    { ...line, code: "unauthorized", principal: undefined },
+  ]);
+});
+
+t.test("a key that ends while its change is on its way has a line, too", async (t) => {
+  const { asked, lines, replica } = await start(t);
+  replica.sequence.tables.putKeyRing(new KeyRing([], true));
+  const refused = await asked("POST", UPDATES, { "x-api-key": "erp" }, one(1));
+  t.match(refused, { status: 409, body: { errorType: "unauthenticated" } });
+  t.match(lines, [{ msg: "change refused", principal: "erp", role: "drawer", url: UPDATES, code: "unauthorized" }]);
+});

@@ -1,0 +1,84 @@
+import { setImmediate as turn } from "node:timers/promises";
+import t from "tap";
+import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
+import { LoneReplica, startStockEdge, stockOf } from "./stock-edge.js";
+
+t.test("a long list has all its answers, in its order, and other calls go before it", async (t) => {
+  const edge = await startStockEdge(t);
+  const product = { productId: "A", name: "A", available: 2000, price: 1 };
+  await edge.call("POST", "/v1/admin/products/create", { products: [product] }, "admin-demo");
+  const updates = Array.from({ length: 1201 }, (_, place) => {
+    return { productId: "A", delta: -1, version: 1 + place, idempotencyKey: `a rather long key ${place}` };
+  });
+  const answered: string[] = [];
+  const told = (name: string) => (answer: Awaited<ReturnType<typeof edge.call>>) => {
+    answered.push(name);
+    return answer;
+  };
+  const [{ headers, text, body }] = await Promise.all([
+    edge.call("POST", "/v1/inventory/updates", { storeId: "s", updates }).then(told("list")),
+    edge.call("GET", "/v1/inventory/A").then(told("product")),
+  ]);
+  t.same(answered, ["product", "list"]);
+  t.equal(text, `${JSON.stringify(body)}\n`);
+  t.equal(headers["content-type"], "application/json");
+  t.same(body["summary"], { total: updates.length, succeeded: updates.length, failed: 0 });
+  const quantities = (body["results"] as { newQuantity: number }[]).map(({ newQuantity }) => newQuantity);
+  t.same(
+    quantities,
+    updates.map((_, place) => 1999 - place),
+  );
+});
+
+t.test("parts of long lists take turns, and other changes do not wait for them", async (t) => {
+  const node = new LoneReplica(NEWEST_LEVEL);
+  const underWay: (() => void)[] = [];
+  const stock = stockOf(node, {
+    level: node.level,
+    read: (deadlineMs, waiter) => node.read(deadlineMs, waiter),
+    propose: (...asked) => void underWay.push(() => node.propose(...asked)),
+  });
+  const create = (list: number, count: number) => {
+    const products = Array.from({ length: count }, (_, place) => {
+      return { productId: `${list}-${place}`, name: "A", available: 1, price: 1, version: 0 };
+    });
+    return stock.change({ author: undefined, body: { $case: "create", value: { products } } }, undefined, 60_000);
+  };
+  const lists = [1, 2, 3, 4].map((list) => create(list, 250));
+  await turn();
+  const atOnce = underWay.length;
+  t.ok(atOnce < lists.length, `${atOnce} parts at once`);
+  const single = create(5, 1);
+  t.equal(underWay.length, atOnce + 1);
+  underWay.pop()?.();
+  t.match(await single, [{ refusal: "" }]);
+  while (underWay.length > 0) {
+    t.ok(underWay.length <= atOnce);
+    underWay.shift()?.();
+    await turn();
+  }
+  for (const outcomes of await Promise.all(lists)) {
+    t.equal(outcomes.filter(({ refusal }) => refusal === "").length, 250);
+  }
+});
+
+t.test("a long list has more time than a single change, and each of its parts as much", async (t) => {
+  const node = new LoneReplica(NEWEST_LEVEL);
+  let now = performance.now();
+  t.intercept(performance, "now", { value: () => now });
+  const deadlines: number[] = [];
+  const stock = stockOf(node, {
+    level: node.level,
+    read: (deadlineMs, waiter) => node.read(deadlineMs, waiter),
+    propose: (command, deadlineMs, waiter) => {
+      deadlines.push(deadlineMs);
+      now += 150;
+      node.propose(command, deadlineMs, waiter);
+    },
+  });
+  const products = Array.from({ length: 1200 }, (_, place) => {
+    return { productId: `${place}`, name: "A", available: 1, price: 1, version: 0 };
+  });
+  await stock.change({ author: undefined, body: { $case: "create", value: { products } } });
+  t.same(deadlines, [1000, 1000, 1000, 1000, 1000, 1000, 1000, 950, 800, 650, 500, 350]);
+});

@@ -1,0 +1,122 @@
+import type { Test } from "tap";
+import type { RestApp } from "../../../../src/api/rest/edge.js";
+import { MemoryState } from "../../../../src/embedded/memory-state.js";
+import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
+import type { Replica } from "../../../../src/replica/replica.js";
+import type { ProposedCommand, Waiter } from "../../../../src/replica/requests/proposals.js";
+import type { SequenceMachine } from "../../../../src/sequence/machine/sequence-machine.js";
+import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
+import { buildStockApp, type StockEdgeOptions } from "../../../../src/shop/api/inventory/app.js";
+import { StockBackend } from "../../../../src/shop/backend/stock-backend.js";
+import type { InventoryMachine } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
+import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
+import type { OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
+import type { StateStore } from "../../../../src/storage/state-store.js";
+
+/** A node without a cluster, as those who propose to a replica see it. */
+export class LoneReplica {
+  /** What the next command comes to instead of being applied. */
+  failure: Parameters<Waiter["fail"]> | undefined;
+  /** Of the entries that come. */
+  time = Date.UTC(2026, 10, 20, 8);
+  readonly state: StateStore;
+  readonly inventory: InventoryMachine;
+  readonly sequence: SequenceMachine;
+  readonly orders: OrdersMachine;
+  readonly queries: InventoryQueries;
+  readonly #memory: MemoryState;
+
+  constructor(level: number) {
+    this.#memory = new MemoryState({ now: () => this.time, level, defer: queueMicrotask });
+    const { state, machines } = this.#memory;
+    this.state = state;
+    this.inventory = machines.inventory;
+    this.sequence = machines.sequence;
+    this.orders = machines.orders;
+    this.queries = new InventoryQueries(state, this.inventory, () => Promise.resolve());
+  }
+
+  get appliedIndex(): number {
+    return this.#memory.appliedIndex;
+  }
+
+  get level(): number {
+    return this.#memory.level;
+  }
+
+  read(_deadlineMs: number, waiter: { ready(): void }): void {
+    waiter.ready();
+  }
+
+  propose(command: ProposedCommand, _deadlineMs: number, waiter: Waiter): void {
+    const { failure } = this;
+    this.failure = undefined;
+    if (failure === undefined) waiter.settle(this.#memory.apply(command));
+    else waiter.fail(...failure);
+  }
+}
+
+/** What edges see of such a node. @param way to it; directly unless given */
+export function stockOf(node: LoneReplica, replica: Pick<Replica, "propose" | "read" | "level"> = node): StockBackend {
+  const { inventory: machine, queries } = node;
+  return new StockBackend({ replica, machine, queries, requestDeadlineMs: 1000, prepareDraws: () => undefined });
+}
+
+interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, unknown>>;
+  readonly text: string;
+  readonly body: Readonly<Record<string, unknown>>;
+}
+
+export interface StockEdge {
+  readonly app: RestApp;
+  readonly replica: LoneReplica;
+  /** @param body JSON, or text as it is */
+  call(method: "GET" | "POST" | "PUT" | "DELETE", url: string, body?: object | string, key?: string): Promise<Answer>;
+}
+
+/** The app of stock over the real domain; closed with the test. */
+export async function startStockEdge(
+  t: Test,
+  {
+    level = NEWEST_LEVEL,
+    replica = new LoneReplica(level),
+    ...options
+  }: Partial<StockEdgeOptions> & { readonly level?: number; readonly replica?: LoneReplica } = {},
+): Promise<StockEdge> {
+  const app = await buildStockApp({
+    stock: stockOf(replica),
+    access: new StockAccess({ clients: ["demo", "central-api-key"], admins: ["admin-demo"] }),
+    limit: undefined,
+    keyRetentionMs: 120_000,
+    version: "1.2.3",
+    logger: { error: (...parts: unknown[]) => t.fail(String(parts)), info: () => undefined },
+    crash: (violation) => t.fail(violation.message),
+    ...options,
+  });
+  t.teardown(() => app.close());
+  return {
+    app,
+    replica,
+    call: async (method, url, body, key = url.startsWith("/v1/admin") ? "admin-demo" : "demo") => {
+      const payload = typeof body === "object" ? JSON.stringify(body) : body;
+      const response = await app.inject({
+        method,
+        url,
+        headers: { ...(key === "" ? {} : { "x-api-key": key }), "content-type": "application/json" },
+        ...(payload === undefined ? {} : { payload }),
+      });
+      const text = response.body;
+      const isJson = String(response.headers["content-type"]).includes("json") && text !== "";
+      return { status: response.statusCode, headers: response.headers, text, body: isJson ? response.json() : {} };
+    },
+  };
+}
+
+export async function create(edge: StockEdge, ...products: readonly (readonly [string, number])[]): Promise<void> {
+  const body = {
+    products: products.map(([productId, available]) => ({ productId, name: productId, available, price: 1.5 })),
+  };
+  await edge.call("POST", "/v1/admin/products/create", body);
+}

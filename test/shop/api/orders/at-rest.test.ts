@@ -1,0 +1,222 @@
+import { createHash } from "node:crypto";
+import { createConfig, lintFromString } from "@redocly/openapi-core";
+import t, { type Test } from "tap";
+import { ApiKeys, type ClusterKeys } from "../../../../src/access/api-keys.js";
+import { KeyRing } from "../../../../src/sequence/state/key-ring.js";
+import type { OrdersAtRest } from "../../../../src/shop/api/orders/port.js";
+import { FolioOrders } from "../../../../src/shop/client/folio-orders.js";
+import { call, startEdge } from "../../../api/rest-edge.js";
+import { stockOf } from "../inventory/stock-edge.js";
+import { type Services, startServices } from "./services.js";
+
+const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
+const ORDER = { user_id: 1, product_id: "SKU-001", quantity: 2, total_price: 79.8 };
+const LAMP = { product_id: "SKU-001", name: "Lamp", available: 10, price: 39.9 };
+
+type Method = "GET" | "POST" | "PUT" | "DELETE";
+
+/** The node's own REST port over the real domain. */
+async function start(t: Test, more: Partial<OrdersAtRest> = {}) {
+  const services: Services = await startServices(t);
+  const access = new ApiKeys({ clients: ["c"], admins: ["a"] }, HELD);
+  const { app, log } = await startEdge(t, {
+    access,
+    orders: { orders: services.backend, stock: stockOf(services.replica), ...more },
+  });
+  const calls =
+    (key: string | undefined) =>
+    (method: Method, path: string, payload?: object, headers = {}) =>
+      call(app, {
+        method,
+        url: `/api/v1/${path}`,
+        headers: { ...headers, ...(key === undefined ? {} : { "x-api-key": key }) },
+        ...(payload === undefined ? {} : { payload }),
+      });
+  return {
+    ...services,
+    app,
+    log,
+    nobody: calls(undefined),
+    client: calls("c"),
+    administrator: calls("a"),
+    held: calls("h"),
+  };
+}
+
+/** The cluster has a key, "h", that may change CN only. */
+const HELD: ClusterKeys = {
+  roles: new Set(["operator"]),
+  isClosed: true,
+  find: (digest) => {
+    if (digest !== createHash("sha256").update("h").digest("hex")) return undefined;
+    const limits = { prefixes: ["CN"], sites: [], callsPerMinute: 0 };
+    return { id: "h", holder: { name: "shop", role: "operator", formerNames: [], limits }, key: { digest } };
+  },
+  findById: () => undefined,
+};
+
+t.test(
+  "an order's life at the node's own port: number and stock go with it, and come back with a reason",
+  async (t) => {
+    const { client, administrator, replica, numbers } = await start(t);
+    t.match(await administrator("POST", "products", LAMP), { status: 201, body: { data: LAMP } });
+    t.match(await administrator("POST", "products", LAMP), { status: 409, body: { error: { code: "CONFLICT" } } });
+    t.match(await client("POST", "users", USER), { status: 201, body: { data: { id: 1, ...USER } } });
+    const headers = { "idempotency-key": "cart-1" };
+    const placed = { id: 1, invoice_number: "INV000001", user: { name: USER.name } };
+    t.match(await client("POST", "orders", ORDER, headers), { status: 201, body: { data: placed } });
+    t.match(await client("POST", "orders", ORDER, headers), { status: 201, body: { data: placed } });
+    t.match(await client("GET", "products/SKU-001"), { body: { data: { name: "Lamp", available: 8 } } });
+    const cancelled = { status: "cancelled", reason: "the customer moved" };
+    t.match(await client("PUT", "orders/1", cancelled), { body: { data: { status: "cancelled" } } });
+    t.match(await client("GET", "products?page_size=5"), {
+      body: { data: [{ available: 10 }], meta: { total_count: 1 } },
+    });
+    const query = { kind: "number", prefix: undefined, fullNumber: "INV000001" } as const;
+    const [found] = ((await numbers.run(query, 0)) as { readonly numbers: readonly object[] }).numbers;
+    const reason = "order 1 was cancelled: the customer moved";
+    t.match(found, { state: "void", changes: [{ kind: "voided", reason, principal: String }] });
+    t.equal(replica.orders.tables.order(1)?.status, "cancelled");
+  },
+);
+
+t.test("callers need the node's keys, and are refused in the words of these calls", async (t) => {
+  const { nobody, client, log } = await start(t);
+  const refused = { success: false, error: { code: "UNAUTHORIZED", message: String } };
+  t.match(await nobody("GET", "orders"), { status: 401, body: refused });
+  t.match(await nobody("POST", "users", USER), { status: 401, body: refused });
+  t.match(await client("POST", "products", LAMP), { status: 403, body: { error: { code: "FORBIDDEN" } } });
+  t.match(
+    log.filter(({ msg }) => msg === "change refused"),
+    [
+      { role: "drawer", url: "/api/v1/users", code: "UNAUTHENTICATED" },
+      { role: "operator", url: "/api/v1/products", code: "FORBIDDEN" },
+    ],
+  );
+  t.match(await client("GET", "products/none"), { status: 404, body: { error: { code: "NOT_FOUND" } } });
+  t.match(await client("POST", "users", { ...USER, age: 0 }), {
+    status: 400,
+    body: { error: { code: "VALIDATION_ERROR", message: /^age: / } },
+  });
+  t.match(
+    await client("POST", "users", USER, { "idempotency-key": "k" }),
+    { status: 400 },
+    "no key gets lost in silence",
+  );
+});
+
+t.test("programs speak to it by the package's client", async (t) => {
+  const { app } = await start(t);
+  const servers = [`127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`];
+  const shop = new FolioOrders({ servers, apiKey: "a" });
+  const lamp = { productId: "SKU-001", name: "Lamp", available: 10, price: 39.9 };
+  t.strictSame(await shop.addProduct(lamp), lamp);
+  const { id: userId } = await shop.addUser(USER);
+  const wanted = { userId, productId: "SKU-001", quantity: 2, totalPrice: 79.8, key: "cart-1" };
+  const order = await shop.place(wanted);
+  t.match(order, { id: 1, invoiceNumber: "INV000001", status: "pending", userId: 1, totalPrice: 79.8 });
+  t.match(await shop.place(wanted), { id: 1, invoiceNumber: "INV000001" });
+  await t.rejects(shop.place({ ...wanted, quantity: 9, key: "cart-2" }), { code: "CONFLICT", message: /8 available/ });
+  await t.rejects(shop.addUser({ ...USER, age: 0 }), { code: "VALIDATION_ERROR", message: /^age: / });
+  await t.rejects(new FolioOrders({ servers }).products(), { code: "UNAUTHENTICATED" });
+  const { version } = await shop.order(1);
+  t.match(await shop.setStatus(1, "confirmed", undefined, version), { version: Number(version) + 1 });
+  await t.rejects(shop.setStatus(1, "cancelled", "too late", version), { code: "PRECONDITION_FAILED" });
+  t.match(await shop.setStatus(1, "cancelled", "a test"), { status: "cancelled" });
+  t.match(await shop.orders({ userId, status: "cancelled", pageSize: 1 }), { items: [{ id: 1 }], total: 1 });
+  t.match(await shop.orders({ status: "shipped" }), { items: [], total: 0 });
+  await shop.place({ ...wanted, key: "cart-3" });
+  const { nextCursor: cursor } = await shop.orders({ pageSize: 1 });
+  await shop.place({ ...wanted, key: "cart-4" });
+  t.match(await shop.orders({ pageSize: 1, cursor }), { items: [{ id: 1 }], total: 3, nextCursor: undefined });
+  const lines = [{ productId: "SKU-001", quantity: 3, taxRate: 19, discount: 9.7 }];
+  const cart = await shop.place({ userId, lines, currency: "EUR", taxesIncluded: true, holdSeconds: 60 });
+  t.match(cart, { totalPrice: 110, invoiceNumber: "", heldUntil: String, lines: [{ unitPrice: 39.9, amount: 110 }] });
+  const { invoiceNumber } = await shop.setStatus(cart.id, "confirmed");
+  t.match(await shop.credit(cart.id, { lines: [{ line: 1, quantity: 1 }] }), { invoiceNumber, totalPrice: 36.67 });
+  t.match(await shop.invoice(cart.id), { number: invoiceNumber, creditNotes: [{ totalPrice: 36.67 }] });
+  t.match(await shop.orders({ invoiceNumber, minTotal: 110 }), { items: [{ id: cart.id }], total: 1 });
+  t.match(await shop.restoreUser(userId), { id: userId });
+});
+
+t.test("whose key may not draw invoices places no order", async (t) => {
+  const { client, backend, replica } = await start(t);
+  await client("POST", "users", USER);
+  const order = { ...{ userId: 1, productId: "P", quantity: 1, totalPrice: 5 }, reference: "r" };
+  const author = { principal: "shop", requestId: "r", keyId: "ended" };
+  const outcome = await backend.place({ ...order, foreignUser: false, uncheckedUser: false }, author);
+  t.match(outcome, { refusal: "forbidden", order: undefined });
+  t.equal(replica.orders.tables.orderCount, 0);
+});
+
+t.test("a key that is held to sequences changes neither users nor stock, nor orders that are there", async (t) => {
+  const { held, client, replica } = await start(t);
+  await client("POST", "users", USER);
+  await client("POST", "orders", ORDER);
+  const changes = [
+    ["POST", "products", LAMP],
+    ["POST", "users", { ...USER, email: "eve@example.com" }],
+    ["PUT", "orders/1", { status: "shipped" }],
+    ["DELETE", "orders/1", undefined],
+    ["DELETE", "users/1", undefined],
+    [
+      "POST",
+      "orders",
+      { user_id: 1, currency: "EUR", lines: [{ product_id: "SKU-001", quantity: 1 }], hold_seconds: 9 },
+    ],
+    ["POST", "orders/1/credit-notes", {}],
+  ] as const;
+  for (const [method, path, payload] of changes) {
+    const { status, body } = await held(method, path, payload);
+    t.match({ status, body }, { status: 403, body: { error: { code: "FORBIDDEN", message: /held to/ } } }, path);
+  }
+  t.match(await held("GET", "orders/1"), { status: 200 });
+  t.equal(replica.orders.tables.order(1)?.status, "pending");
+});
+
+t.test("where users live in another service, this node has none that could be taken for one of them", async (t) => {
+  const directory = {
+    circuit: 0 as const,
+    find: async () => ({ kind: "unreachable" }) as const,
+    close: () => undefined,
+  };
+  const { client } = await start(t, { directory });
+  t.match(await client("GET", "users"), { status: 404 });
+  t.match(await client("GET", "cluster"), { body: { serves_orders: true, users_elsewhere: true } });
+});
+
+t.test("without users and orders there are no such calls", async (t) => {
+  const { app } = await startEdge(t);
+  t.match(await call(app, { url: "/api/v1/orders" }), { status: 404, body: { code: "NOT_FOUND" } });
+  t.match(await call(app, { url: "/api/v1/cluster" }), { body: { serves_orders: false } });
+});
+
+t.test("the node's OpenAPI document has them, too", async (t) => {
+  const { app, administrator } = await start(t);
+  t.match(await administrator("GET", "cluster"), { body: { serves_orders: true } });
+  const { body } = await call(app, { url: "/openapi.json", headers: { host: "folio.internal:8080" } });
+  t.hasOwnProps(Object(body["paths"]), ["/api/v1/users", "/api/v1/orders/{id}", "/api/v1/products"]);
+  const config = await createConfig({ extends: ["recommended"], rules: { "operation-tag-defined": "error" } });
+  const problems = await lintFromString({ source: JSON.stringify(body), absoluteRef: "openapi.json", config });
+  t.same(
+    problems.map(({ ruleId, location }) => `${ruleId} at ${location[0]?.pointer}`),
+    [],
+  );
+});
+
+t.test(
+  "what a node took without a key is not carried out once all need one, and neither is what an ended key sent",
+  async (t) => {
+    const { backend, replica } = await startServices(t);
+    const add = (name: string, author: object) =>
+      backend.change(
+        { $case: "createUser", value: { ...USER, email: `${name}@example.com`, name } },
+        { principal: "anonymous", requestId: "", keyId: undefined, ...author },
+      );
+    t.match(await add("ada", {}), { refusal: "" });
+    replica.sequence.tables.putKeyRing(new KeyRing([], true));
+    t.match(await add("bob", {}), { refusal: "unauthorized", detail: "this call needs a key in X-API-Key" });
+    t.match(await add("bob", { principal: "erp", keyId: "ended" }), { refusal: "unauthorized", detail: /has ended/ });
+    t.match(await add("bob", { principal: "erp" }), { refusal: "", user: { id: 2 } });
+  },
+);

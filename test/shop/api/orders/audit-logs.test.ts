@@ -1,0 +1,49 @@
+import t from "tap";
+import { OwnTokens } from "../../../../src/access/own-tokens.js";
+import { startServices, stockUp } from "./services.js";
+
+const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
+const ORDER = { user_id: 1, product_id: "P", quantity: 2, total_price: 5 };
+
+t.test("each change of a user or an order is listed, as the journal has it", async (t) => {
+  const services = await startServices(t);
+  const { users, orders, audits } = services;
+  await stockUp(services, { P: 10 });
+  const list = async (query = "") => (await audits("GET", `/api/v1/audit-logs${query}`)).body;
+  t.match(await list(), { data: [], meta: { total_count: 0 } });
+  await users("POST", "/api/v1/users", USER);
+  await users("POST", "/api/v1/users", USER);
+  await orders("POST", "/api/v1/orders", ORDER, { "x-request-id": "r-1", "idempotency-key": "k" });
+  await orders("POST", "/api/v1/orders", ORDER, { "idempotency-key": "k" });
+  await orders("PUT", "/api/v1/orders/1", { status: "shipped" });
+  await orders("PUT", "/api/v1/orders/1", { status: "cancelled" });
+  await orders("GET", "/api/v1/orders/1");
+  const described = (body: { readonly data?: unknown }) =>
+    (body.data as { readonly description: string }[]).map(({ description }) => description);
+  const all = ["Order 1 is cancelled", "Order 1 is shipped", "Order 1 was placed", "User 1 was created"];
+  t.same(described(await list()), all, "no refusal, no repeat and no reading is a change");
+  const [placed] = (await list("?action=order.create")).data as { readonly metadata: string }[];
+  t.match(placed, { id: 2, actor: "", resource_type: "order", resource_id: "1", status: "active", created_at: String });
+  t.match(JSON.parse(placed?.metadata ?? ""), { request_id: "r-1", message_id: /^\d+-\d+$/ });
+  t.match(await list("?resource_type=order&resource_id=1&page_size=1&page=2"), { meta: { total_pages: 3 } });
+  t.same(described(await list("?search=SHIPPED")), ["Order 1 is shipped"]);
+  t.same(described(await list("?resource_type=user&resource_id=2")), []);
+  t.same(described(await list("?status=deleted")), []);
+  t.same(described(await list("?actor=nobody")), []);
+  t.match(await audits("GET", "/api/v1/audit-logs/1"), { status: 200, body: { data: { action: "user.create" } } });
+  t.match(await audits("GET", "/api/v1/audit-logs/9"), { status: 404, body: { error: { code: "NOT_FOUND" } } });
+  t.match(await audits("GET", "/health"), { body: { status: "healthy", service: "audit-log-service" } });
+  t.match((await audits("GET", "/metrics")).text, /audit_log_service_requests_total\{/);
+});
+
+t.test("with tokens they name who logged in", async (t) => {
+  const settings = { secret: "0123456789abcdef0123456789abcdef", issuer: "i", audience: "a", lifetimeMinutes: 5 };
+  const client = { clientId: "erp", clientSecret: "s", clientRoles: ["admin"], serviceSubject: "s", serviceRoles: [] };
+  const { users, audits } = await startServices(t, { tokens: new OwnTokens({ ...settings, ...client }, Date.now) });
+  t.equal((await audits("GET", "/api/v1/audit-logs")).status, 401);
+  const { body } = await users("POST", "/api/v1/auth/token", { client_id: "erp", client_secret: "s" });
+  const headers = { authorization: `Bearer ${(body.data as { readonly access_token: string }).access_token}` };
+  await users("POST", "/api/v1/users", USER, headers);
+  const found = await audits("GET", "/api/v1/audit-logs?actor=erp", undefined, headers);
+  t.match(found.body.data, [{ actor: "erp", created_by: "erp", action: "user.create" }]);
+});

@@ -1,0 +1,88 @@
+import t, { type Test } from "tap";
+import { OwnTokens } from "../../../../src/access/own-tokens.js";
+import { startServices } from "./services.js";
+
+const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
+const ORDER = { user_id: 1, product_id: "PROD-001", quantity: 2, total_price: 99.98 };
+
+async function start(t: Test) {
+  const services = await startServices(t);
+  await services.users("POST", "/api/v1/users", USER);
+  await services.orders("POST", "/api/v1/orders", ORDER);
+  return services;
+}
+
+const refused = (message: RegExp) => ({
+  status: 400,
+  body: { success: false, error: { code: "VALIDATION_ERROR", message } },
+});
+
+t.test("a field that a call would lose is refused with what was probably meant", async (t) => {
+  const { users, orders } = await start(t);
+  for (const [call, method, url, body, message] of [
+    [orders, "PUT", "/api/v1/orders/1", { quantity: 1 }, /quantity cannot be changed/],
+    [orders, "PUT", "/api/v1/orders/1", { Status: "cancelled" }, /did you mean status\?/],
+    [orders, "PUT", "/api/v1/orders/1", { order_status: "cancelled" }, /did you mean status\?/],
+    [orders, "PUT", "/api/v1/orders/1", { status: "shipped", idempotency_key: "k" }, /only a new order takes a key/],
+    [orders, "POST", "/api/v1/orders", { ...ORDER, status: "shipped" }, /status: expected pending, or nothing/],
+    [orders, "POST", "/api/v1/orders", { ...ORDER, id: 77 }, /id: expected nothing/],
+    [orders, "POST", "/api/v1/orders", { ...ORDER, invoice_number: "A-1" }, /invoice_number: expected nothing/],
+    [orders, "POST", "/api/v1/orders", { ...ORDER, idempotencyKey: "k" }, /did you mean idempotency_key\?/],
+    [users, "PUT", "/api/v1/users/1", { email: "eve@example.com" }, /email cannot be changed/],
+    [users, "PUT", "/api/v1/users/1", { status: "inactive" }, /did you mean active\?/],
+    [users, "POST", "/api/v1/users", { ...USER, email: "b@example.com", active: false }, /active: expected true/],
+    [orders, "GET", "/api/v1/orders?userid=999", undefined, /did you mean user_id\?/],
+    [orders, "GET", "/api/v1/orders?id=999", undefined, /orders are listed by user_id, product_id and status/],
+    [orders, "GET", "/api/v1/orders?limit=5", undefined, /did you mean page_size\?/],
+    [users, "GET", "/api/v1/users?email=ada", undefined, /did you mean search\?/],
+  ] as const) {
+    t.match(await call(method, url, body), refused(message), `${method} ${url} ${JSON.stringify(body)}`);
+  }
+  t.match((await orders("GET", "/api/v1/orders")).body, { data: [{ status: "pending" }], meta: { total_count: 1 } });
+  t.match((await users("GET", "/api/v1/users")).body, { data: [USER], meta: { total_count: 1 } });
+});
+
+t.test(
+  "a record that is sent back as it was read, with one change, is changed, also when it is older by now",
+  async (t) => {
+    const { users, orders } = await start(t);
+    const { data: order } = (await orders("GET", "/api/v1/orders/1")).body;
+    for (const status of ["confirmed", "shipped"]) {
+      const sent = { ...Object(order), status, created_at: "2026-11-20T08:00:00+00:00", note: "by truck" };
+      t.match(await orders("PUT", "/api/v1/orders/1", sent), { status: 200, body: { data: { status } } });
+    }
+    const { data: user } = (await users("GET", "/api/v1/users/1")).body;
+    t.match(await users("PUT", "/api/v1/users/1", { ...Object(user), age: 37 }), { status: 200 });
+    t.match(await users("PUT", "/api/v1/users/1", { ...Object(user), active: false }), { status: 200 });
+    const moved = { ...Object(order), user_id: 2, created_at: "2025-01-01T00:00:00Z" };
+    t.match(await orders("PUT", "/api/v1/orders/1", moved), refused(/user_id cannot .*created_at cannot/));
+  },
+);
+
+t.test("fields that nobody knows pass, and a new record's empty ones", async (t) => {
+  const { users, orders } = await start(t);
+  const empty = { id: 0, status: "", invoice_number: "", created_at: "0001-01-01T00:00:00Z", colour: "red" };
+  t.match(await orders("POST", "/api/v1/orders", { ...ORDER, ...empty }), { status: 201 });
+  t.match(await orders("POST", "/api/v1/orders", { ...ORDER, status: "pending" }), { status: 201 });
+  t.match(await users("POST", "/api/v1/users", { ...USER, email: "b@example.com", active: true }), { status: 201 });
+  t.match(await orders("GET", "/api/v1/orders?colour=red"), { status: 200 });
+});
+
+t.test("where callers log in, an order's status is the record's, and order_status says how it stands", async (t) => {
+  const tokens = new OwnTokens(
+    {
+      ...{ secret: "0123456789abcdef0123456789abcdef", issuer: "folio", audience: "folio", lifetimeMinutes: 60 },
+      ...{ clientId: "admin", clientSecret: "s3cret", clientRoles: ["admin"] },
+      ...{ serviceSubject: "order-service", serviceRoles: ["service"] },
+    },
+    () => Date.UTC(2026, 10, 20, 8),
+  );
+  const { users, orders } = await startServices(t, { tokens });
+  const login = await users("POST", "/api/v1/auth/token", { client_id: "admin", client_secret: "s3cret" });
+  const headers = { authorization: `Bearer ${Object(login.body.data).access_token}` };
+  await users("POST", "/api/v1/users", USER, headers);
+  const { data } = (await orders("POST", "/api/v1/orders", ORDER, headers)).body;
+  t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }, headers), refused(/order_status says/));
+  const sent = { ...Object(data), order_status: "shipped" };
+  t.match(await orders("PUT", "/api/v1/orders/1", sent, headers), { body: { data: { order_status: "shipped" } } });
+});

@@ -1,0 +1,181 @@
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { setTimeout as pause } from "node:timers/promises";
+import t, { type Test } from "tap";
+import { RemoteUsers } from "../../../../src/shop/api/orders/remote-users.js";
+import { checkUsers } from "../../../../src/shop/api/orders/user-checks.js";
+import { startServices, stockUp } from "./services.js";
+
+const ADA = { id: 7, email: "ada@example.com", name: "Ada", age: 36, active: true };
+const ORDER = { user_id: 7, product_id: "P", quantity: 2, total_price: 5 };
+
+/** A user service that does as it is told; it ends with the test. */
+async function userService(t: Test) {
+  const service = { isDown: false, isSilent: false, calls: 0 };
+  const listener: RequestListener = ({ url }, response) => {
+    service.calls++;
+    if (service.isSilent) return;
+    if (service.isDown) response.writeHead(500).end("{}");
+    else if (url === "/api/v1/users/7") response.end(JSON.stringify({ success: true, data: ADA }));
+    else response.writeHead(404).end("{}");
+  };
+  const server = createServer(listener);
+  await new Promise<void>((resolve) => {
+    server.listen(0, "127.0.0.1", resolve);
+  });
+  t.teardown(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+  return { service, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+async function untilCircuit(users: RemoteUsers, state: number): Promise<void> {
+  while (users.circuit !== state) await pause(5);
+}
+
+for (const level of [4, 5]) {
+  t.test(
+    `orders go on while the user service is down, and their users are checked later, at level ${level}`,
+    async (t) => {
+      const { service, url } = await userService(t);
+      const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
+      const services = await startServices(t, { directory, level });
+      const { orders, backend, replica } = services;
+      await stockUp(services, { P: 10 });
+      t.match(await orders("POST", "/api/v1/orders", ORDER), { status: 201, body: { data: { user: ADA } } });
+      t.equal((await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 })).status, 404);
+      service.isDown = true;
+      const taken = await orders("POST", "/api/v1/orders", ORDER);
+      t.equal(taken.status, 201, "from the first failed call on");
+      t.notOk("user" in Object(taken.body.data));
+      await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 });
+      await checkUsers(backend, directory);
+      t.equal((await backend.ordersToCheck()).length, 2, "nobody could be asked yet");
+      service.isDown = false;
+      while ((await backend.ordersToCheck()).length > 0) {
+        await pause(5);
+        await checkUsers(backend, directory);
+      }
+      t.match((await orders("GET", "/api/v1/orders/2")).body, { data: { status: "pending", user: ADA } });
+      t.match((await orders("GET", "/api/v1/orders/3")).body, { data: { status: "cancelled" } });
+      t.equal(replica.inventory.tables.product("P")?.available, 6, "what nobody had ordered is back");
+      const { name, email } = ADA;
+      t.same(replica.orders.tables.order(2)?.customer, level < 5 ? undefined : { name, email }, "for its invoice");
+    },
+  );
+}
+
+t.test("an order that has left the house stays, whoever turns out not to have ordered it", async (t) => {
+  const { service, url } = await userService(t);
+  const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 1 });
+  const services = await startServices(t, { directory });
+  const { orders, backend, replica } = services;
+  await stockUp(services, { P: 10 });
+  service.isDown = true;
+  await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 });
+  await orders("PUT", "/api/v1/orders/1", { status: "shipped" });
+  service.isDown = false;
+  while ((await backend.ordersToCheck()).length > 0) {
+    await pause(5);
+    await checkUsers(backend, directory);
+  }
+  t.match((await orders("GET", "/api/v1/orders/1")).body, { data: { status: "shipped" } });
+  t.equal(replica.inventory.tables.product("P")?.available, 8);
+});
+
+t.test("the circuit opens when half of three calls failed, and closes when a call succeeds again", async (t) => {
+  const { service, url } = await userService(t);
+  const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
+  t.teardown(() => users.close());
+  t.same(await users.find(7), { kind: "known", user: ADA });
+  t.same(await users.find(8), { kind: "unknown" });
+  t.equal(users.circuit, 0, "an unknown user is no failure");
+  service.isDown = true;
+  t.same(await users.find(7), { kind: "unreachable" });
+  t.equal(users.circuit, 0);
+  await users.find(7);
+  t.equal(users.circuit, 2);
+  const { calls } = service;
+  t.same(await users.find(7), { kind: "unreachable" });
+  t.equal(service.calls, calls, "nobody was asked");
+  await untilCircuit(users, 1);
+  service.isDown = false;
+  t.same(await users.find(7), { kind: "known", user: ADA });
+  t.equal(users.circuit, 0);
+});
+
+t.test("each outage is noticed after three calls, however long the last one was", async (t) => {
+  const { service, url } = await userService(t);
+  const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
+  t.teardown(() => users.close());
+  for (const outage of [1, 2, 3]) {
+    service.isDown = true;
+    service.calls = 0;
+    // While it is open, hundreds of orders go on without their users.
+    for (let count = 0; count < 300; count++) await users.find(7);
+    t.ok(service.calls >= 3, `outage ${outage}`);
+    await untilCircuit(users, 1);
+    service.isDown = false;
+    t.equal((await users.find(7)).kind, "known");
+    t.equal(users.circuit, 0);
+    service.isDown = true;
+    service.calls = 0;
+    for (let count = 0; count < 3; count++) await users.find(7);
+    t.same([service.calls, users.circuit], [3, 2], "not one more");
+    await untilCircuit(users, 1);
+    service.isDown = false;
+    await users.find(7);
+  }
+});
+
+t.test("the circuit closes once the service has answered as often as it must", async (t) => {
+  const { service, url } = await userService(t);
+  const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50, trials: 3 });
+  t.teardown(() => users.close());
+  service.isDown = true;
+  for (let count = 0; count < 3; count++) await users.find(7);
+  await untilCircuit(users, 1);
+  service.isDown = false;
+  const { calls } = service;
+  t.same(await users.find(7), { kind: "known", user: ADA });
+  t.equal(service.calls, calls + 3);
+  t.equal(users.circuit, 0);
+  await users.find(7);
+  t.equal(service.calls, calls + 4);
+});
+
+t.test("a slow service holds up the first orders only", async (t) => {
+  const { service, url } = await userService(t);
+  service.isSilent = true;
+  const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 60_000, timeoutMs: 50 });
+  const { orders } = await startServices(t, { directory });
+  for (let count = 0; count < 6; count++) {
+    const { status, body } = await orders("POST", "/api/v1/orders", ORDER);
+    t.equal(status, 201);
+    t.notOk("user" in Object(body.data));
+  }
+  t.equal(service.calls, 3, "then nobody waits for it any more");
+});
+
+t.test(
+  "a service that comes and goes is left alone once half of the calls failed, and after each trial that fails",
+  async (t) => {
+    const { service, url } = await userService(t);
+    const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
+    t.teardown(() => users.close());
+    for (const isDown of [false, true, false, true]) {
+      t.equal(users.circuit, 0);
+      service.isDown = isDown;
+      t.equal((await users.find(7)).kind, isDown ? "unreachable" : "known");
+    }
+    t.equal(users.circuit, 2);
+    await untilCircuit(users, 1);
+    t.equal((await users.find(7)).kind, "unreachable");
+    t.equal(users.circuit, 2, "one trial, and it is left alone again");
+    await untilCircuit(users, 1);
+    service.isDown = false;
+    t.equal((await users.find(7)).kind, "known");
+    t.equal(users.circuit, 0);
+  },
+);

@@ -1,0 +1,118 @@
+import type { Test } from "tap";
+import type { RestApp } from "../../../../src/api/rest/edge.js";
+import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
+import { SequenceQueries } from "../../../../src/sequence/machine/queries.js";
+import { buildServiceApp, type ServiceName, type ServiceOptions } from "../../../../src/shop/api/orders/app.js";
+import { OrdersBackend } from "../../../../src/shop/backend/orders-backend.js";
+import { AuditTrail } from "../../../../src/shop/domain/orders/machine/audit-trail.js";
+import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
+import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
+
+interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, unknown>>;
+  readonly text: string;
+  readonly body: {
+    readonly success?: boolean;
+    readonly data?: unknown;
+    readonly error?: unknown;
+    readonly meta?: unknown;
+  };
+}
+
+type Method = "GET" | "POST" | "PUT" | "DELETE" | "OPTIONS";
+export type Call = (
+  method: Method,
+  url: string,
+  body?: object | string,
+  headers?: Record<string, string>,
+) => Promise<Answer>;
+
+export interface Services {
+  readonly replica: LoneReplica;
+  readonly users: Call;
+  readonly orders: Call;
+  readonly audits: Call;
+  readonly numbers: SequenceQueries;
+  readonly backend: OrdersBackend;
+  /** What `users` and `orders` call. */
+  readonly apps: { readonly users: RestApp; readonly orders: RestApp };
+}
+
+interface Settings extends Partial<ServiceOptions> {
+  /** The cluster's. */
+  readonly level?: number;
+  readonly sellsStockOnly?: boolean;
+}
+
+const READING = { servedBy: 1, leaderId: 1, appliedIndex: 0, lag: 0, clusterHealthy: true };
+
+/** Both services over the real domain; they end with the test. */
+export async function startServices(
+  t: Test,
+  { level = NEWEST_LEVEL, sellsStockOnly = false, directory, ...options }: Settings = {},
+): Promise<Services> {
+  const replica = new LoneReplica(level);
+  const pause = () => Promise.resolve();
+  const numbers = new SequenceQueries(replica.state, replica.sequence, {
+    pause,
+    appliedIndex: () => replica.appliedIndex,
+    setBackMs: () => 0,
+  });
+  const backend = new OrdersBackend({
+    replica,
+    queries: new OrdersQueries(replica.state, replica.orders, pause),
+    trail: new AuditTrail(replica.state, pause),
+    products: replica.queries,
+    sellsStockOnly,
+    numbers: { query: async (query) => ({ ...READING, answer: await numbers.run(query, Date.now()) }) },
+    invoicePrefix: "INV",
+    requestDeadlineMs: 1000,
+    seller: "Lamps & More\n1 Main St, Springfield",
+    steadyNow: () => replica.time,
+    prepareDraws: () => undefined,
+  });
+  const start = async (service: ServiceName): Promise<RestApp> => {
+    const app = await buildServiceApp({
+      service,
+      orders: backend,
+      directory: service === "order-service" ? directory : undefined,
+      limit: undefined,
+      version: "1.2.3",
+      logger: {
+        error: (...parts: unknown[]) => t.fail(String(parts.map((part) => JSON.stringify(part)))),
+        info: () => undefined,
+      },
+      crash: (violation) => t.fail(violation.message),
+      ...options,
+    });
+    t.teardown(() => app.close());
+    return app;
+  };
+  const apps = { users: await start("user-service"), orders: await start("order-service") };
+  const audits = callsOf(await start("audit-log-service"));
+  return { replica, numbers, backend, apps, audits, users: callsOf(apps.users), orders: callsOf(apps.orders) };
+}
+
+export function callsOf(app: RestApp): Call {
+  return async (method, url, body, headers = {}) => {
+    const payload = typeof body === "object" ? JSON.stringify(body) : body;
+    const response = await app.inject({
+      method,
+      url,
+      headers: { ...(payload === undefined ? {} : { "content-type": "application/json" }), ...headers },
+      ...(payload === undefined ? {} : { payload }),
+    });
+    const isJson = String(response.headers["content-type"]).includes("json");
+    const { statusCode: status, body: text } = response;
+    return { status, headers: response.headers, text, body: isJson ? response.json() : {} };
+  };
+}
+
+/** Products that stock knows, with so many pieces. */
+export async function stockUp({ replica }: Services, products: Readonly<Record<string, number>>): Promise<void> {
+  const created = Object.entries(products).map(([productId, available]) => {
+    return { productId, name: productId, available, price: 1, version: 0 };
+  });
+  await stockOf(replica).change({ author: undefined, body: { $case: "create", value: { products: created } } });
+}

@@ -1,0 +1,142 @@
+import type { Test } from "tap";
+import type { RestApp } from "../../../src/api/rest/edge.js";
+import { NEWEST_LEVEL } from "../../../src/machine/levels.js";
+import type { ProposedCommand, Waiter } from "../../../src/replica/requests/proposals.js";
+import { StockAccess } from "../../../src/shop/api/inventory/access.js";
+import { buildStoreApp, type StoreEdgeOptions } from "../../../src/shop/api/inventory/store-app.js";
+import { SalesJournal } from "../../../src/shop/backend/sales-journal.js";
+import { StoreBackend } from "../../../src/shop/backend/store-backend.js";
+import { systemClock } from "../../../src/system-ports.js";
+import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
+
+/** Longer than a store waits for an answer before it takes itself for cut off. */
+const SILENCE_MS = 3000;
+
+/** The cluster as stores see it: one line to it may break, before or after it has heard a call. */
+class Line {
+  readonly #centre: LoneReplica;
+  /** They are on their way, and the store does not hear what becomes of them. */
+  readonly #late: ProposedCommand[] = [];
+  #state: "whole" | "broken" | "breaks at the next call" = "whole";
+  #leapMs = 0;
+  /** Entries of such a node have this time. */
+  readonly clock = {
+    monotonic: () => systemClock.monotonic() + this.#leapMs,
+    wall: () => Date.UTC(2026, 10, 20, 8),
+  };
+
+  constructor(centre: LoneReplica) {
+    this.#centre = centre;
+  }
+
+  get level(): number {
+    return this.#centre.level;
+  }
+
+  readonly appliedTime = 0;
+
+  read(_deadlineMs: number, waiter: { ready(): void; fail(message: string): void }): void {
+    if (this.#state === "whole") waiter.ready();
+    else waiter.fail("nobody answers");
+  }
+
+  propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
+    if (this.#state === "broken") waiter.fail("NOT_EXECUTED", "nobody answers", 0);
+    else if (this.#state === "whole") this.#centre.propose(command, deadlineMs, waiter);
+    else {
+      this.cut();
+      this.#late.push(command);
+      waiter.fail("OUTCOME_UNKNOWN", "the line broke", 0);
+    }
+  }
+
+  /** It has been so for a while. */
+  cut(): void {
+    this.#state = "broken";
+    this.#leapMs += SILENCE_MS;
+  }
+
+  cutAtNextCall(): void {
+    this.#state = "breaks at the next call";
+  }
+
+  mend(): void {
+    const unheard = { settle: () => undefined, fail: () => undefined };
+    for (const command of this.#late.splice(0)) this.#centre.propose(command, 1000, unheard);
+    this.#state = "whole";
+  }
+}
+
+interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, unknown>>;
+  readonly body: Readonly<Record<string, unknown>>;
+}
+
+export interface Store {
+  readonly app: RestApp;
+  readonly line: Line;
+  readonly backend: StoreBackend;
+  readonly journal: SalesJournal;
+  call(method: "GET" | "POST", url: string, body?: object, key?: string): Promise<Answer>;
+  sell(quantity: number, version: number, key: string): Promise<Answer>;
+  stop(): Promise<void>;
+}
+
+/** @param directory of what it sells */
+export async function openStore(
+  t: Test,
+  centre: LoneReplica,
+  directory: string,
+  storeId = "s1",
+  more: Partial<StoreEdgeOptions> = {},
+): Promise<Store> {
+  const line = new Line(centre);
+  const journal = await SalesJournal.open(directory);
+  const stock = stockOf(centre, line);
+  const silent = {
+    info: () => undefined,
+    warn: () => undefined,
+    error: (...parts: unknown[]) => t.fail(String(parts)),
+  };
+  const backend = new StoreBackend({
+    ...{ storeId, journal, stock, replica: line, clock: line.clock, logger: silent },
+    storedBytes: () => Promise.resolve(7),
+  });
+  const app = await buildStoreApp({
+    store: backend,
+    access: new StockAccess({ clients: [], admins: [] }),
+    version: "1.2.3",
+    logger: silent,
+    hasPage: true,
+    crash: (violation) => t.fail(violation.message),
+    ...more,
+  });
+  backend.start();
+  const call: Store["call"] = async (method, url, body, key = "demo") => {
+    const payload = body === undefined ? {} : { payload: body };
+    const response = await app.inject({ method, url, headers: { "x-api-key": key }, ...payload });
+    return { status: response.statusCode, headers: response.headers, body: response.json() };
+  };
+  return {
+    ...{ app, line, backend, journal, call },
+    sell: (quantity, version, key) =>
+      call("POST", "/v1/store/inventory/updates", { productId: "A", delta: -quantity, version, idempotencyKey: key }),
+    stop: async () => {
+      await app.close();
+      await backend.stop();
+    },
+  };
+}
+
+/** 10 of A are delivered. @param share of store s1 */
+export async function centreWith(share: number): Promise<LoneReplica> {
+  const centre = new LoneReplica(NEWEST_LEVEL);
+  const stock = stockOf(centre);
+  const author = undefined;
+  const products = [{ productId: "A", name: "Lamp", available: 10, price: 1, version: 0 }];
+  await stock.change({ author, body: { $case: "create", value: { products } } });
+  const allotments = [{ storeId: "s1", productId: "A", quantity: share, force: false }];
+  if (share > 0) await stock.change({ author, body: { $case: "allot", value: { allotments } } });
+  return centre;
+}

@@ -1,0 +1,69 @@
+import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/machine/levels.js";
+import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
+
+const author = { principal: "till", storeId: "", requestId: "r", keyId: undefined };
+const PRODUCTS = Array.from({ length: 250 }, (_, place) => `P${place}`);
+
+/** What came to the log, as sizes of its commands, and which of them fails. */
+function shelf(failing?: number) {
+  const replica = new LoneReplica(NEWEST_LEVEL);
+  const sizes: number[] = [];
+  const stock = stockOf(replica, {
+    level: replica.level,
+    read: (deadlineMs, waiter) => replica.read(deadlineMs, waiter),
+    propose: (command, deadlineMs, waiter) => {
+      if (sizes.push(command.payload.length) === failing) replica.failure = ["OUTCOME_UNKNOWN", "no leader answered"];
+      replica.propose(command, deadlineMs, waiter);
+    },
+  });
+  return { stock, sizes };
+}
+
+const products = PRODUCTS.map((productId) => ({ productId, name: productId, available: 5, price: 1, version: 0 }));
+const creation = { author, body: { $case: "create", value: { products } } } as const;
+
+t.test("a long list goes into the log in parts, and each item has its outcome", async (t) => {
+  const { stock, sizes } = shelf();
+  const created = await stock.change(creation);
+  t.equal(created.filter(({ refusal }) => refusal === "").length, PRODUCTS.length);
+  t.equal(sizes.length, 3, "no entry holds up a node for long");
+  const changes = PRODUCTS.map((productId, place) => ({
+    ...{ productId, delta: place === 120 ? -6 : -1, version: 1, idempotencyKey: `key-${place}` },
+  }));
+  const value = { changes, keyRetentionMs: 1000 };
+  const outcomes = await stock.change({ author, body: { $case: "update", value } });
+  t.same(
+    outcomes.flatMap(({ refusal }, place) => (refusal === "" ? [] : [[place, refusal]])),
+    [[120, "insufficient_inventory"]],
+  );
+});
+
+t.test("where a part fails, those before it stay done, and nothing is claimed of the others", async (t) => {
+  const { stock } = shelf(2);
+  const outcomes = await stock.change(creation);
+  const refusals = outcomes.map(({ refusal }) => refusal);
+  t.same([...new Set(refusals.slice(0, 100))], [""]);
+  t.same([...new Set(refusals.slice(100, 200))], ["timeout"]);
+  t.same([...new Set(refusals.slice(200))], ["internal_error"]);
+  t.ok(await stock.product("P99"));
+  t.equal(await stock.product("P200"), undefined);
+  await t.rejects(
+    shelf(1).stock.change(creation),
+    /no leader answered/,
+    "of a call that did nothing there is nothing to tell",
+  );
+});
+
+t.test("two lines of a long list with one key are two changes, also where they come in different parts", async (t) => {
+  const { stock } = shelf();
+  await stock.change(creation);
+  const changes = PRODUCTS.map((_, place) => {
+    const line = place === 200 ? 10 : place;
+    return { productId: `P${line}`, delta: -1, version: 1, idempotencyKey: `key-${line}` };
+  });
+  const outcomes = await stock.change({ author, body: { $case: "update", value: { changes, keyRetentionMs: 1000 } } });
+  t.match(outcomes[10], { refusal: "" });
+  t.match(outcomes[200], { refusal: "invalid_idempotency_key" }, "it was not sold a second time, and nobody says so");
+  t.match(await stock.product("P10"), { available: 4 });
+});

@@ -1,0 +1,158 @@
+import { join } from "node:path";
+import t from "tap";
+import { until } from "../../cluster/waiting.js";
+import type { LoneReplica } from "../api/inventory/stock-edge.js";
+import { centreWith, openStore } from "./lone-store.js";
+
+function left(centre: LoneReplica): number {
+  const product = centre.inventory.tables.product("A");
+  return (product?.available ?? 0) + (product?.setAside ?? 0);
+}
+
+t.test(
+  "a store that is cut off sells its share and no more, restarts with what it sold, and settles once",
+  async (t) => {
+    const centre = await centreWith(4);
+    const directory = t.testdir();
+    let store = await openStore(t, centre, directory);
+    await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+    t.match(await store.sell(1, 2, "a"), { status: 200, body: { newQuantity: 5, newVersion: 3, applied: true } });
+    t.match(await store.call("GET", "/api/inventory/A"), {
+      headers: { age: "0" },
+      body: { available: 5, setAside: 4 },
+    });
+
+    store.line.cut();
+    await until(async () => (await store.call("GET", "/health")).status === 503);
+    t.match(await store.call("GET", "/v1/store/inventory?limit=5"), {
+      status: 200,
+      body: { products: [{ productId: "A", available: 4, version: 3 }], pagination: { total_count: 1 } },
+    });
+    t.match(await store.sell(3, 3, "b"), { status: 200, body: { newQuantity: 1, newVersion: 4 } });
+    t.match(await store.sell(3, 3, "b"), { status: 200, body: { newQuantity: 1, newVersion: 4 } }, "the same sale");
+    t.match(await store.sell(1, 3, "c"), { status: 409, body: { errorType: "version_conflict", newVersion: 4 } });
+    t.match(await store.sell(2, 4, "d"), { status: 400, body: { errorType: "insufficient_inventory" } });
+    t.match(await store.call("GET", "/v1/store/sync/status"), { body: { lastSyncSuccess: false, unsettledSales: 1 } });
+    t.match(await store.call("POST", "/v1/store/sync/force"), {
+      status: 500,
+      body: { error: { code: "sync_failed" } },
+    });
+    t.notOk(await store.backend.retire(), "it must not leave with what only it knows");
+    await store.stop();
+
+    store = await openStore(t, centre, directory);
+    await until(() => Promise.resolve(store.backend.unsettledSales === 0));
+    t.equal(left(centre), 10 - 1 - 3);
+    t.equal(centre.inventory.tables.share("s1", "A"), 1);
+    t.match(await store.call("GET", "/v1/store/inventory/A"), { body: { available: 5, version: 4 } });
+    t.match(await store.sell(3, 3, "b"), { status: 200, body: { newVersion: 4 } }, "the same sale still");
+    t.equal(left(centre), 6);
+    t.ok(await store.backend.retire());
+    t.equal(centre.inventory.tables.store("s1").journal, "", "another node may be this store");
+    await store.stop();
+  },
+);
+
+t.test("a sale whose answer is lost with the line is made once", async (t) => {
+  const centre = await centreWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  store.line.cutAtNextCall();
+  t.match(await store.sell(2, 2, "a"), { status: 200, body: { applied: true } });
+  t.equal(store.backend.unsettledSales, 1);
+  t.match(await store.sell(9, 3, "b"), { status: 400, body: { errorType: "insufficient_inventory" } });
+  store.line.mend();
+  await until(() => Promise.resolve(store.backend.unsettledSales === 0));
+  t.equal(left(centre), 8);
+  t.equal(centre.inventory.tables.share("s1", "A"), 4, "its share is whole: the cluster had heard of it");
+  await store.stop();
+});
+
+t.test("while nobody knows what became of a sale, no answer says that it was not made", async (t) => {
+  const centre = await centreWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  store.line.cutAtNextCall();
+  t.match(await store.sell(5, 2, "a"), { status: 500, body: { errorType: "timeout" } }, "its share is too small");
+  await until(async () => (await store.call("GET", "/health")).status === 503);
+  t.match(await store.sell(5, 2, "a"), { status: 500, body: { errorType: "timeout" } });
+  store.line.mend();
+  await until(async () => (await store.call("GET", "/health")).status === 200);
+  t.match(await store.sell(5, 2, "a"), { status: 200, body: { newQuantity: 1, newVersion: 3 } });
+  t.equal(left(centre), 5);
+  await store.stop();
+});
+
+t.test("without a share a store that is cut off shows what it last heard, and sells nothing", async (t) => {
+  const centre = await centreWith(0);
+  const store = await openStore(t, centre, t.testdir());
+  await until(async () => (await store.call("GET", "/health")).status === 200);
+  store.line.cut();
+  t.match(await store.call("GET", "/v1/store/inventory/A"), { body: { available: 10 } });
+  t.match(await store.sell(2, 1, "a"), { status: 500, body: { errorType: "server_error" } });
+  t.match(await store.call("GET", "/v1/store/inventory/B"), {
+    status: 404,
+    body: { error: { code: "product_not_found" } },
+  });
+  t.match(await store.call("GET", "/v1/store/inventory", undefined, "x"), { status: 401, body: { error: String } });
+  t.equal(left(centre), 10);
+  await store.stop();
+});
+
+t.test("two nodes are not one store while it has a share", async (t) => {
+  const centre = await centreWith(4);
+  const directory = t.testdir();
+  const one = await openStore(t, centre, join(directory, "one"));
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  const { journal } = centre.inventory.tables.store("s1");
+  const two = await openStore(t, centre, join(directory, "two"));
+  await two.backend.refresh();
+  two.line.cut();
+  t.equal(centre.inventory.tables.store("s1").journal, journal);
+  t.match(await two.sell(1, 2, "a"), { status: 500, body: { errorType: "server_error" } });
+  await one.stop();
+  await two.stop();
+});
+
+t.test("what a store sells is settled in another cluster, too, where its journal does not begin with 1", async (t) => {
+  const directory = t.testdir();
+  for (const lifetime of ["the first cluster", "another one"]) {
+    const centre = await centreWith(4);
+    const store = await openStore(t, centre, directory);
+    await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+    store.line.cut();
+    t.match(await store.sell(1, 2, lifetime), { status: 200, body: { newQuantity: 3 } });
+    store.line.mend();
+    await until(() => Promise.resolve(store.backend.unsettledSales === 0));
+    t.equal(left(centre), 9, lifetime);
+    t.match(await store.sell(1, 3, "b"), { status: 200, body: { newVersion: 4 } });
+    await store.stop();
+  }
+});
+
+t.test("a sale that is repeated while it is written is not confirmed before it is on the disk", async (t) => {
+  const centre = await centreWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  store.line.cut();
+  await store.backend.refresh();
+  const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a" };
+  const sell = async () => {
+    const [outcome] = await store.backend.update([sale], { principal: "", requestId: "", numberFrom: undefined });
+    return { refusal: outcome?.refusal, durable: store.journal.oldest(10).length };
+  };
+  const sold = { refusal: "", durable: 1 };
+  t.strictSame(await Promise.all([sell(), sell()]), [sold, sold]);
+  await store.stop();
+});
+
+t.test("stores whose names begin alike do not share keys", async (t) => {
+  const centre = await centreWith(0);
+  const directory = t.testdir();
+  const one = await openStore(t, centre, join(directory, "one"), "s1");
+  const two = await openStore(t, centre, join(directory, "two"), "s1-2");
+  t.match(await one.sell(1, 1, "2-x"), { status: 200, body: { newQuantity: 9 } });
+  t.match(await two.sell(1, 2, "x"), { status: 200, body: { newQuantity: 8 } });
+  await one.stop();
+  await two.stop();
+});

@@ -1,0 +1,92 @@
+import { createHash } from "node:crypto";
+import t from "tap";
+import { ApiKeys } from "../../../src/access/api-keys.js";
+import { ClusterCallers } from "../../../src/api/cluster-callers.js";
+import { HeldKeys } from "../../../src/node/cluster-keys.js";
+import { KeyRing, NO_LIMITS } from "../../../src/sequence/state/key-ring.js";
+import { StockAccess } from "../../../src/shop/api/inventory/access.js";
+import { until } from "../../cluster/waiting.js";
+import { centreWith, openStore } from "./lone-store.js";
+
+const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /take a new key/ } };
+
+t.test("at a store a key stands for one sale, whether the line is whole, broken or mended", async (t) => {
+  const centre = await centreWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  t.match(await store.sell(1, 2, "1"), { status: 200 });
+  t.match(await store.sell(2, 3, "1"), TAKEN);
+  store.line.cut();
+  await until(async () => (await store.call("GET", "/health")).status === 503);
+  t.match(await store.sell(2, 3, "1"), TAKEN, "cut off, of what the cluster sold");
+  t.match(await store.sell(1, 2, "1"), { status: 200, body: { newVersion: 3 } });
+  t.match(await store.sell(1, 3, "2"), { status: 200, body: { newQuantity: 3 } });
+  t.match(await store.sell(2, 4, "2"), TAKEN, "of what it sold itself");
+  const updates = ["3", "3"].map((idempotencyKey, place) => ({
+    ...{ productId: "A", delta: -1, version: 4 + place, idempotencyKey },
+  }));
+  t.match(await store.call("POST", "/v1/store/inventory/batch-updates", { updates }), {
+    body: { successCount: 1, results: [{ applied: true }, { applied: false, errorMessage: /above/ }] },
+  });
+  store.line.mend();
+  await until(() => Promise.resolve(store.backend.unsettledSales === 0));
+  t.match(await store.sell(2, 5, "2"), TAKEN, "settled");
+  t.match(await store.sell(1, 3, "2"), { status: 200 });
+  t.match(centre.inventory.tables.product("A"), { available: 5, setAside: 2 });
+  await store.stop();
+});
+
+t.test("while nobody knows what became of a sale, another one under its key is not made either", async (t) => {
+  const centre = await centreWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  store.line.cutAtNextCall();
+  t.match(await store.sell(5, 2, "a"), { status: 500, body: { errorType: "timeout" } });
+  t.match(await store.sell(1, 2, "a"), { status: 500, body: { errorType: "timeout" } });
+  store.line.mend();
+  await until(async () => (await store.call("GET", "/health")).status === 200);
+  t.match(await store.sell(1, 2, "a"), TAKEN);
+  await store.stop();
+});
+
+t.test("pages of other sites sell nothing at a store's page", async (t) => {
+  const centre = await centreWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a", numberSequence: "INV" };
+  const post = async (origin: string) => {
+    const headers = { origin, host: "shop:3010", "content-type": "text/plain" };
+    const payload = JSON.stringify(sale);
+    return (await store.app.inject({ method: "POST", url: "/api/inventory/updates", headers, payload })).statusCode;
+  };
+  t.equal(await post("https://evil.example"), 403);
+  t.equal(await post("null"), 403);
+  t.equal(centre.inventory.tables.product("A")?.available, 6);
+  t.equal(await post("http://shop:3010"), 200, "its own page does");
+  await store.stop();
+});
+
+t.test("the key that is built in ends with the cluster's first key, and a store takes that one", async (t) => {
+  const centre = await centreWith(4);
+  let ring = new KeyRing([], false);
+  const held = new HeldKeys(
+    () => ring,
+    () => 1,
+  );
+  const keys = new ApiKeys({ clients: [], admins: ["boss"] }, held);
+  const callers = new ClusterCallers(keys);
+  const accessFor = (clients: readonly string[]) => new StockAccess({ clients, admins: ["boss"] }, () => keys.isClosed);
+  const store = await openStore(t, centre, t.testdir({ one: {} }), "s1", { access: accessFor([]), callers });
+  const read = async (key: string) => (await store.call("GET", "/api/inventory/A", undefined, key)).status;
+  t.same([await read("demo"), await read("boss")], [200, 200], "an administrator's key of the settings ends nothing");
+  const limits = { limits: NO_LIMITS, formerNames: [], changedAt: 1, changedBy: "boss" };
+  const digest = createHash("sha256").update("till-key").digest("hex");
+  ring = new KeyRing([{ name: "till", role: "drawer", keys: [{ digest, madeAt: 1 }], ...limits }], true);
+  centre.sequence.tables.putKeyRing(ring);
+  t.same([await read("demo"), await read("till-key")], [401, 200]);
+  const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a" };
+  const sell = (key: string) => store.call("POST", "/v1/store/inventory/updates", sale, key);
+  t.match(await sell("demo"), { status: 401 });
+  t.match(await sell("till-key"), { status: 200, body: { applied: true } });
+  t.equal(accessFor(["demo"]).caller("demo").length > 0, true, "API_KEYS=demo keeps it");
+  await store.stop();
+});

@@ -1,0 +1,82 @@
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { folio } from "../../cli/command-line.js";
+import { startStockEdge } from "../api/inventory/stock-edge.js";
+
+async function start(t: Test) {
+  const folder = await mkdtemp(join(tmpdir(), "folio-stock-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const { app } = await startStockEdge(t);
+  const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  const stock = (...words: string[]) => folio(["stock", ...words], { FOLIO_STOCK_SERVER: server });
+  const write = async (name: string, content: string | Uint8Array) => {
+    await writeFile(join(folder, name), content);
+    return join(folder, name);
+  };
+  const load = (path: string, ...words: string[]) => stock("import", path, "--api-key", "admin-demo", ...words);
+  return { folder, stock, write, load };
+}
+
+t.test("stock is topped up, taken out, counted and moved, and the history has it", async (t) => {
+  const { stock, load, write } = await start(t);
+  const list = "Lager der Firma\n\nArtikelnr;Bezeichnung;Menge;Preis\nA-1;Lampe;10;1.039,90 €\n";
+  t.match(await load(await write("list.csv", list)), { code: 0, stdout: "1 of 1 products created\n" });
+  const table = ["-o", "table"];
+  t.match(await stock("add", "A-1", "5", "--reference", "delivery 7", ...table), {
+    stdout: "15 of A-1 are available\n",
+  });
+  t.match(await stock("take", "A-1", "2", "--reason", "broken"), { stdout: /"available": 13/ });
+  t.match(await stock("count", "A-1", "12", ...table), { stdout: "12 of A-1 are available (-1)\n" });
+  t.match(await stock("move", "A-1", "4", "--to", "s1", ...table), { stdout: "8 of A-1 are available\n" });
+  t.match(await stock("take", "A-1", "9"), { code: 4, stderr: /8 available, 9 asked for/ });
+  t.match(await stock("add", "NONE", "1"), { code: 3, stderr: /NONE/ });
+  const { stdout } = await stock("history", "A-1", "-o", "csv");
+  const lines = stdout
+    .trim()
+    .split("\r\n")
+    .map((line) => line.split(",").slice(3, 7).join(" "));
+  t.strictSame(lines.slice(1), [
+    "transferred -4 4 8",
+    "counted -1 0 12",
+    "changed -2 0 13",
+    "changed 5 0 15",
+    "created 10 0 10",
+  ]);
+});
+
+t.test("a list that was exported can be changed and read again, as CSV, xlsx and JSON", async (t) => {
+  const { folder, stock, load, write } = await start(t);
+  const odd = '{"product_id":"=0012","name":"Té; \\"grün\\" & <b>","available":3,"price":0.5,"location":"-7"}\n';
+  t.match(await load(await write("odd.ndjson", odd)), { code: 0 });
+  await stock("move", "=0012", "1", "--to", "s1");
+  for (const kind of ["csv", "xlsx", "json"]) {
+    const path = join(folder, `stock.${kind}`);
+    t.match(await stock("export", path), { code: 0 });
+    t.match(await load(path), { code: 0, stdout: /^0 of 1 .*\n.*=0012/ });
+    t.match(await load(path, "--update"), { code: 0, stdout: "0 of 1 products created, 1 changed\n" });
+    t.match(await load(path, "--update"), { code: 4, stderr: /version conflict/ }, "it has changed since");
+    const other = await start(t);
+    t.match(await other.load(path), { code: 0, stdout: /^1 of 1 .*\n.*set aside for stores/ });
+    const { stdout } = await other.stock("export");
+    t.match(Object.values(JSON.parse(stdout).products), [
+      { productId: "=0012", name: 'Té; "grün" & <b>', available: 3, price: 0.5, location: "-7" },
+    ]);
+  }
+  t.match((await readFile(join(folder, "stock.csv"), "utf8")).split("\r\n")[1], /^'=0012,/);
+});
+
+t.test("what a list may mean in two ways is refused with its line", async (t) => {
+  const { load, write } = await start(t);
+  for (const [list, message] of [
+    ["sku,price\nA,1.234\n", /line 2: product A: price: expected two decimals.*found 1.234/],
+    ["sku,stock\nA,many\n", /line 2: product A: available: expected a whole number from 0 on, found many/],
+    ["sku,stock,quantity\nA,1,2\n", /both stock and quantity may be the available/],
+    ["sku,name\nA,one\nB,two\nA,three\n", /line 4: A stands in line 2, too/],
+    ["sku,name\n1.23E+12,one\n", /spreadsheet has shortened/],
+    ["one,two\nA,B\n", /no column is named product_id/],
+  ] as const) {
+    t.match(await load(await write("list.csv", list)), { code: 2, stderr: message }, list);
+  }
+});

@@ -1,0 +1,69 @@
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { startEdge } from "../../api/rest-edge.js";
+import { folio } from "../../cli/command-line.js";
+import { startStockEdge } from "../api/inventory/stock-edge.js";
+
+async function stockAt(t: Test): Promise<string> {
+  const { app } = await startStockEdge(t);
+  return `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+}
+
+t.test("the old system's file is read, and written again as it was", async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), "folio-stock-"));
+  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const path = join(directory, "inventory.json");
+  const product = (productId: string, version: number) => ({
+    productId,
+    name: "Té",
+    available: 0,
+    version,
+    price: 9.99,
+  });
+  const products = { "SKU-1": product("SKU-1", 7), "SKU-2": product("SKU-2", 1) };
+  await writeFile(path, JSON.stringify({ products, metadata: { lastOffset: 4 } }));
+  const server = await stockAt(t);
+  const read = ["stock", "import", path, "--server", server, "--api-key"];
+  t.match(await folio([...read, "admin-demo"]), { code: 0, stdout: "2 of 2 products created\n" });
+  t.match(await folio([...read, "admin-demo"]), { code: 0, stdout: /^0 of 2 .*\n.*SKU-1, SKU-2/ });
+  t.match(await folio([...read, "demo"]), { code: 5, stderr: /administrator/ });
+  t.match(await folio(`stock export ${path} --server ${server}`), { code: 4, stderr: /--force/ });
+  t.match(await folio(`stock export ${path} --force --server ${server}`), { code: 0, stdout: "" });
+  t.match(JSON.parse(await readFile(path, "utf8")), { products, metadata: { lastOffset: 1, totalProducts: 2 } });
+  await writeFile(path, JSON.stringify({ products: { X: { ...product("X", 1), available: -1 } } }));
+  t.match(await folio([...read, "admin-demo"]), { code: 2, stderr: /product X: available/ });
+});
+
+t.test("whoever asks a node's REST port for stock is told which port has it", async (t) => {
+  const { app } = await startEdge(t);
+  const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  const refused = { code: 2, stderr: /is a node's REST port.*INVENTORY_PORT=8090 npm start/s };
+  t.match(await folio(`stock export --server ${server}`), refused);
+  t.match(await folio(`stock import --samples --server ${server} --api-key admin-demo`), refused);
+});
+
+t.test("a hundred samples are there for the asking", async (t) => {
+  const server = await stockAt(t);
+  t.match(await folio(`stock import --samples --api-key admin-demo --server ${server}`), { stdout: /^100 of 100/ });
+  const { stdout } = await folio(`stock export --server ${server}`);
+  const { products } = JSON.parse(stdout) as { readonly products: Readonly<Record<string, object>> };
+  t.equal(Object.keys(products).length, 100);
+  t.match(products["SKU-006"], { available: 0, version: 18, price: 499.99 });
+  t.match(await folio(`stock import --server ${server}`), { code: 2 });
+});
+
+t.test("stock is set aside for a store", async (t) => {
+  const server = await stockAt(t);
+  const at = `--server ${server} --api-key admin-demo`;
+  t.match(await folio(`stock import --samples ${at}`), { code: 0 });
+  t.match(await folio(`stock allot s1 SKU-001 5 ${at}`), { code: 0, stdout: "5 of SKU-001 are set aside for s1\n" });
+  t.match((await folio(`stock allotments --store s1 -o table ${at}`)).stdout, /s1 +│ SKU-001 +│ 5 /);
+  t.match(JSON.parse((await folio(`stock allotments --store s2 ${at}`)).stdout), { allotments: [] });
+  t.match(await folio(`stock allot s1 SKU-001 4 ${at}`), { code: 4, stderr: /force/ }, "it may have sold some");
+  t.match(await folio(`stock allot s1 SKU-001 4 --force ${at}`), { code: 0 });
+  t.match(await folio(`stock allot s1 NONE 4 ${at}`), { code: 3, stderr: /NONE/ });
+  t.match(await folio(`stock allot s1 SKU-001 -- -4 ${at}`), { code: 2 });
+  t.match(await folio(`stock allot s1 SKU-001 5 --server ${server}`), { code: 5 });
+});

@@ -1,0 +1,126 @@
+import fc from "fast-check";
+import t from "tap";
+import type { Change, Outcome } from "../../../../src/generated/folio/inventory/v1/inventory.js";
+import { World } from "./world.js";
+
+const MINUTE_MS = 60_000;
+const TAKEN = "invalid_idempotency_key";
+
+interface Asked {
+  readonly change: Omit<Change, "idempotencyKey">;
+  readonly storeId: string;
+  readonly isInList: boolean;
+}
+
+function taking(change: Partial<Change>): Change {
+  return { productId: "MUG", delta: -1, version: 1, idempotencyKey: "7", ...change };
+}
+
+function world(level?: number): World {
+  const made = new World(undefined, undefined, level);
+  for (const productId of ["MUG", "CUP"]) made.create(productId, 5);
+  return made;
+}
+
+t.test("a key stands for one request, and whatever else comes with it is refused and changes nothing", async (t) => {
+  const stock = world();
+  t.match(stock.update(taking({}), { storeId: "s1" }), { refusal: "", quantity: 4 });
+  for (const [change, storeId, differs] of [
+    [{}, "s2", "storeId"],
+    [{ productId: "CUP" }, "s1", "productId"],
+    [{ delta: -2 }, "s1", "delta"],
+    [{ numberSequence: "DN" }, "s1", "numberSequence"],
+    [{ productId: "CUP", delta: -2 }, "s2", "storeId and productId and delta"],
+  ] as const) {
+    const refused = stock.update(taking(change), { storeId });
+    t.match(refused, { refusal: TAKEN, detail: new RegExp(`another ${differs}: take a new key`) });
+  }
+  t.match(stock.update(taking({}), { storeId: "s1" }), { refusal: "", quantity: 4, version: 2 }, "still its own");
+  t.match(stock.machine.tables.product("CUP"), { available: 5 });
+});
+
+t.test("another version alone is a repeat for two minutes, and the same request is one for a day", async (t) => {
+  const stock = world();
+  stock.update(taking({}));
+  stock.time += 2 * MINUTE_MS - 1;
+  t.match(stock.update(taking({ version: 2 })), { refusal: "", quantity: 4 });
+  stock.time += 1;
+  t.match(stock.update(taking({ version: 2 })), { refusal: TAKEN, detail: /another version/ });
+  stock.time += 24 * 60 * MINUTE_MS - 2 * MINUTE_MS - 1;
+  t.match(stock.update(taking({})), { refusal: "", quantity: 4 });
+  stock.time += 1;
+  t.match(stock.update(taking({ version: 2 })), { refusal: "", quantity: 3 }, "after a day it is new");
+});
+
+t.test("each change of a list has its own key", async (t) => {
+  const stock = world();
+  const changes = [taking({}), taking({ version: 2 }), taking({ productId: "CUP", idempotencyKey: "8" })];
+  const command = { author: undefined, body: { $case: "update" as const, value: { changes, keyRetentionMs: 1000 } } };
+  for (const _time of ["at first", "and again"]) {
+    t.match(stock.run(command), [{ refusal: "" }, { refusal: TAKEN, detail: /above/ }, { refusal: "" }]);
+  }
+  t.match(stock.machine.tables.product("MUG"), { available: 4 });
+});
+
+t.test("a number that is refused takes nothing from the request that has the key", async (t) => {
+  const stock = world();
+  const command = (change: Change) => ({
+    ...{ author: undefined, body: { $case: "update" as const, value: { changes: [change], keyRetentionMs: 1000 } } },
+  });
+  stock.run(command(taking({})));
+  t.match(stock.forgo(command(taking({ numberSequence: "none" })), "no number is left"), [{ refusal: TAKEN }]);
+  t.match(stock.run(command(taking({}))), [{ refusal: "", quantity: 4 }]);
+});
+
+t.test("before level 4 whatever comes with a key is a repeat, also of what was kept then", async (t) => {
+  const stock = world(3);
+  stock.update(taking({}));
+  t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });
+  stock.level = 4;
+  t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });
+  stock.time += 1000;
+  t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4, version: 2 }, "it was kept a second");
+  t.match(stock.machine.tables.product("CUP"), { available: 4 });
+});
+
+t.test("of any two changes with one key, either they are the same request or the second is refused", async (t) => {
+  const asked = fc.record({
+    change: fc.record({
+      productId: fc.constantFrom("MUG", "CUP"),
+      delta: fc.constantFrom(-2, -1, 0, 1),
+      version: fc.constantFrom(1, 2),
+      numberSequence: fc.constantFrom(undefined, "DN"),
+    }),
+    storeId: fc.constantFrom("", "s1", "s2"),
+    isInList: fc.boolean(),
+  });
+  const run = (stock: World, { change, storeId, isInList }: Asked) => {
+    const own = { ...change, idempotencyKey: "7" };
+    const other = { productId: "none", delta: 0, version: 0, idempotencyKey: "8" };
+    const changes = isInList ? [other, own] : [own];
+    const author = { principal: "", storeId, requestId: "" };
+    return stock.run({ author, body: { $case: "update", value: { changes, keyRetentionMs: 1000 } } }).at(-1) as Outcome;
+  };
+  fc.assert(
+    fc.property(asked, asked, fc.integer({ min: 0, max: 24 * 60 * MINUTE_MS - 1 }), (one, two, waitMs) => {
+      const stock = world();
+      const first = run(stock, one);
+      fc.pre(first.refusal === "");
+      const before = ["MUG", "CUP"].map((id) => stock.machine.tables.product(id));
+      stock.time += waitMs;
+      const second = run(stock, two);
+      const { version: _one, ...request } = one.change;
+      const { version: _two, ...others } = two.change;
+      const isLate = waitMs >= 2 * MINUTE_MS;
+      const isSame =
+        one.storeId === two.storeId &&
+        JSON.stringify(request) === JSON.stringify(others) &&
+        (!isLate || one.change.version === two.change.version);
+      const after = ["MUG", "CUP"].map((id) => stock.machine.tables.product(id));
+      const isRight = isSame ? JSON.stringify(second) === JSON.stringify(first) : second.refusal === TAKEN;
+      return isRight && JSON.stringify(after) === JSON.stringify(before);
+    }),
+    { numRuns: 1000, seed: 27 },
+  );
+  t.pass("in 1000 pairs");
+});

@@ -1,0 +1,35 @@
+import t from "tap";
+import type { StockCommand } from "../../../../src/shop/domain/inventory/command.js";
+import { encodeCommand } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
+import { World } from "./world.js";
+
+const ITEMS = 50;
+
+t.test(
+  "a list that an earlier version wrote into one command is applied item by item, and comes to the same",
+  async (t) => {
+    const changes = Array.from({ length: ITEMS }, (_, place) => {
+      // The last one has the key of the first.
+      return { productId: "A", delta: -1, version: 1 + place, idempotencyKey: `${place % (ITEMS - 1)}` };
+    });
+    const command: StockCommand = {
+      author: undefined,
+      body: { $case: "update", value: { changes, keyRetentionMs: 1000 } },
+    };
+    const [paused, atOnce] = [new World(), new World()];
+    for (const world of [paused, atOnce]) world.create("A", 100);
+    const { time, level } = paused;
+    const place = { index: 2, ordinal: 0, time, steadyTime: time, stamp: time, level };
+    const steps = paused.machine.applying(encodeCommand(command), place);
+    for (let done = 1; done < ITEMS; done++) {
+      t.equal(steps.next().done, false);
+      const { eventCount } = paused.machine.tables;
+      t.same([eventCount, paused.queries.product("A")?.version], [1 + done, 1 + done], "with nothing of the next one");
+    }
+    const { done, value } = steps.next();
+    t.equal(done, true);
+    t.same(paused.machine.outcomeOf(new Uint8Array(), value?.record ?? new Uint8Array()), atOnce.run(command));
+    t.match(value?.result, { [ITEMS - 1]: { refusal: "invalid_idempotency_key" } });
+    t.same(paused.rows(), atOnce.rows());
+  },
+);

@@ -1,0 +1,189 @@
+import { deepStrictEqual as deepEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
+import type { OrdersCommand } from "../../../../src/shop/domain/orders/command.js";
+import { encodeCommand, OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
+import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
+import { ORDER_STATUSES } from "../../../../src/shop/domain/orders/orders.js";
+import { MemoryDisk } from "../../../../src/storage/memory-disk.js";
+import { openMemoryStateStore } from "../../../../src/storage/memory-state-store.js";
+import type { StateStore } from "../../../../src/storage/state-store.js";
+
+const ALL = { offset: 0, limit: 1000 };
+
+/** Users and orders on a disk in memory, one command an entry. */
+class World {
+  readonly #disk: MemoryDisk;
+  readonly #state: StateStore;
+  readonly #machine: OrdersMachine;
+  readonly queries: OrdersQueries;
+  #index = 0;
+
+  constructor(disk = new MemoryDisk()) {
+    this.#disk = disk;
+    this.#state = openMemoryStateStore({ disk, nodeId: 1, storeId: "0".repeat(32), defer: queueMicrotask });
+    this.#machine = new OrdersMachine(this.#state);
+    this.queries = new OrdersQueries(this.#state, this.#machine, () => Promise.resolve());
+  }
+
+  /** Why it was refused; "": it was not. */
+  run(body: OrdersCommand["body"]): string {
+    const payload = encodeCommand({ author: undefined, body });
+    const index = ++this.#index;
+    const context = { index, ordinal: 0, time: index, steadyTime: index, stamp: index, level: NEWEST_LEVEL };
+    const judged = this.#machine.judge(payload, context);
+    const { record } = this.#machine.apply(payload, context);
+    const { refusal } = this.#machine.outcomeOf(payload, record);
+    deepEqual(judged.verdict === "refuses", refusal !== "", "what was judged is what happened");
+    return refusal;
+  }
+
+  /** The node's next life, from a checkpoint of all that it knew. */
+  async restarted(): Promise<World> {
+    this.#machine.flush();
+    await new Promise((resolve) => this.#state.checkpoint(resolve));
+    this.#disk.crash("lost");
+    const world = new World(this.#disk);
+    world.#index = this.#index;
+    return world;
+  }
+}
+
+interface NaiveOrder {
+  readonly id: number;
+  readonly userId: number;
+  readonly productId: string;
+  readonly reference: string;
+  status: string;
+  revision: number;
+  deleted: boolean;
+}
+
+/** In the simplest way: lists of all that ever was. */
+class Model {
+  readonly users: { id: number; email: string; name: string; active: boolean; deleted: boolean }[] = [];
+  readonly orders: NaiveOrder[] = [];
+
+  run({ $case, value }: OrdersCommand["body"]): string {
+    const user = this.users.find(({ id, deleted }) => id === Object(value).id && !deleted);
+    const order = this.orders.find(({ id, deleted }) => id === Object(value).id && !deleted);
+    if ($case === "createUser") {
+      if (this.users.some(({ email }) => email.toLowerCase() === value.email.toLowerCase())) return "conflict";
+      this.users.push({
+        id: this.users.length + 1,
+        email: value.email,
+        name: value.name,
+        active: true,
+        deleted: false,
+      });
+      return "";
+    }
+    if ($case === "createOrder") return this.#place(value);
+    if ($case === "changeUser" || $case === "deleteUser") {
+      if (user === undefined) return "not_found";
+      if ($case === "deleteUser") user.deleted = true;
+      else Object.assign(user, { name: value.name ?? user.name, active: value.active ?? user.active });
+      return "";
+    }
+    if (order === undefined) return "not_found";
+    if ($case === "changeOrder" && order.revision !== value.revision) return "changed_meanwhile";
+    order.revision++;
+    if ($case === "changeOrder") order.status = value.status;
+    else order.deleted = true;
+    return "";
+  }
+
+  #place({
+    userId,
+    productId,
+    reference,
+  }: {
+    readonly userId: number;
+    readonly productId: string;
+    readonly reference: string;
+  }) {
+    const known = this.orders.find((order) => order.reference === reference);
+    if (known !== undefined) return known.userId === userId && known.productId === productId ? "" : "conflict";
+    const user = this.users.find(({ id, deleted }) => id === userId && !deleted);
+    if (user === undefined) return "not_found";
+    if (!user.active) return "bad_request";
+    const state = { status: "pending", revision: 1, deleted: false };
+    this.orders.push({ id: this.orders.length + 1, userId, productId, reference, ...state });
+    return "";
+  }
+}
+
+const id = fc.integer({ min: 1, max: 5 });
+const productId = fc.constantFrom("A", "B");
+const status = fc.constantFrom(...ORDER_STATUSES);
+const name = fc.constantFrom("Ada", "Bob");
+const maybe = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined });
+const body: fc.Arbitrary<OrdersCommand["body"]> = fc.oneof(
+  fc
+    .record({ email: fc.constantFrom("a@x.y", "A@x.y", "b@x.y", "c@x.y", "d@x.y"), name, age: fc.constant(30) })
+    .map((value) => ({ $case: "createUser" as const, value })),
+  fc
+    .record({ id, name: maybe(name), age: fc.constant(undefined), active: maybe(fc.boolean()) })
+    .map((value) => ({ $case: "changeUser" as const, value })),
+  id.map((own) => ({ $case: "deleteUser" as const, value: { id: own } })),
+  fc.record({ userId: id, productId, reference: fc.oneof(fc.uuid(), fc.constantFrom("r", "s")) }).map((value) => ({
+    $case: "createOrder" as const,
+    value: {
+      ...value,
+      quantity: 1,
+      totalPrice: 1,
+      foreignUser: false,
+      takesStock: false,
+      uncheckedUser: false,
+      askedProductId: "",
+    },
+  })),
+  fc
+    .record({
+      id,
+      status,
+      revision: fc.integer({ min: 1, max: 3 }),
+      movesStock: fc.constant(false),
+      userChecked: fc.constant(false),
+      productId: fc.constant(""),
+    })
+    .map((value) => ({ $case: "changeOrder" as const, value })),
+  id.map((own) => ({ $case: "deleteOrder" as const, value: { id: own } })),
+);
+
+t.test("whatever is asked for, users, orders and their lists are those of a naive model", async (t) => {
+  const step = fc.record({ body, looks: fc.boolean(), restarts: fc.boolean() });
+  const filter = fc.record({ userId: maybe(id), productId: maybe(productId), status: maybe(status) });
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { maxLength: 40, size: "max" }), filter, async (steps, wanted) => {
+      const model = new Model();
+      let world = new World();
+      for (const { body, looks, restarts } of steps) {
+        deepEqual(world.run(body), model.run(body));
+        // Lists that were read once are kept up from then on.
+        if (looks) await world.queries.orders({}, ALL);
+        if (restarts) world = await world.restarted();
+      }
+      const orders = model.orders.filter(
+        (order) =>
+          !order.deleted &&
+          Object.entries(wanted).every(([field, value]) => value === undefined || Object(order)[field] === value),
+      );
+      const { productId, ...others } = wanted;
+      const listed = await world.queries.orders({ ...others, productIds: productId && [productId] }, ALL);
+      deepEqual(
+        [listed.items.map((order) => order.id), listed.total],
+        [orders.map((order) => order.id).reverse(), orders.length],
+      );
+      const users = await world.queries.users({ search: "ADA", active: true }, ALL);
+      const named = model.users.filter((user) => !user.deleted && user.active && user.name === "Ada");
+      deepEqual(
+        users.items.map((user) => user.id),
+        named.map((user) => user.id).reverse(),
+      );
+    }),
+    { numRuns: 100 },
+  );
+  t.pass("in 100 histories");
+});

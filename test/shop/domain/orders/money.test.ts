@@ -1,0 +1,91 @@
+import { deepStrictEqual as deepEqual, ok } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import type { Cart, CreditedLine } from "../../../../src/generated/folio/orders/v1/orders.js";
+import {
+  AMOUNT_MAX,
+  amountOf,
+  creditedPieces,
+  creditTotals,
+  decimalOf,
+  lineAmount,
+  type Totals,
+  totalsOf,
+} from "../../../../src/shop/domain/orders/money.js";
+import { holds } from "../../../sequence/holds.js";
+
+const currency = fc.constantFrom("EUR", "JPY", "KWD", "CLF");
+const line = fc
+  .record({
+    quantity: fc.integer({ min: 1, max: 1000 }),
+    unitPrice: fc.oneof(fc.integer({ min: 0, max: 100 }), fc.integer({ min: 0, max: 1_000_000_000 })),
+    offered: fc.double({ min: 0, max: 1, noNaN: true }),
+    taxRate: fc.constantFrom(0, 7000, 8875, 19_000, 100_000),
+  })
+  .map(({ quantity, unitPrice, offered, taxRate }) => {
+    const discount = Math.floor(quantity * unitPrice * offered);
+    return { productId: "P", name: "P", quantity, unitPrice, discount, taxRate, takesStock: false };
+  });
+const cart: fc.Arbitrary<Cart> = fc.record({
+  lines: fc.array(line, { minLength: 1, maxLength: 8 }),
+  currency,
+  taxesIncluded: fc.boolean(),
+  billingAddress: fc.constant(""),
+  request: fc.constant(""),
+});
+const RUNS = { seed: 33, numRuns: 1000 };
+
+t.test("an invoice adds up to the smallest unit, and each tax is right to half a unit", (t) => {
+  const run = (ordered: Cart) => {
+    const { net, tax, total, taxes } = totalsOf(ordered);
+    const sum = ordered.lines.reduce((all, one) => all + lineAmount(one), 0);
+    ok([net, tax, total].every((amount) => Number.isSafeInteger(amount) && amount >= 0));
+    deepEqual([net + tax, ordered.taxesIncluded ? total : net], [total, sum]);
+    for (const { taxRate, net: base, tax: owed } of taxes) {
+      // Both sides in whole numbers: owed = base × rate, at most half a unit of the smaller side off.
+      const off = BigInt(owed) * 100_000n - BigInt(base) * BigInt(taxRate);
+      const half = ordered.taxesIncluded ? BigInt(100_000 + taxRate) : 100_000n;
+      ok(2n * (off < 0n ? -off : off) <= half, `${owed} is not ${taxRate / 1000} % of ${base}`);
+    }
+  };
+  holds(t, fc.property(cart, run), RUNS);
+  t.end();
+});
+
+t.test("credit notes for any pieces, in any order, come to the invoice and never beyond", (t) => {
+  const credits = fc.array(fc.record({ line: fc.nat(7), quantity: fc.integer({ min: 1, max: 700 }) }), {
+    maxLength: 12,
+  });
+  const run = (ordered: Cart, wanted: readonly CreditedLine[]) => {
+    const before: CreditedLine[] = [];
+    const notes: Totals[] = [];
+    const credit = (credited: readonly CreditedLine[]) => {
+      notes.push(creditTotals(ordered, { before, credited }));
+      before.push(...credited);
+    };
+    const leftOf = (place: number) =>
+      (ordered.lines[place]?.quantity ?? 0) - (creditedPieces(ordered, before)[place] ?? 0);
+    for (const { line: place, quantity } of wanted) {
+      const pieces = Math.min(quantity, leftOf(place));
+      if (pieces > 0) credit([{ line: place + 1, quantity: pieces }]);
+    }
+    credit(ordered.lines.map((_, place) => ({ line: place + 1, quantity: leftOf(place) })));
+    const sum = (part: "net" | "tax" | "total") => notes.reduce((all, note) => all + note[part], 0);
+    const { net, tax, total } = totalsOf(ordered);
+    ok(notes.every((note) => note.net >= 0 && note.tax >= 0));
+    deepEqual([sum("net"), sum("tax"), sum("total")], [net, tax, total]);
+  };
+  holds(t, fc.property(cart, credits, run), RUNS);
+  t.end();
+});
+
+t.test("an amount of up to 15 digits goes through JSON and back unharmed, and nothing finer is taken", (t) => {
+  const run = (amount: number, of: string) => {
+    const sent = JSON.stringify(decimalOf(amount, of));
+    deepEqual(amountOf(JSON.parse(sent), of), amount);
+  };
+  holds(t, fc.property(fc.integer({ min: 0, max: AMOUNT_MAX }), currency, run), RUNS);
+  ok([0.005, 1e-7, 1e16].every((value) => amountOf(value, "EUR") === undefined) && amountOf(0.5, "JPY") === undefined);
+  deepEqual([amountOf(0.005, "KWD"), amountOf(79.8, "EUR"), amountOf(1.1, "CLF")], [5, 7980, 11_000]);
+  t.end();
+});

@@ -1,0 +1,38 @@
+import t from "tap";
+import { loadConfig } from "../../../src/config/config.js";
+
+t.test("users and orders have ports of their own, with limits under the old names", (t) => {
+  const { orders } = loadConfig({
+    ...{ USERS_PORT: "8081", ORDERS_PORT: "8082", ORDERS_INVOICE_SEQUENCE: "RE" },
+    ...{ USER_SERVICE_RATE_LIMIT: "7" },
+  });
+  t.strictSame(orders, {
+    atRest: true,
+    users: { port: 8081, rateLimit: 7 },
+    orders: { port: 8082, rateLimit: 100 },
+    auditLogs: undefined,
+    invoicePrefix: "RE",
+    sellsStockOnly: false,
+    seller: "",
+    login: undefined,
+    userService: undefined,
+  });
+  for (const [name, value] of [
+    ["USERS_PORT", "x"],
+    ["ORDERS_PORT", "8080"],
+  ] as const) {
+    t.throws(() => loadConfig({ [name]: value }), new RegExp(`^${name} is `));
+  }
+  t.end();
+});
+
+t.test("callers log in where both secrets are set, and never with a secret that everybody knows", (t) => {
+  const secrets = { AUTH_JWT_SECRET: "0123456789abcdef0123456789abcdef", AUTH_CLIENT_SECRET: "s" };
+  const { login } = loadConfig({ ...secrets, AUTH_CLIENT_ROLES: "admin, user" }).orders;
+  t.match(login, { clientId: "admin", clientRoles: ["admin", "user"], lifetimeMinutes: 60, serviceRoles: ["service"] });
+  for (const absent of Object.keys(secrets)) {
+    t.throws(() => loadConfig({ ...secrets, [absent]: "" }), new RegExp(`^${absent} is empty`));
+  }
+  t.throws(() => loadConfig({ ...secrets, AUTH_JWT_SECRET: "short" }), /^AUTH_JWT_SECRET is /);
+  t.end();
+});
