@@ -14,7 +14,7 @@ export const EARLIER_LEVELS = [
   { commit: "602bab5", level: 2 },
   { commit: "8f3d1c4", level: 3 },
   { commit: "3ddfe1a", level: 4 },
-  { commit: "6910795", level: 5 },
+  { commit: "be911222", level: 5 },
 ] as const;
 
 function inRoot(command: string, parameters: readonly string[]): void {
