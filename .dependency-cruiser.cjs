@@ -345,7 +345,7 @@ module.exports = {
     {
       name: "no-development-dependencies-at-run-time",
       comment:
-        "What is installed with --omit=dev, and what .ci/bundle.mjs puts into folio, must be enough to run a cluster.",
+        "What is installed with --omit=dev, and what scripts/bundle.mjs puts into folio, must be enough to run a cluster.",
       severity: "error",
       from: { path: "^(src|cluster)/", pathNot: "^src/(shop/)?(client|console)/" },
       to: { dependencyTypes: ["npm-dev"], dependencyTypesNot: ["type-only"], pathNot: bundled },

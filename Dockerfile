@@ -6,12 +6,12 @@ COPY package.json package-lock.json .npmrc ./
 # Without scripts: that of Folio itself would build what is not here yet, and the libraries bring compiled code.
 RUN npm ci --include=dev --ignore-scripts
 COPY tsconfig.json buf.yaml buf.gen.yaml buf.gen.public.yaml ./
-COPY .ci .ci
+COPY scripts scripts
 COPY proto proto
 COPY docs/operations/alerts.md docs/operations/alerts.md
 COPY src src
 COPY cluster cluster
-RUN node .ci/prepare.mjs --folio && node .ci/sbom.mjs > sbom.cdx.json
+RUN node scripts/prepare.mjs --folio && node scripts/sbom.mjs > sbom.cdx.json
 RUN npm prune --omit=dev --ignore-scripts
 
 # Node and what runs: no npm, no compiler.

@@ -2,7 +2,7 @@
 rem To double-click: installs, builds, and runs three nodes on this machine, as npm start does.
 cd /d "%~dp0"
 for %%n in (node.exe) do if "%%~$PATH:n"=="" goto missing
-node .ci\prepare.mjs --folio && node dist\bin\folio\main.js cluster %*
+node scripts\prepare.mjs --folio && node dist\bin\folio\main.js cluster %*
 if errorlevel 1 pause
 exit /b
 

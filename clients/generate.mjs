@@ -6,7 +6,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { filesUnder, hashFiles, root } from "../.ci/paths.mjs";
+import { filesUnder, hashFiles, root } from "../scripts/paths.mjs";
 
 const stampPath = join(root, "clients/stubs.json");
 const stubFolders = [

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { root, typescriptSources } from "../paths.mjs";
+import { root, typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure } from "./outcome.mjs";
 
 export const name = "clocks";

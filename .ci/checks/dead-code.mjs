@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { root, typescriptSources } from "../paths.mjs";
+import { root, typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool, withSeededCopy } from "./outcome.mjs";
 
 export const name = "dead-code";

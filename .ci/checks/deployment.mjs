@@ -1,4 +1,4 @@
-import { billOfMaterials } from "../sbom.mjs";
+import { billOfMaterials } from "../../scripts/sbom.mjs";
 import { atLeast, CheckFailure, runTests } from "./outcome.mjs";
 
 export const name = "deployment";

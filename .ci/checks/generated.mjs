@@ -1,4 +1,4 @@
-import { compareGenerated } from "../generate.mjs";
+import { compareGenerated } from "../../scripts/generate.mjs";
 import { atLeast, CheckFailure } from "./outcome.mjs";
 
 export const name = "generated";

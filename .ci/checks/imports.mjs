@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { root, sourceFolders, typescriptSources } from "../paths.mjs";
+import { root, sourceFolders, typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool, withSeededCopy } from "./outcome.mjs";
 
 export const name = "imports";

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { root } from "../paths.mjs";
+import { root } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure } from "./outcome.mjs";
 
 export const name = "links";

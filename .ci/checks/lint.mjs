@@ -1,4 +1,4 @@
-import { typescriptSources } from "../paths.mjs";
+import { typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool } from "./outcome.mjs";
 
 export const name = "lint";

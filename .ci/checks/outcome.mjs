@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { root } from "../paths.mjs";
+import { root } from "../../scripts/paths.mjs";
 
 /** What a check throws when something is wrong; the text is for a reader. */
 export class CheckFailure extends Error {}
@@ -30,7 +30,7 @@ export function atLeast(count, least, what) {
 
 /** Builds, and runs one file of tests: for what cannot be judged without running it. @returns how many assertions passed */
 export function runTests(test, least) {
-  const prepared = spawnSync(process.execPath, [join(root, ".ci/prepare.mjs")], { cwd: root, encoding: "utf8" });
+  const prepared = spawnSync(process.execPath, [join(root, "scripts/prepare.mjs")], { cwd: root, encoding: "utf8" });
   if (prepared.status !== 0) throw new CheckFailure(prepared.stderr);
   const { status, output } = runTool("tap/dist/esm/run.mjs", ["--reporter=tap", test]);
   if (status !== 0) throw new CheckFailure(output);
@@ -38,7 +38,7 @@ export function runTests(test, least) {
 }
 
 const copied = [
-  ...["src", "cluster", "bench", "test", "proto", ".ci"],
+  ...["src", "cluster", "bench", "test", "proto", "scripts", ".ci"],
   ...["package.json", "tsconfig.json", "knip.json", ".dependency-cruiser.cjs"],
 ];
 

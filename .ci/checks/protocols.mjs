@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { filesUnder, root } from "../paths.mjs";
+import { filesUnder, root } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool } from "./outcome.mjs";
 
 export const name = "protocols";

@@ -1,4 +1,4 @@
-import { consoleFolder, typescriptSources } from "../paths.mjs";
+import { consoleFolder, typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool } from "./outcome.mjs";
 
 export const name = "types";

@@ -8,7 +8,7 @@ import {
   FieldDescriptorProto_Type as Type,
 } from "@bufbuild/protobuf/wkt";
 import { parse } from "yaml";
-import { root } from "../../.ci/paths.mjs";
+import { root } from "../../scripts/paths.mjs";
 
 const table = parse(readFileSync(join(root, "clients/surface.yaml"), "utf8"));
 const recordsByMessage = new Map(Object.entries(table.records).map(([name, { of }]) => [of, name]));

@@ -1,4 +1,4 @@
-// What the reading of lists uses of Node's buffers, for browsers: .ci/console.mjs puts it where the name is used.
+// What the reading of lists uses of Node's buffers, for browsers: scripts/console.mjs puts it where the name is used.
 
 const decoders = { utf8: new TextDecoder("utf-8", { ignoreBOM: true }), latin1: new TextDecoder("latin1") };
 

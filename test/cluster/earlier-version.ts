@@ -42,7 +42,7 @@ export function commandOfVersion(commit: string): readonly string[] {
     inRoot("tar", ["-xf", `${folder}/source.tar`, "-C", folder]);
     // It reads its pages when it starts; what they show is none of this.
     cpSync(join(ROOT, "dist/bin/console"), join(ROOT, folder, "dist/bin/console"), { recursive: true });
-    inRoot(process.execPath, [".ci/bundle.mjs", `${folder}/src/cli/main.ts`, program]);
+    inRoot(process.execPath, ["scripts/bundle.mjs", `${folder}/src/cli/main.ts`, program]);
   }
   return [join(ROOT, program, "main.js"), "node"];
 }

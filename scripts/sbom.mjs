@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Writes to stdout which libraries come with Folio, as CycloneDX: npm's own list of all that is locked, without what only
-// builds and tests, and without binaries for other platforms. Run it after .ci/prepare.mjs.
+// builds and tests, and without binaries for other platforms. Run it after scripts/prepare.mjs.
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";

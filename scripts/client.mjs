@@ -42,7 +42,7 @@ const { metafile } = await build({
 writeFileSync(join(outdir, "LICENSES.txt"), licencesOf(Object.keys(metafile.inputs)));
 
 const declarations = mkdtempSync(join(tmpdir(), "folio-types-"));
-const parameters = ["-p", join(root, ".ci/tsconfig.client.json"), "--outDir", declarations];
+const parameters = ["-p", join(root, "scripts/tsconfig.client.json"), "--outDir", declarations];
 const types = spawnSync(process.execPath, [compiler, ...parameters], { stdio: ["ignore", 2, 2] });
 if (types.status !== 0) process.exitCode = 1;
 else copyDeclarations();

@@ -54,7 +54,7 @@ const folders = {
       const [home, library] = /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path.replaceAll("\\", "/"));
       const files = filesOfLibraries[library];
       if (files === undefined) {
-        return { errors: [{ text: `${library} looks for files of its own: name them in .ci/bundle.mjs` }] };
+        return { errors: [{ text: `${library} looks for files of its own: name them in scripts/bundle.mjs` }] };
       }
       for (const file of files) cpSync(join(home, file), join(outdir, "libraries", library, file), { recursive: true });
       const inside = relative(home, dirname(path)).replaceAll("\\", "/");

@@ -85,7 +85,7 @@ async function compile(stamp) {
  * @param result a file of it
  */
 async function make(stamp, { name, what, script, sources, result, failure }) {
-  const wanted = hashFiles([...sources(), script, ".ci/licences.mjs", "package.json", "package-lock.json"]);
+  const wanted = hashFiles([...sources(), script, "scripts/licences.mjs", "package.json", "package-lock.json"]);
   if (stamp[name] === wanted && existsSync(join(root, result))) return;
   say(`building ${what}`);
   await runScript(failure, join(root, script));
@@ -98,7 +98,7 @@ const runningSources = () => typescriptSources().filter((path) => /^(src|cluster
 const folio = {
   name: "bundle",
   what: "folio",
-  script: ".ci/bundle.mjs",
+  script: "scripts/bundle.mjs",
   sources: runningSources,
   result: "dist/bin/folio/main.js",
   failure: "folio could not be bundled; the reason is above.",
@@ -108,7 +108,7 @@ const folio = {
 const consolePages = {
   name: "console",
   what: "the console",
-  script: ".ci/console.mjs",
+  script: "scripts/console.mjs",
   sources: () => [...filesUnder(join(root, "src")), "docs/operations/alerts.md"],
   result: "dist/bin/console/console.js",
   failure: "the console could not be built; the reason is above.",
@@ -118,8 +118,8 @@ const consolePages = {
 const client = {
   name: "client",
   what: "the client",
-  script: ".ci/client.mjs",
-  sources: () => [...runningSources(), ".ci/tsconfig.client.json"],
+  script: "scripts/client.mjs",
+  sources: () => [...runningSources(), "scripts/tsconfig.client.json"],
   result: "dist/package/client/index.js",
   failure: "the client could not be packaged; the reason is above.",
 };
