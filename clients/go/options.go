@@ -14,8 +14,8 @@ type DrawOptions struct {
 	DocumentDate string
 	// The same document gets the same number, however often it is asked for.
 	DocumentRef string
-	// The same key and request give the same answer. Clients that are given none generate one, so that they can repeat the
-	// call.
+	// The same key and request give the same answer. Without a key or a document, clients generate a key so that they can
+	// retry.
 	IdempotencyKey string
 	// Draws without any key: then a draw whose fate is unknown is not repeated.
 	WithoutKey bool

@@ -1,4 +1,4 @@
-import type { Backend } from "./port.js";
+import type { Backend, DrawBackend } from "./port.js";
 import type { RestApp } from "./rest/edge.js";
 import type { DrawAnswers } from "./wire/answers.js";
 import type { RpcName, RpcNamed } from "./wire/rpc.js";
@@ -11,7 +11,7 @@ export interface CommandPort {
 
 /** Draws are proposed and nothing else. */
 export interface DrawPort {
-  readonly backend: Pick<Backend, "propose">;
+  readonly backend: DrawBackend;
   readonly answers: DrawAnswers;
 }
 

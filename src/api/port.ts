@@ -83,7 +83,12 @@ export interface Backend {
   /** @param options where another call follows, which must end in time as well */
   query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<Reading>;
   cluster(): ClusterView;
+  /** Cheap enough to read for every draw, unlike `cluster`. Absent where there is no other node to choose. */
+  readonly isLeader?: boolean | undefined;
 }
+
+/** The part of it that draws need. */
+export type DrawBackend = Pick<Backend, "propose" | "isLeader">;
 
 /** Something that whoever answers for a node may want to change before others rely on it. */
 export interface SafetyNote {

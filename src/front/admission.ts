@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import { ANONYMOUS, type Authorisation, type CallerAccess } from "../access/api-keys.js";
 import { requireAdmitted } from "../api/grpc/call-context.js";
-import type { Backend } from "../api/port.js";
+import type { DrawBackend } from "../api/port.js";
 import { type Caller, provenance } from "../api/wire/authors.js";
 import { ownBudgetSpent, type Problem, problemOf } from "../api/wire/problem.js";
 import { InvariantViolation } from "../assert.js";
@@ -11,7 +11,7 @@ import type { CarriedAnswer, CarriedDraw, CarriedProblem } from "./messages.js";
 
 export interface AdmissionOptions {
   readonly access: CallerAccess;
-  readonly backend: Pick<Backend, "propose">;
+  readonly backend: DrawBackend;
   readonly logger: Logger;
   /** Ends the process: an invariant did not hold. */
   readonly crash: (violation: InvariantViolation) => void;
@@ -31,7 +31,8 @@ export class Admission {
       const authorisation = this.#authorise(credentials);
       const admitted = this.#admit(authorisation instanceof Promise ? await authorisation : authorisation);
       const options = deadlineMs === undefined ? undefined : { deadlineMs };
-      return { id, result: await backend.propose(signed(command, admitted), options) };
+      const result = await backend.propose(signed(command, admitted), options);
+      return { id, result, atLeader: backend.isLeader === true };
     } catch (error) {
       if (error instanceof InvariantViolation) crash(error);
       const problem = problemOf(error);

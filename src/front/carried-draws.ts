@@ -1,4 +1,4 @@
-import type { Backend, ProposeOptions } from "../api/port.js";
+import type { Backend, DrawBackend, ProposeOptions } from "../api/port.js";
 import { Problem } from "../api/wire/problem.js";
 import { invariant } from "../assert.js";
 import type { CommandResult } from "../sequence/result.js";
@@ -13,7 +13,9 @@ interface Waiting {
 }
 
 /** The node, as the edges of a front process see it: draws go there, many in a message, and their answers come back. */
-export class CarriedDraws implements Pick<Backend, "propose"> {
+export class CarriedDraws implements DrawBackend {
+  /** As of the node's latest answer. */
+  isLeader = false;
   readonly #waiting = new Map<number, Waiting>();
   readonly #outbox: Outbox<CarriedDraw | AnsweredCall>;
   readonly #credentials: Pick<CarriedCredentials, "open">;
@@ -50,8 +52,10 @@ export class CarriedDraws implements Pick<Backend, "propose"> {
     for (const answer of answers) {
       const waiting = this.#waiting.get(answer.id);
       this.#waiting.delete(answer.id);
-      if ("result" in answer) waiting?.resolve(answer.result);
-      else waiting?.reject(new Problem(answer.problem.code, answer.problem.message, answer.problem));
+      if ("result" in answer) {
+        this.isLeader = answer.atLeader;
+        waiting?.resolve(answer.result);
+      } else waiting?.reject(new Problem(answer.problem.code, answer.problem.message, answer.problem));
     }
   }
 }

@@ -9,7 +9,7 @@ import { addReflection } from "../api/grpc/reflection.js";
 import { RequestIds } from "../api/grpc/request-ids.js";
 import { serverOptions } from "../api/grpc/server-options.js";
 import { type UnaryEdge, unary } from "../api/grpc/unary.js";
-import type { Backend } from "../api/port.js";
+import type { DrawBackend } from "../api/port.js";
 import { RequestLog, type RequestLogOptions } from "../api/request-log.js";
 import { DrawAnswers } from "../api/wire/answers.js";
 import { GrpcRelay } from "./grpc-relay.js";
@@ -19,7 +19,7 @@ export interface GrpcFrontOptions
     RequestLogOptions,
     Omit<GrpcPortOptions, "begins" | "leaves" | "ends"> {
   readonly access: CallerAccess;
-  readonly draws: Pick<Backend, "propose">;
+  readonly draws: DrawBackend;
   /** Of the socket at which the node answers all that is no draw. */
   readonly innerPath: string;
 }

@@ -30,7 +30,7 @@ export interface CarriedProblem {
 }
 
 export type CarriedAnswer =
-  | { readonly id: number; readonly result: CommandResult }
+  | { readonly id: number; readonly result: CommandResult; readonly atLeader: boolean }
   | { readonly id: number; readonly problem: CarriedProblem };
 
 /** Where the node itself answers what is not a draw: paths of sockets. */

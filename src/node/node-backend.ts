@@ -168,6 +168,10 @@ export class NodeBackend implements Backend {
     return caughtUp(this.#replica, deadlineMs);
   }
 
+  get isLeader(): boolean {
+    return this.#replica.isLeader;
+  }
+
   cluster(): ClusterView {
     const view = this.#replica.view();
     const lastIndex = view.members.find(({ id }) => id === view.leader)?.lastIndex;

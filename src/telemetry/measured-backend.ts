@@ -38,6 +38,10 @@ export class MeasuredBackend implements Backend {
     return this.#inner.query(query, consistency, options);
   }
 
+  get isLeader(): boolean | undefined {
+    return this.#inner.isLeader;
+  }
+
   cluster(): ClusterView {
     return this.#inner.cluster();
   }

@@ -43,6 +43,7 @@ t.test("GetNext draws one number and says all about it", async (t) => {
     messageId: "17-0",
     period: "2026",
     replayed: true,
+    atLeader: false,
   });
   t.match(backend.commands[0], {
     kind: "draw",

@@ -3,7 +3,7 @@ import { pino } from "pino";
 import t from "tap";
 import { ApiKeys } from "../../src/access/api-keys.js";
 import { drawCommand } from "../../src/api/commands/draw.js";
-import type { Backend } from "../../src/api/port.js";
+import type { DrawBackend } from "../../src/api/port.js";
 import { Admission } from "../../src/front/admission.js";
 import { CarriedDraws } from "../../src/front/carried-draws.js";
 import { CarriedCredentials } from "../../src/front/credentials.js";
@@ -20,7 +20,8 @@ const TOKENS = {
 /** Both sides, and what came to the backend. What they tell each other is copied, as between processes. */
 function joined() {
   const proposed: Draw[] = [];
-  const backend: Pick<Backend, "propose"> = {
+  const backend: DrawBackend & { isLeader: boolean } = {
+    isLeader: false,
     propose: async (command) => {
       if (command.kind === "draw") proposed.push(command);
       return { kind: "refused", code: "CONFLICT", field: "", detail: "seen" };
@@ -43,7 +44,7 @@ function joined() {
   });
   const propose = (principal: string) =>
     draws.propose(drawCommand({ prefix: "SG", idempotencyKey: "k", clientId: "c" }, { principal, requestId: "r" }));
-  return { credentials, proposed, messages, propose };
+  return { backend, draws, credentials, proposed, messages, propose };
 }
 
 t.test("the node knows whose a draw is; the process that read it knows no key", async (t) => {
@@ -77,6 +78,16 @@ t.test("the node knows whose a draw is; the process that read it knows no key", 
   ]);
   t.equal(proposed.length, 3);
   t.equal(messages.length, 1, "what comes at once goes in one message");
+});
+
+t.test("a front process learns with each answer whether its node leads", async (t) => {
+  const { backend, draws, credentials, propose } = joined();
+  for (const isLeader of [true, false]) {
+    backend.isLeader = isLeader;
+    const authorisation = credentials.authorise("key-1", "drawer");
+    await propose(authorisation.ok ? authorisation.principal : "");
+    t.equal(draws.isLeader, isLeader);
+  }
 });
 
 t.test("what a caller sent is sealed where its name would stand", (t) => {

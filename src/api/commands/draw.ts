@@ -37,13 +37,13 @@ export const DRAW = {
       run: (request, { caller, proposeOptions }) =>
         backend
           .propose(drawCommand(checkedFields(request), caller), proposeOptions)
-          .then((result) => nextResponseOf(resultOf(result, "drawn", snakeCase), answers)),
+          .then((result) => nextResponseOf(resultOf(result, "drawn", snakeCase), answers, backend.isLeader)),
     },
     getNextBatch: {
       access: "drawer",
       run: async (request, { caller, proposeOptions }) => {
         const result = await backend.propose(batchCommand(checkedBatchFields(request), caller), proposeOptions);
-        return batchResponseOf(resultOf(result, "drawn", snakeCase), answers);
+        return batchResponseOf(resultOf(result, "drawn", snakeCase), answers, backend.isLeader);
       },
     },
   }),
@@ -261,7 +261,7 @@ function checkedBatchFields(request: GetNextBatchRequest): BatchFields {
   return { ...request, contiguous: request.contiguous ?? true };
 }
 
-function nextResponseOf(drawn: Drawn, answers: DrawAnswers): GetNextResponse {
+function nextResponseOf(drawn: Drawn, answers: DrawAnswers, atLeader = false): GetNextResponse {
   const { counter, fullNumber } = answers.number(drawn);
   return {
     fullNumber,
@@ -271,11 +271,12 @@ function nextResponseOf(drawn: Drawn, answers: DrawAnswers): GetNextResponse {
     messageId: drawn.messageId,
     period: drawn.period,
     replayed: drawn.replayed,
+    atLeader,
     remaining: remainingInt64(drawn),
   };
 }
 
-function batchResponseOf(drawn: Drawn, answers: DrawAnswers): GetNextBatchResponse {
+function batchResponseOf(drawn: Drawn, answers: DrawAnswers, atLeader = false): GetNextBatchResponse {
   const { first, last } = drawnEnds(drawn);
   return {
     fullNumbers: drawn.count <= FULL_NUMBERS_MAX ? answers.fullNumbers(drawn) : [],
@@ -292,6 +293,7 @@ function batchResponseOf(drawn: Drawn, answers: DrawAnswers): GetNextBatchRespon
     })),
     period: drawn.period,
     replayed: drawn.replayed,
+    atLeader,
     remaining: remainingInt64(drawn),
   };
 }

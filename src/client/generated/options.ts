@@ -18,7 +18,7 @@ export interface DrawOptions extends CallOptions {
   readonly documentDate?: string;
   /** The same document gets the same number, however often it is asked for. */
   readonly documentRef?: string;
-  /** The same key and request give the same answer. Clients that are given none generate one, so that they can repeat the call. */
+  /** The same key and request give the same answer. Without a key or a document, clients generate a key so that they can retry. */
   readonly idempotencyKey?: string;
 }
 

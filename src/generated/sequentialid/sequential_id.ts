@@ -29,7 +29,7 @@ export interface GetNextRequest {
   prefix: string;
   clientId: string;
   correlationId: string;
-  /** The same key and request give the same answer. Clients that are given none generate one, so that they can repeat the call. */
+  /** The same key and request give the same answer. Without a key or a document, clients generate a key so that they can retry. */
   idempotencyKey: string;
   generatedBy: string;
   site: string;
@@ -52,6 +52,8 @@ export interface GetNextResponse {
   period: string;
   /** This is the answer of an earlier call with the same idempotency key. */
   replayed: boolean;
+  /** The node that answers is the leader: draws are fastest there. */
+  atLeader: boolean;
   /** How many numbers are left; absent while they are more than a tenth of the range. */
   remaining?: bigint | undefined;
 }
@@ -131,6 +133,7 @@ export interface GetNextBatchResponse {
   ranges: NumberRange[];
   period: string;
   replayed: boolean;
+  atLeader: boolean;
   /** As of a single number. */
   remaining?: bigint | undefined;
 }
@@ -955,6 +958,7 @@ function createBaseGetNextResponse(): GetNextResponse {
     messageId: "",
     period: "",
     replayed: false,
+    atLeader: false,
     remaining: undefined,
   };
 }
@@ -984,6 +988,9 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
     }
     if (message.replayed !== false) {
       writer.uint32(168).bool(message.replayed);
+    }
+    if (message.atLeader !== false) {
+      writer.uint32(176).bool(message.atLeader);
     }
     if (message.remaining !== undefined) {
       if (BigInt.asIntN(64, message.remaining) !== message.remaining) {
@@ -1063,6 +1070,14 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
             message.replayed = reader.bool();
             continue;
           }
+          case 22: {
+            if (tag !== 176) {
+              break;
+            }
+
+            message.atLeader = reader.bool();
+            continue;
+          }
           case 30: {
             if (tag !== 240) {
               break;
@@ -1095,6 +1110,7 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
     message.messageId = object.messageId ?? "";
     message.period = object.period ?? "";
     message.replayed = object.replayed ?? false;
+    message.atLeader = object.atLeader ?? false;
     message.remaining = (object.remaining !== undefined && object.remaining !== null)
       ? BigInt(object.remaining)
       : undefined;
@@ -1795,6 +1811,7 @@ function createBaseGetNextBatchResponse(): GetNextBatchResponse {
     ranges: [],
     period: "",
     replayed: false,
+    atLeader: false,
     remaining: undefined,
   };
 }
@@ -1836,6 +1853,9 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
     }
     if (message.replayed !== false) {
       writer.uint32(176).bool(message.replayed);
+    }
+    if (message.atLeader !== false) {
+      writer.uint32(184).bool(message.atLeader);
     }
     if (message.remaining !== undefined) {
       if (BigInt.asIntN(64, message.remaining) !== message.remaining) {
@@ -1939,6 +1959,14 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
             message.replayed = reader.bool();
             continue;
           }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.atLeader = reader.bool();
+            continue;
+          }
           case 30: {
             if (tag !== 240) {
               break;
@@ -1978,6 +2006,7 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
     message.ranges = object.ranges?.map((e) => NumberRange.fromPartial(e)) || [];
     message.period = object.period ?? "";
     message.replayed = object.replayed ?? false;
+    message.atLeader = object.atLeader ?? false;
     message.remaining = (object.remaining !== undefined && object.remaining !== null)
       ? BigInt(object.remaining)
       : undefined;

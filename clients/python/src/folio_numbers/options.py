@@ -35,8 +35,8 @@ class DrawOptions(CallOptions, total=False):
     document_date: Optional[str]
     #: The same document gets the same number, however often it is asked for.
     document_ref: Optional[str]
-    #: The same key and request give the same answer. Clients that are given none generate one, so that they can repeat
-    #: the call.
+    #: The same key and request give the same answer. Without a key or a document, clients generate a key so that they
+    #: can retry.
     idempotency_key: Optional[str]
 
 

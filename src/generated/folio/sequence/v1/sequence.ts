@@ -696,6 +696,15 @@ export interface StoredMemo {
   confirmedIndex: number;
   /** Under a key: what was called, and for which sequence. */
   call: string;
+  /** Only in the row of a lane. */
+  newest?: LaneTurn | undefined;
+}
+
+/** The call that a lane carried last. */
+export interface LaneTurn {
+  turn: number;
+  nonce: string;
+  prefix: string;
 }
 
 export interface StoredSettings {
@@ -736,7 +745,11 @@ export interface StoredKeyUsage {
   counts: number[];
   hour: number;
   /** By when all keys have expired that belonged to one sequence, ms. */
-  olderKeysEnd?: number | undefined;
+  olderKeysEnd?:
+    | number
+    | undefined;
+  /** By when all keys from before level 6 have expired, ms. */
+  lanelessKeysEnd?: number | undefined;
 }
 
 export interface StoredSlotIndex {
@@ -7047,6 +7060,7 @@ function createBaseStoredMemo(): StoredMemo {
     ranges: [],
     confirmedIndex: 0,
     call: "",
+    newest: undefined,
   };
 }
 
@@ -7081,6 +7095,9 @@ export const StoredMemo: MessageFns<StoredMemo> = {
     }
     if (message.call !== "") {
       writer.uint32(1042).string(message.call);
+    }
+    if (message.newest !== undefined) {
+      LaneTurn.encode(message.newest, writer.uint32(1050).fork()).join();
     }
     return writer;
   },
@@ -7176,6 +7193,82 @@ export const StoredMemo: MessageFns<StoredMemo> = {
             }
 
             message.call = reader.string();
+            continue;
+          }
+          case 131: {
+            if (tag !== 1050) {
+              break;
+            }
+
+            message.newest = LaneTurn.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseLaneTurn(): LaneTurn {
+  return { turn: 0, nonce: "", prefix: "" };
+}
+
+export const LaneTurn: MessageFns<LaneTurn> = {
+  encode(message: LaneTurn, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.turn !== 0) {
+      writer.uint32(8).uint64(message.turn);
+    }
+    if (message.nonce !== "") {
+      writer.uint32(18).string(message.nonce);
+    }
+    if (message.prefix !== "") {
+      writer.uint32(26).string(message.prefix);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LaneTurn {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLaneTurn();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.turn = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.nonce = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.prefix = reader.string();
             continue;
           }
         }
@@ -7519,7 +7612,7 @@ export const HeldKey: MessageFns<HeldKey> = {
 };
 
 function createBaseStoredKeyUsage(): StoredKeyUsage {
-  return { hours: [], counts: [], hour: 0, olderKeysEnd: undefined };
+  return { hours: [], counts: [], hour: 0, olderKeysEnd: undefined, lanelessKeysEnd: undefined };
 }
 
 export const StoredKeyUsage: MessageFns<StoredKeyUsage> = {
@@ -7543,6 +7636,9 @@ export const StoredKeyUsage: MessageFns<StoredKeyUsage> = {
     }
     if (message.olderKeysEnd !== undefined) {
       writer.uint32(32).uint64(message.olderKeysEnd);
+    }
+    if (message.lanelessKeysEnd !== undefined) {
+      writer.uint32(40).uint64(message.lanelessKeysEnd);
     }
     return writer;
   },
@@ -7610,6 +7706,14 @@ export const StoredKeyUsage: MessageFns<StoredKeyUsage> = {
             }
 
             message.olderKeysEnd = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.lanelessKeysEnd = longToNumber(reader.uint64());
             continue;
           }
         }

@@ -406,7 +406,8 @@ class GetNextBatchRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., count: _Optional[int] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., idempotency_key: _Optional[str] = ..., generated_by: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., document_date: _Optional[str] = ..., document_ref: _Optional[str] = ..., contiguous: bool = ...) -> None: ...
 
 class GetNextBatchResponse(_message.Message):
-    __slots__ = ["batch_id", "count", "end_counter", "full_numbers", "generated_at", "period", "prefix", "ranges", "remaining", "replayed", "start_counter"]
+    __slots__ = ["at_leader", "batch_id", "count", "end_counter", "full_numbers", "generated_at", "period", "prefix", "ranges", "remaining", "replayed", "start_counter"]
+    AT_LEADER_FIELD_NUMBER: _ClassVar[int]
     BATCH_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     END_COUNTER_FIELD_NUMBER: _ClassVar[int]
@@ -418,6 +419,7 @@ class GetNextBatchResponse(_message.Message):
     REMAINING_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     START_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    at_leader: bool
     batch_id: str
     count: int
     end_counter: int
@@ -429,7 +431,7 @@ class GetNextBatchResponse(_message.Message):
     remaining: int
     replayed: bool
     start_counter: int
-    def __init__(self, full_numbers: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., start_counter: _Optional[int] = ..., end_counter: _Optional[int] = ..., count: _Optional[int] = ..., generated_at: _Optional[str] = ..., batch_id: _Optional[str] = ..., ranges: _Optional[_Iterable[_Union[NumberRange, _Mapping]]] = ..., period: _Optional[str] = ..., replayed: bool = ..., remaining: _Optional[int] = ...) -> None: ...
+    def __init__(self, full_numbers: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., start_counter: _Optional[int] = ..., end_counter: _Optional[int] = ..., count: _Optional[int] = ..., generated_at: _Optional[str] = ..., batch_id: _Optional[str] = ..., ranges: _Optional[_Iterable[_Union[NumberRange, _Mapping]]] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., remaining: _Optional[int] = ...) -> None: ...
 
 class GetNextRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "document_date", "document_ref", "document_type", "generated_by", "idempotency_key", "partition", "prefix", "site"]
@@ -456,7 +458,8 @@ class GetNextRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., idempotency_key: _Optional[str] = ..., generated_by: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., document_date: _Optional[str] = ..., document_ref: _Optional[str] = ...) -> None: ...
 
 class GetNextResponse(_message.Message):
-    __slots__ = ["counter", "full_number", "generated_at", "message_id", "period", "prefix", "remaining", "replayed"]
+    __slots__ = ["at_leader", "counter", "full_number", "generated_at", "message_id", "period", "prefix", "remaining", "replayed"]
+    AT_LEADER_FIELD_NUMBER: _ClassVar[int]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_AT_FIELD_NUMBER: _ClassVar[int]
@@ -465,6 +468,7 @@ class GetNextResponse(_message.Message):
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REMAINING_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
+    at_leader: bool
     counter: int
     full_number: str
     generated_at: str
@@ -473,7 +477,7 @@ class GetNextResponse(_message.Message):
     prefix: str
     remaining: int
     replayed: bool
-    def __init__(self, full_number: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., period: _Optional[str] = ..., replayed: bool = ..., remaining: _Optional[int] = ...) -> None: ...
+    def __init__(self, full_number: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., remaining: _Optional[int] = ...) -> None: ...
 
 class GetStatusRequest(_message.Message):
     __slots__ = ["consistency", "document_type", "partition", "prefix", "site"]
