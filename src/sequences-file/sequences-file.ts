@@ -35,7 +35,7 @@ const HASH_LENGTH = 12;
 
 type Kind = (typeof DEFINITION_SETTINGS)[SettingName]["kind"];
 
-/** What may stand below a prefix: all that POST /config/:prefix takes for it. */
+/** What may stand below a prefix: all that POST /sequences/:prefix takes for it. */
 const kinds: ReadonlyMap<string, Kind> = new Map<string, Kind>([
   ...SETTING_NAMES.map((name) => [EDGE_NAMES[name].rest, DEFINITION_SETTINGS[name].kind] as const),
   ["allow_overlap", "flag"],

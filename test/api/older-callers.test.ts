@@ -57,3 +57,31 @@ t.test("a status tells the health of what the older service was made of", async 
   const healthy = { redis_healthy: true, queue_healthy: true, database_healthy: true };
   t.match(body, { current_counter: 1, next_counter: 2, last_audit_counter: 1, ...healthy });
 });
+
+t.test("/sequences/:prefix defines, reads and deletes what /config/:prefix shows", async (t) => {
+  const { app } = await journallingEdge(t);
+  const url = "/api/v1/sequences/SG";
+  const define = (headers: object) =>
+    call(app, { method: "POST", url, headers: { ...ADMIN, ...headers }, payload: { step: 5 } });
+  t.match(await define({}), { status: 200, body: { message: "SG was created" } });
+  t.match(await define({ "if-none-match": "*" }), { status: 412 });
+  const read = await call(app, { url });
+  t.match(read, { headers: { etag: '"1"' }, body: { step: 5 } });
+  t.same((await call(app, { url: "/api/v1/config/SG" })).body, read.body);
+  const remove = (headers: object) =>
+    call(app, { method: "DELETE", url: `${url}?reason=typo`, headers: { ...ADMIN, ...headers } });
+  t.match(await remove({ "if-match": '"7"' }), { status: 400 }, "a condition is never ignored");
+  t.match(await remove({}), { status: 200 });
+  t.match(await call(app, { url }), { status: 404 });
+});
+
+t.test("OpenAPI marks older paths and fields as deprecated, and not those that replace them", async (t) => {
+  const { app } = await journallingEdge(t);
+  const marked = new Set<string>();
+  JSON.parse((await call(app, { url: "/openapi.json" })).text, (name, value) => {
+    if (value?.deprecated === true) marked.add(value.operationId ?? name);
+    return value;
+  });
+  const requests = ["getDefinition", "setDefinition", "admin_user", "create_if_not_exists", "set_to"];
+  t.same(marked, new Set([...requests, "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"]));
+});

@@ -10,7 +10,10 @@ import { consistencyField, prefixField } from "../wire/request-fields.js";
 import { scopeProperties } from "../wire/request-schemas.js";
 import { answerOf } from "../wire/results.js";
 
-const replicatedLog = { description: "As cluster_healthy: the replicated log is queue, store and audit trail in one" };
+const replicatedLog = {
+  deprecated: true,
+  description: "As cluster_healthy: the replicated log is queue, store and audit trail in one",
+};
 
 /** Over gRPC the answer has the definition, too (../grpc/readings.ts). */
 export const GET_STATUS = plainCall({
@@ -44,7 +47,10 @@ export const GET_STATUS = plainCall({
     redis_healthy: Type.Boolean(replicatedLog),
     queue_healthy: Type.Boolean(replicatedLog),
     database_healthy: Type.Boolean(replicatedLog),
-    last_audit_counter: Type.Integer({ description: "As current_counter: no number is given out without its record" }),
+    last_audit_counter: Type.Integer({
+      deprecated: true,
+      description: "As current_counter: no number is given out without its record",
+    }),
   }),
   example: { answer: statusExample },
   carryOut: async ({ prefix, consistency = "linearizable", ...place }, { port }) => {

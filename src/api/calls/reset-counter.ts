@@ -6,7 +6,7 @@ import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValu
 import { authorFieldsOf, scopeFieldsOf } from "../wire/callers.js";
 import { resetDoneExample, resetFieldsExample } from "../wire/examples.js";
 import { restName } from "../wire/field-names.js";
-import { olderAuthorProperties, underOneName } from "../wire/older-names.js";
+import { deprecated, olderAuthorProperties, underOneName } from "../wire/older-names.js";
 import { invalidField } from "../wire/problem.js";
 import {
   counterField,
@@ -23,7 +23,7 @@ import { resultOf } from "../wire/results.js";
 const fields = {
   prefix: prefixField,
   new_value: Type.Optional(counterField),
-  set_to: Type.Optional(counterField),
+  set_to: Type.Optional(deprecated(counterField)),
   reason: reasonField,
   force: Type.Optional(flagField),
   expected_version: Type.Optional(versionField),

@@ -46,7 +46,12 @@ export const overlapField = Type.Boolean({ description: "Also where another sequ
 
 /** Founds a sequence or changes its definition; what is absent stays as it is. */
 export const CONFIGURE: EdgeCommand<"updateConfig"> = {
-  routes: (app, { backend }) => configRoutes(app, backend),
+  routes: (app, { backend }) => {
+    for (const path of PATHS) {
+      readRoute(app, backend, path);
+      defineRoute(app, backend, path);
+    }
+  },
   rpcs: ({ backend }) => {
     const expand = zoneExpander();
     return {
@@ -103,21 +108,35 @@ export function configuredSentence({ definition, created }: Configured): string 
   return doubt === "" ? done : `${done}; ${doubt}`;
 }
 
-/** GET and POST /config/:prefix: a definition, with its version as ETag. */
-function configRoutes(app: RestApp, backend: Backend): void {
-  const response = { 200: definitionAnswer, ...problemResponses };
+const PATHS = [
+  { url: "/sequences/:prefix", read: "getSequence", define: "defineSequence", notes: {} },
+  {
+    url: "/config/:prefix",
+    read: "getDefinition",
+    define: "setDefinition",
+    notes: {
+      deprecated: true,
+      description: "Use `/sequences/{prefix}`, unless the prefix is `activity` or `plan`: those are other calls there.",
+    },
+  },
+] as const;
+type Path = (typeof PATHS)[number];
+
+/** The definition's version is its ETag. */
+function readRoute(app: RestApp, backend: Backend, { url, read, notes }: Path): void {
   const unchanged = Type.Null({ description: "The version is the one that If-None-Match names" });
   app.get(
-    "/config/:prefix",
+    url,
     {
       config: { access: "reader" },
       schema: {
-        operationId: "getDefinition",
+        ...notes,
+        operationId: read,
         tags: ["sequences"],
         summary: "The definition of a sequence",
         params: prefixParams,
         headers: readingHeaders,
-        response: { ...response, 304: unchanged },
+        response: { 200: definitionAnswer, ...problemResponses, 304: unchanged },
       },
     },
     async (request, reply) => {
@@ -129,7 +148,9 @@ function configRoutes(app: RestApp, backend: Backend): void {
       return markVersion(definition, reply).code(304).send();
     },
   );
+}
 
+function defineRoute(app: RestApp, backend: Backend, { url, define, notes }: Path): void {
   const body = Type.Object(
     {
       ...prefixAgain,
@@ -144,18 +165,19 @@ function configRoutes(app: RestApp, backend: Backend): void {
   const expand = zoneExpander();
   const summary = "Define a sequence or change its definition; absent fields stay as they are";
   app.post(
-    "/config/:prefix",
+    url,
     {
       config: { access: "operator" },
       schema: {
-        operationId: "setDefinition",
+        ...notes,
+        operationId: define,
         tags: ["administration"],
         summary,
         params: prefixParams,
         headers: conditionHeaders,
         body,
         response: {
-          ...response,
+          ...problemResponses,
           200: Type.Object(
             { ...definitionAnswer.properties, message: Type.String() },
             { examples: [{ ...definitionExample, message: "LEX was created" }] },

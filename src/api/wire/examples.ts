@@ -13,6 +13,7 @@ const TIME = "2026-12-18T06:05:24.749Z";
 
 /** Parameters that "Try it out" sends, by operation, where those that must be there have no example that fits. */
 export const TRIED_PARAMETERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  defineSequence: { prefix: "LEX" },
   setDefinition: { prefix: "LEX" },
   deleteSequence: { prefix: "INVV", reason: "misspelt" },
   closePeriod: { prefix: "INV" },

@@ -1,13 +1,18 @@
-import { Type } from "typebox";
+import { type TSchema, Type } from "typebox";
 import { invalidField, Problem } from "./problem.js";
 import { flagField, textField } from "./request-fields.js";
 
 /** What programs written for an older service send to administrators' calls beside the fields of today. */
 
-/** Who makes the change: the older name of `generated_by`. */
-export const olderAuthorProperties = { admin_user: Type.Optional(textField) };
+/** Marks a field in /openapi.json as one that new programs don't need. */
+export function deprecated<Field extends TSchema>(field: Field): Field {
+  return { ...field, deprecated: true };
+}
 
-export const olderConfigProperties = { create_if_not_exists: Type.Optional(flagField) };
+/** Who makes the change: the older name of `generated_by`. */
+export const olderAuthorProperties = { admin_user: Type.Optional(deprecated(textField)) };
+
+export const olderConfigProperties = { create_if_not_exists: Type.Optional(deprecated(flagField)) };
 
 /**
  * A field that has an older name, too.
