@@ -4,7 +4,7 @@ import { Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { accepts } from "../../../api/rest/event-stream.js";
 import { reasonField } from "../../../api/wire/request-fields.js";
-import { withStrays } from "../../../api/wire/stray-fields.js";
+import { closed } from "../../../api/wire/request-schemas.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import type { Order } from "../../domain/orders/state.js";
 import { documentAnswers } from "./answer-schemas.js";
@@ -18,22 +18,17 @@ import type { Found } from "./user-directory.js";
 import { authorOf } from "./user-routes.js";
 
 const noteParams = Type.Object({ ...idParams.properties, note: wholeText("a whole number from 1 on") });
-const credited = withStrays(Type.Object({ line: counted(), quantity: counted() }), {
-  instead: { product_id: "line", id: "line" },
-});
-const newNote = withStrays(
-  Type.Object(
-    {
-      lines: Type.Optional(
-        described(Type.Array(credited, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
-      ),
-      reason: Type.Optional(reasonField),
-      restock: Type.Optional(described(Type.Boolean(), "true or false")),
-      ...keyFields.body,
-    },
-    { examples: [{ lines: [{ line: 1, quantity: 1 }], reason: "it arrived broken" }] },
-  ),
-  { instead: { quantity: "a quantity belongs in lines" } },
+const credited = Type.Object({ line: counted(), quantity: counted() }, closed);
+const newNote = Type.Object(
+  {
+    lines: Type.Optional(
+      described(Type.Array(credited, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
+    ),
+    reason: Type.Optional(reasonField),
+    restock: Type.Optional(described(Type.Boolean(), "true or false")),
+    ...keyFields.body,
+  },
+  { ...closed, examples: [{ lines: [{ line: 1, quantity: 1 }], reason: "it arrived broken" }] },
 );
 
 interface Invoicing {
@@ -83,7 +78,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
   const crediting = route(
     "creditOrder",
     "Credit some of an invoice, or all that is left, under a number of its own",
-    { params: idParams, body: newNote, headers: keyFields.headers },
+    { params: idParams, querystring: Type.Object({}, closed), body: newNote, headers: keyFields.headers },
     documentAnswers.created,
   );
   app.post(notes, crediting, async (request, reply) => {

@@ -154,6 +154,24 @@ t.test("after delivery an order is credited, line by line and never by more than
   t.match((await orders("POST", "/api/v1/orders/2/credit-notes", {})).body, { error: { message: /without lines/ } });
 });
 
+t.test("a credit note rejects every field that it doesn't read, instead of crediting everything", async (t) => {
+  const { orders } = await start(t);
+  await orders("POST", "/api/v1/orders", CART);
+  const line = { line: 1, quantity: 1 };
+  for (const [query, body, message] of [
+    ["", { amount: 5 }, /^amount/],
+    ["", { percent: 10 }, /^percent/],
+    ["", { items: [line] }, /^items/],
+    ["", { line: [line] }, /^line.* lines/],
+    ["", { lines: [{ ...line, amount: 5 }] }, /^lines.0.+amount/],
+    ["?amount=5", {}, /^amount/],
+  ] as const) {
+    const answer = await orders("POST", `/api/v1/orders/1/credit-notes${query}`, body);
+    t.match(answer, { status: 400, body: { error: { message } } }, JSON.stringify(body));
+  }
+  t.strictSame(Object((await orders("GET", "/api/v1/orders/1/invoice")).body.data).credit_notes, []);
+});
+
 t.test("unpaid orders hold their pieces for a while, and leave no gap", async (t) => {
   const services = await start(t);
   const { orders, replica, backend, numbers } = services;
