@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import autocannon from "autocannon";
 import {
   clientId,
+  drawUrl,
   type LoadGenerator,
   type LoadOutcome,
   type LoadPlan,
@@ -17,14 +18,15 @@ function withKey(request: autocannon.Request): autocannon.Request {
 export const autocannonLoad: LoadGenerator = {
   name: "autocannon",
   protocol: "rest",
-  async run({ host, port, prefix, inFlight, seconds, isKeyed = false }: LoadPlan): Promise<LoadOutcome> {
+  async run(plan: LoadPlan): Promise<LoadOutcome> {
+    const { prefix, inFlight, seconds, headers = {}, isKeyed = false } = plan;
     const histogram = latencyHistogram();
     const result = await new Promise<autocannon.Result>((resolve, reject) => {
       const running = autocannon(
         {
-          url: `http://${host}:${port}/api/v1/next`,
+          url: drawUrl(plan),
           method: "POST",
-          headers: { "content-type": "application/json" },
+          headers: { ...headers, "content-type": "application/json" },
           body: JSON.stringify({ prefix, client_id: clientId }),
           connections: inFlight,
           duration: seconds,

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from "node:child_process";
+import { type SpawnOptions, spawn, spawnSync } from "node:child_process";
 import { text } from "node:stream/consumers";
 
 const versionTimeoutMs = 5000;
@@ -9,8 +9,13 @@ export function isInstalled(program: string): boolean {
 }
 
 /** Runs a program to its end. @returns what it wrote on stdout; @throws Error with what it wrote on stderr */
-export async function runProgram(program: string, parameters: readonly string[], timeoutMs: number): Promise<string> {
-  const child = spawn(program, parameters, { stdio: ["ignore", "pipe", "pipe"], timeout: timeoutMs });
+export async function runProgram(
+  program: string,
+  parameters: readonly string[],
+  timeoutMs: number,
+  options: Pick<SpawnOptions, "cwd" | "env"> = {},
+): Promise<string> {
+  const child = spawn(program, parameters, { ...options, stdio: ["ignore", "pipe", "pipe"], timeout: timeoutMs });
   const ended = new Promise<number | NodeJS.Signals | null>((resolve, reject) => {
     child.once("error", reject);
     child.once("close", (code, signal) => resolve(code ?? signal));

@@ -28,6 +28,29 @@ export async function withProcessorTime(
   return { outcome, processorUsPerNumber: (taken / outcome.acknowledged) * 1e6 };
 }
 
+/** A running system with one way to call it. */
+export interface Contender extends Pick<Compared, "system" | "guarantee">, Pick<RunningSystem, "draw" | "count"> {
+  pids(): readonly number[];
+}
+
+/** Measures after a short run to warm up. @param counter one that was not used before */
+export async function compare(
+  { system, guarantee, pids, draw, count }: Contender,
+  counter: string,
+  inFlight: number,
+  { seconds, warmUpSeconds }: { readonly seconds: number; readonly warmUpSeconds: number },
+): Promise<Compared> {
+  await draw(`${counter}-WARM`, warmUpInFlight(inFlight), warmUpSeconds);
+  const measured = await withProcessorTime(pids, () => draw(counter, inFlight, seconds));
+  return {
+    system,
+    guarantee,
+    inFlight,
+    ...measured,
+    disagreement: disagreement(await count(counter), measured.outcome),
+  };
+}
+
 /** Systems that were started beside Folio, on the same machine. */
 export class Others {
   readonly #running: { readonly system: OtherSystem; readonly running: RunningSystem }[] = [];
@@ -41,26 +64,16 @@ export class Others {
     }
   }
 
-  /** Each in turn, after a short run to warm up. */
-  async measure(
-    inFlight: number,
-    { seconds, warmUpSeconds }: { readonly seconds: number; readonly warmUpSeconds: number },
-    say: (text: string) => void,
-  ): Promise<Compared[]> {
-    const rows: Compared[] = [];
-    for (const { system, running } of this.#running) {
-      say(`${system.name}, ${inFlight} in flight ...`);
-      const counter = `BENCH-${inFlight}`;
-      await running.draw(`${counter}-WARM`, warmUpInFlight(inFlight), warmUpSeconds);
-      const measured = await withProcessorTime(
-        () => running.pids,
-        () => running.draw(counter, inFlight, seconds),
-      );
-      const { name, guarantee } = system;
-      const wrong = disagreement(await running.count(counter), measured.outcome);
-      rows.push({ system: name, guarantee, inFlight, ...measured, disagreement: wrong });
-    }
-    return rows;
+  /** Each under the load generator that suits it. */
+  get contenders(): (Contender & Pick<RunningSystem, "goClient">)[] {
+    return this.#running.map(({ system: { name, guarantee }, running }) => ({
+      system: name,
+      guarantee,
+      pids: () => running.pids,
+      draw: (...load) => running.draw(...load),
+      count: (counter) => running.count(counter),
+      ...(running.goClient && { goClient: running.goClient }),
+    }));
   }
 
   /** Those that a single call over gRPC draws from. */

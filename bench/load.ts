@@ -26,6 +26,10 @@ export interface LoadPlan {
   readonly seconds: number;
   /** Every draw has an idempotency key of its own, as a client's that may repeat it. REST only. */
   readonly isKeyed?: boolean;
+  /** HTTPS. REST only. */
+  readonly isSecure?: boolean;
+  /** REST only. */
+  readonly headers?: Readonly<Record<string, string>>;
   /** Sent in place of a draw from `prefix`, to whatever listens there. gRPC only. */
   readonly call?: GrpcCall;
 }
@@ -60,6 +64,22 @@ export interface LoadGenerator {
 }
 
 export const clientId = "bench";
+
+export function drawUrl({ host, port, isSecure }: LoadPlan): string {
+  return `${isSecure ? "https" : "http"}://${host}:${port}/api/v1/next`;
+}
+
+export function rate({ acknowledged, seconds }: LoadOutcome): number {
+  return acknowledged / seconds;
+}
+
+/** The run with the median rate (the slower of two), unless a run's count is wrong: a median must not hide that. */
+export function medianRun<Run extends { readonly outcome: LoadOutcome; readonly disagreement: string }>(
+  runs: readonly Run[],
+): Run {
+  const sorted = runs.toSorted((one, other) => rate(one.outcome) - rate(other.outcome));
+  return runs.find((run) => run.disagreement !== "") ?? (sorted[(runs.length - 1) >> 1] as Run);
+}
 
 /** Microseconds up to a minute, to three digits. */
 export function latencyHistogram(): Histogram {

@@ -6,30 +6,30 @@ import { LaunchError } from "../cluster/launch-error.js";
 import { LocalCluster } from "../cluster/launcher.js";
 import { autocannonLoad } from "./autocannon-load.js";
 import { isInstalled } from "./child.js";
-import { type Compared, Others } from "./comparison.js";
+import { type Compared, type Contender, compare, Others } from "./comparison.js";
+import { goLoad } from "./go-load.js";
 import { getNext } from "./grpc-frame.js";
 import { h2loadLoad } from "./h2load-load.js";
 import { http2Load } from "./http2-load.js";
-import type { LoadGenerator, Protocol } from "./load.js";
+import { type Kill, killLeader } from "./leader-kills.js";
+import { type LoadGenerator, medianRun, type Protocol } from "./load.js";
 import { drawFromMany, type Spread } from "./many-sequences.js";
 import { measure } from "./measure.js";
-import { leaderOf } from "./measured-cluster.js";
+import { generatedAt, leaderOf, pidsOf } from "./measured-cluster.js";
 import { type BenchOptions, help, parseOptions, type SystemName, UsageError } from "./options.js";
 import { pageOf } from "./page.js";
 import {
   asCompared,
   asJson,
-  comparisonTable,
+  GUARANTEE,
   type Results,
   type Row,
   type Steady,
   type StockChanges,
-  spreadTable,
-  steadyTable,
-  stockTable,
-  table,
-  timeLineTable,
+  tablesOf,
+  withGoClient,
 } from "./report.js";
+import { measureServer } from "./running-cluster.js";
 import { steadyLoad } from "./steady-load.js";
 import { changeStock, STOCK_KEY } from "./stock-changes.js";
 import { streamLoad } from "./stream-load.js";
@@ -70,24 +70,76 @@ function installedAmong(names: readonly SystemName[]): OtherSystem[] {
   });
 }
 
-/** All systems under the same load one after the other: the machine's own speed changes with the hours. */
+function folioGoLoad(cluster: LocalCluster) {
+  return goLoad(
+    "folio",
+    cluster.ids.map((id) => cluster.grpc(id)),
+  );
+}
+
+/** Those whose Go client can be built here. */
+async function goContenders(cluster: LocalCluster, others: Others): Promise<Contender[]> {
+  const built: Contender[] = [];
+  try {
+    say("building the Go clients ...");
+    const draw = await folioGoLoad(cluster);
+    const count = (prefix: string) => generatedAt(cluster.rest(1), prefix);
+    built.push({ system: withGoClient("Folio"), guarantee: GUARANTEE, pids: () => pidsOf(cluster), draw, count });
+    for (const { goClient, ...other } of others.contenders) {
+      if (goClient === undefined) continue;
+      const { program, addresses } = goClient;
+      built.push({ ...other, system: withGoClient(program), draw: await goLoad(program, addresses) });
+    }
+  } catch (error) {
+    say(`a Go client could not be built and is not compared (bench/README.md lists what it needs): ${error}`);
+  }
+  return built;
+}
+
+/** The systems take turns under each load, run by run: the machine's own speed changes within minutes. */
 async function measureLoads(cluster: LocalCluster, others: Others, options: BenchOptions) {
+  const generators = options.protocols.map((protocol) => generatorFor(protocol, options.builtIn));
+  const contenders = [
+    ...(options.goClients ? await goContenders(cluster, others) : []),
+    ...(generators.length > 0 ? others.contenders : []),
+  ];
   const rows: Row[] = [];
   const compared: Compared[] = [];
-  for (const [place, inFlight] of options.inFlight.entries()) {
-    const warmUpSeconds = place === 0 ? Math.max(FIRST_WARM_UP_SECONDS, options.warmUpSeconds) : options.warmUpSeconds;
-    const plan = { ...options, warmUpSeconds };
-    for (const protocol of options.protocols) {
-      const generator = generatorFor(protocol, options.builtIn);
-      say(`${protocol} by ${generator.name}, ${inFlight} in flight ...`);
-      const row = await measure(cluster, generator, inFlight, plan);
-      rows.push(row);
-      compared.push(asCompared(row));
+  let warmUpSeconds = Math.max(FIRST_WARM_UP_SECONDS, options.warmUpSeconds);
+  for (const inFlight of options.inFlight) {
+    const runs: (Compared & { readonly row?: Row })[] = [];
+    for (let run = 1; run <= options.runs; run++) {
+      const plan = { ...options, warmUpSeconds, run };
+      for (const generator of generators) {
+        say(`${generator.protocol} by ${generator.name}, ${inFlight} in flight, run ${run} ...`);
+        const row = await measure(cluster, generator, inFlight, plan);
+        runs.push({ ...asCompared(row), row });
+      }
+      for (const contender of contenders) {
+        say(`${contender.system}, ${inFlight} in flight, run ${run} ...`);
+        runs.push(await compare(contender, `BENCH-${inFlight}-${runs.length}`, inFlight, plan));
+      }
+      warmUpSeconds = options.warmUpSeconds;
     }
-    compared.push(...(await others.measure(inFlight, plan, say)));
+    for (const system of new Set(runs.map((run) => run.system))) {
+      const { row, ...median } = medianRun(runs.filter((run) => run.system === system));
+      compared.push(median);
+      if (row !== undefined) rows.push(row);
+    }
   }
   rows.sort((one, other) => options.protocols.indexOf(one.protocol) - options.protocols.indexOf(other.protocol));
   return { rows, compared };
+}
+
+async function measureKills(cluster: LocalCluster, count: number): Promise<Kill[]> {
+  if (count === 0) return [];
+  const draw = await folioGoLoad(cluster);
+  const kills: Kill[] = [];
+  for (let kill = 1; kill <= count; kill++) {
+    say(`killing the leader, ${kill} of ${count} ...`);
+    kills.push(await killLeader(cluster, draw, `BENCH-KILL-${kill}`));
+  }
+  return kills;
 }
 
 async function measureAll(cluster: LocalCluster, others: Others, options: BenchOptions): Promise<Results> {
@@ -112,23 +164,17 @@ async function measureAll(cluster: LocalCluster, others: Others, options: BenchO
     say("changes of stock ...");
     stock.push(await changeStock(cluster, options));
   }
-  return { ...loads, steady, spread, stock };
+  return { ...loads, steady, spread, stock, kills: await measureKills(cluster, options.kills) };
 }
 
 function show(results: Results, { json, page, ...run }: BenchOptions): void {
-  const { rows, compared, steady, spread, stock } = results;
-  const tables = [table(rows), timeLineTable(rows), comparisonTable(compared)];
-  if (steady.length > 0) tables.push(steadyTable(steady));
-  if (spread.length > 0) tables.push(spreadTable(spread));
-  if (stock.length > 0) tables.push(stockTable(stock));
-  process.stdout.write(`${tables.join("\n")}\n`);
+  process.stdout.write(`${tablesOf(results).join("\n")}\n`);
   writeFileSync(page, pageOf(results));
   say(`with plots: ${page}`);
   if (json !== undefined) writeFileSync(json, asJson(results, run));
 }
 
-/** @returns the exit code: 1 if a sequence's status disagrees with what was acknowledged, or a load got no answer */
-async function bench(options: BenchOptions): Promise<number> {
+async function measureOwnCluster(options: BenchOptions): Promise<Results> {
   const dataDir = mkdtempSync(join(tmpdir(), "folio-bench-"));
   const cluster = new LocalCluster({
     nodes: options.nodes,
@@ -142,15 +188,29 @@ async function bench(options: BenchOptions): Promise<number> {
   try {
     await cluster.start();
     await others.start(installedAmong(options.against));
-    const results = await measureAll(cluster, others, options);
-    show(results, options);
-    const counted = [...results.compared, ...results.stock];
-    return counted.every((row) => row.disagreement === "" && row.outcome.acknowledged > 0) ? 0 : 1;
+    return await measureAll(cluster, others, options);
   } finally {
     await others.stop();
     await cluster.stop();
     rmSync(dataDir, { recursive: true, force: true });
   }
+}
+
+async function measureRunningCluster(server: URL, options: BenchOptions): Promise<Results> {
+  say(`drawing at ${server.origin} for ${options.inFlight.length * options.runs * options.seconds} s ...`);
+  const generator = generatorFor("rest", options.builtIn);
+  const compared = await measureServer(server, generator, options, process.env["FOLIO_API_KEY"]);
+  return { rows: [], compared, steady: [], spread: [], stock: [], kills: [] };
+}
+
+/** @returns the exit code: 1 if a sequence's status disagrees with what was acknowledged, or a load got no answer */
+async function bench(options: BenchOptions): Promise<number> {
+  const { server } = options;
+  const results = await (server === undefined ? measureOwnCluster(options) : measureRunningCluster(server, options));
+  show(results, options);
+  const counted = [...results.compared, ...results.stock, ...results.kills];
+  const isRight = counted.every((row) => row.disagreement === "" && row.outcome.acknowledged > 0);
+  return isRight && results.compared.length > 0 ? 0 : 1;
 }
 
 try {

@@ -2,12 +2,14 @@ import type { LocalCluster } from "../cluster/launcher.js";
 import { withProcessorTime } from "./comparison.js";
 import { EchoProcess } from "./echo-process.js";
 import { disagreement, type LoadGenerator, type LoadOutcome, type LoadPlan, warmUpInFlight } from "./load.js";
-import { getJson, leaderOf, pidsOf } from "./measured-cluster.js";
+import { generatedAt, leaderOf, pidsOf } from "./measured-cluster.js";
 import { readMetrics, sharing, timeLine } from "./metrics.js";
 import type { BenchOptions } from "./options.js";
 import type { Row } from "./report.js";
 
 const host = "127.0.0.1";
+/** A bare server has no disk and no upkeep, so its rate settles sooner. */
+const ECHO_SECONDS_MAX = 3;
 
 async function warmUp(generator: LoadGenerator, plan: LoadPlan, seconds: number): Promise<void> {
   const prefix = `${plan.prefix}-WARM`;
@@ -24,14 +26,18 @@ export async function measure(
   cluster: LocalCluster,
   generator: LoadGenerator,
   inFlight: number,
-  options: BenchOptions,
+  options: BenchOptions & { readonly run: number },
 ): Promise<Row> {
   const { protocol } = generator;
   const { seconds, warmUpSeconds } = options;
-  const prefix = `BENCH-${protocol.toUpperCase()}-${inFlight}`;
+  const prefix = `BENCH-${protocol.toUpperCase()}-${inFlight}-${options.run}`;
   const echoServer = await EchoProcess.start(protocol);
   const plan = { host, port: echoServer.port, prefix, inFlight, seconds };
-  const echo = await measured(generator, plan, warmUpSeconds).finally(() => echoServer.stop());
+  const echo = await measured(
+    generator,
+    { ...plan, seconds: Math.min(seconds, ECHO_SECONDS_MAX) },
+    warmUpSeconds,
+  ).finally(() => echoServer.stop());
 
   const leader = await leaderOf(cluster);
   const target = options.at === "leader" ? leader : (cluster.ids.find((id) => id !== leader) ?? leader);
@@ -44,7 +50,7 @@ export async function measure(
     () => generator.run(clusterPlan),
   );
   const after = await readMetrics(cluster.rest(leader));
-  const { total_generated: generated } = await getJson(`${cluster.rest(target)}/api/v1/status/${prefix}`);
+  const generated = await generatedAt(cluster.rest(target), prefix);
   return {
     protocol,
     generator: generator.name,
@@ -54,6 +60,6 @@ export async function measure(
     ...sharing(before, after),
     timeLine: target === leader ? timeLine(before, after, protocol === "rest" ? "http" : "grpc") : undefined,
     processorUsPerNumber,
-    disagreement: disagreement(Number(generated), outcome),
+    disagreement: disagreement(generated, outcome),
   };
 }

@@ -5,7 +5,15 @@ export interface BenchOptions {
   /** Seconds of each measurement, after a shorter run to warm up. */
   readonly seconds: number;
   readonly warmUpSeconds: number;
+  /** How often each load is measured; the median is reported. */
+  readonly runs: number;
+  /** A node of a running cluster; undefined: the benchmark starts its own. */
+  readonly server: URL | undefined;
   readonly protocols: readonly Protocol[];
+  /** Also Folio and etcd with their own Go clients. */
+  readonly goClients: boolean;
+  /** How often the leader is killed under the Go client's load. */
+  readonly kills: number;
   readonly inFlight: readonly number[];
   readonly nodes: number;
   /** Which node the load goes to. */
@@ -29,6 +37,12 @@ export interface BenchOptions {
 const systemNames = ["etcd", "redis", "postgresql"] as const;
 export type SystemName = (typeof systemNames)[number];
 
+/** The only sequence that is used on a running cluster. */
+export const SERVER_PREFIX = "FOLIO-BENCH";
+/** The other options are about servers that the benchmark starts. */
+const SERVER_OPTIONS = ["server", "quick", "seconds", "runs", "in-flight", "built-in", "page", "json"];
+const LOADS = [...PROTOCOLS, "go"] as const;
+
 export const help = `Usage: npm run bench [-- OPTIONS]
 
 Starts a cluster of its own on free loopback ports, draws numbers through REST and gRPC, and compares with a bare
@@ -36,9 +50,15 @@ fastify and a bare grpc-js server in the same run, and with etcd, Redis and Post
 each load the count must agree with what was acknowledged. Writes a page with plots, too. See bench/README.md.
 
 Options:
-  --quick              2 s per measurement instead of 10; no fixed rates and no random draws, unless they are asked for
-  --seconds N          so many seconds per measurement
-  --only LIST          of rest, grpc (a call for each draw) and stream (many draws on one gRPC stream); default: all
+  --server ADDRESS     measure a running cluster instead, at a node's REST port, such as http://10.0.0.1:8080.
+                       Draws from the sequence ${SERVER_PREFIX}, whose records stay; define it first if AUTO_CREATE
+                       is off. FOLIO_API_KEY holds a key, NODE_EXTRA_CA_CERTS names a private authority
+  --quick              one run of 2 s per load; no fixed rates and no random draws, unless you ask for them
+  --seconds N          seconds per run (default 10)
+  --runs N             runs per load, of which the median is reported (default 3)
+  --only LIST          of rest, grpc (a call for each draw), stream (many draws on one gRPC stream) and go (Folio's and
+                       etcd's own Go clients); default: all
+  --kills N            kill the leader N times under 64 goroutines, and report the longest waits
   --in-flight 1,64     requests under way (default 1,64,256)
   --nodes 1|3|5        (default 3)
   --at leader|follower which node takes the requests (default leader)
@@ -70,20 +90,35 @@ function wholeNumber(option: string, text: string, most: number): number {
   return value;
 }
 
+function addressOf(text: string): URL {
+  const url = URL.parse(text.includes("://") ? text : `http://${text}`);
+  if (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) return url;
+  throw new UsageError(`--server takes an address such as http://10.0.0.1:8080, not "${text}"`);
+}
+
 function listOf<Value>(text: string, read: (part: string) => Value): Value[] {
   return text === "none" ? [] : text.split(",").map(read);
 }
 
 /** @returns undefined when only help was asked for; @throws UsageError */
 export function parseOptions(parameters: readonly string[]): BenchOptions | undefined {
-  const values = readParameters(parameters);
+  const { values, tokens } = readParameters(parameters);
   if (values.help === true) return undefined;
   const seconds = wholeNumber("seconds", values.seconds ?? (values.quick === true ? "2" : "10"), 600);
   const long = (list: string): string => (values.quick === true ? "none" : list);
+  const loads = values.only.split(",").map((text) => oneOf("only", text, LOADS));
+  const given = tokens.flatMap((token) => (token.kind === "option" ? token.name : []));
+  const unused = values.server === undefined ? undefined : given.find((name) => !SERVER_OPTIONS.includes(name));
+  if (unused !== undefined) throw new UsageError(`--${unused} can't be combined with --server`);
+  if (values.kills !== undefined && values.nodes === "1") throw new UsageError("--kills needs 3 or 5 nodes");
   return {
     seconds,
+    runs: wholeNumber("runs", values.runs ?? (values.quick === true ? "1" : "3"), 99),
+    server: values.server === undefined ? undefined : addressOf(values.server),
+    goClients: loads.includes("go"),
+    kills: values.kills === undefined ? 0 : wholeNumber("kills", values.kills, 1000),
     warmUpSeconds: Math.max(2, Math.ceil(seconds / 5)),
-    protocols: values.only.split(",").map((text) => oneOf("only", text, PROTOCOLS)),
+    protocols: loads.filter((load) => load !== "go"),
     inFlight: values["in-flight"].split(",").map((text) => wholeNumber("in-flight", text, 4096)),
     nodes: Number(oneOf("nodes", values.nodes, ["1", "3", "5"])),
     at: oneOf("at", values.at, ["leader", "follower"]),
@@ -101,11 +136,15 @@ function readParameters(parameters: readonly string[]) {
   try {
     return parseArgs({
       args: [...parameters],
+      tokens: true,
       options: {
         quick: { type: "boolean" },
         "no-stock": { type: "boolean" },
         seconds: { type: "string" },
-        only: { type: "string", default: PROTOCOLS.join(",") },
+        only: { type: "string", default: LOADS.join(",") },
+        runs: { type: "string" },
+        kills: { type: "string" },
+        server: { type: "string" },
         "in-flight": { type: "string", default: "1,64,256" },
         nodes: { type: "string", default: "3" },
         at: { type: "string", default: "leader" },
@@ -117,7 +156,7 @@ function readParameters(parameters: readonly string[]) {
         page: { type: "string", default: "dist/bench.html" },
         help: { type: "boolean", short: "h" },
       },
-    }).values;
+    });
   } catch (error) {
     throw new UsageError(error instanceof Error ? error.message : String(error));
   }

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { comparisonTable, machine, type Results, rate, spreadTable, steadyTable, stockTable, table } from "./report.js";
+import { rate } from "./load.js";
+import { machine, type Results, tablesOf } from "./report.js";
 
 /** Lines over one axis, as the page's script draws them. */
 interface Plot {
@@ -85,13 +86,7 @@ function library(file: string): string {
 /** The tables and plots of a run, in one file that needs nothing else. */
 export function pageOf(results: Results): string {
   const { node, processors, model } = machine();
-  const tables = [
-    table(results.rows),
-    comparisonTable(results.compared),
-    ...(results.steady.length > 0 ? [steadyTable(results.steady)] : []),
-    ...(results.spread.length > 0 ? [spreadTable(results.spread)] : []),
-    ...(results.stock.length > 0 ? [stockTable(results.stock)] : []),
-  ];
+  const tables = tablesOf(results);
   // Inside a script only "<" could end the data.
   const data = JSON.stringify(plotsOf(results)).replaceAll("<", "\\u003c");
   return `<!doctype html>
@@ -102,7 +97,7 @@ export function pageOf(results: Results): string {
 <style>${library("uPlot.min.css")}${STYLE}</style>
 <body>
 <h1>Folio measured</h1>
-<p>${escaped(`${new Date().toISOString().slice(0, 16).replace("T", " ")} UTC, Node.js ${node}, ${processors} × ${model}. All nodes, the load and the other systems share this machine.`)}</p>
+<p>${escaped(`${new Date().toISOString().slice(0, 16).replace("T", " ")} UTC, Node.js ${node}, ${processors} × ${model}. The load and every server that the benchmark started share this machine.`)}</p>
 ${tables.map((text) => `<pre>${escaped(text)}</pre>`).join("\n")}
 <script type="application/json" id="plots">${data}</script>
 <script>${library("uPlot.iife.min.js")}</script>

@@ -1,7 +1,8 @@
 import { cpus } from "node:os";
 import Table from "cli-table3";
 import type { Compared } from "./comparison.js";
-import type { LoadOutcome, Protocol } from "./load.js";
+import type { Kill } from "./leader-kills.js";
+import { type LoadOutcome, type Protocol, rate } from "./load.js";
 import type { Spread } from "./many-sequences.js";
 import type { Sharing, TimeLine } from "./metrics.js";
 import type { SteadyOutcome } from "./steady-load.js";
@@ -42,9 +43,11 @@ export interface Results {
   readonly steady: readonly Steady[];
   readonly spread: readonly Spread[];
   readonly stock: readonly StockChanges[];
+  readonly kills: readonly Kill[];
 }
 
-const GUARANTEE = "on the disks of two nodes of three, with who drew it and when; a repeated call gets the same number";
+export const GUARANTEE =
+  "on the disks of a majority of the nodes, with who drew it and when; a repeated call gets the same number";
 
 const SYSTEMS: Readonly<Record<Protocol, string>> = {
   rest: "Folio REST",
@@ -64,12 +67,8 @@ export function asCompared({
   return { system, guarantee: GUARANTEE, inFlight, outcome, processorUsPerNumber, disagreement };
 }
 
-export function rate({ acknowledged, seconds }: LoadOutcome): number {
-  return acknowledged / seconds;
-}
-
 function decimal(value: number | undefined, digits: number): string {
-  return value === undefined ? "-" : value.toFixed(digits);
+  return value === undefined || !Number.isFinite(value) ? "-" : value.toFixed(digits);
 }
 
 function plainTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
@@ -90,16 +89,17 @@ export function comparisonTable(compared: readonly Compared[]): string {
     Math.round(rate(outcome)),
     decimal(outcome.latencyMs.p50, 2),
     decimal(outcome.latencyMs.p99, 2),
+    outcome.failed,
     decimal(processorUsPerNumber, 0),
     disagreement === "" ? "agrees" : disagreement,
   ]);
   const guarantees = new Map(compared.map(({ system, guarantee }) => [system, guarantee]));
   const words = [...guarantees].map(([system, guarantee]) => `${system}: ${guarantee}.`);
-  const head = ["system", "in flight", "numbers/s", "p50 ms", "p99 ms", "CPU µs/number", "count"];
+  const head = ["system", "in flight", "numbers/s", "p50 ms", "p99 ms", "failed", "CPU µs/number", "count"];
   return [plainTable(head, rows), "A number that was answered is", ...words].join("\n");
 }
 
-export function steadyTable(steady: readonly Steady[]): string {
+function steadyTable(steady: readonly Steady[]): string {
   const rows = steady.map(({ system, ratePerSecond, failed, latencyMs: { p50, p99, p999, max } }) => [
     system,
     ratePerSecond,
@@ -109,7 +109,7 @@ export function steadyTable(steady: readonly Steady[]): string {
   return plainTable(["gRPC at a fixed rate", "calls/s", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "failed"], rows);
 }
 
-export function stockTable(stock: readonly StockChanges[]): string {
+function stockTable(stock: readonly StockChanges[]): string {
   const rows = stock.map(({ outcome, processorUsPerNumber, disagreement }) => [
     Math.round(rate(outcome)),
     decimal(outcome.latencyMs.p50, 2),
@@ -121,7 +121,7 @@ export function stockTable(stock: readonly StockChanges[]): string {
   return plainTable(["changes of stock/s", "p50 ms", "p99 ms", "failed", "CPU µs/change", "count"], rows);
 }
 
-export function spreadTable(spread: readonly Spread[]): string {
+function spreadTable(spread: readonly Spread[]): string {
   const rows = spread.map(({ sequences, outcome, processorUsPerNumber }) => [
     sequences,
     Math.round(rate(outcome)),
@@ -167,6 +167,46 @@ export function timeLineTable(rows: readonly Row[]): string {
   });
   const head = ["where a draw's ms go", "in flight", "waits for its entry", "log write", "others, apply", "edge"];
   return plainTable(head, lines);
+}
+
+/** What the rows of a system's own Go client are called. */
+export function withGoClient(system: "Folio" | "etcd"): string {
+  return `${system}, Go client`;
+}
+
+function ratioRows(compared: readonly Compared[]): (string | number)[][] {
+  const of = (name: "Folio" | "etcd") => compared.filter(({ system }) => system === withGoClient(name));
+  return of("Folio").flatMap(({ inFlight, outcome: ours }) => {
+    const theirs = of("etcd").find((row) => row.inFlight === inFlight)?.outcome;
+    if (theirs === undefined) return [];
+    return [[inFlight, decimal(rate(ours) / rate(theirs), 2), decimal(ours.latencyMs.p50 / theirs.latencyMs.p50, 2)]];
+  });
+}
+
+function killTable(kills: readonly Kill[]): string {
+  const rows = kills.map(({ outcome, disagreement }, place) => [
+    place + 1,
+    decimal(outcome.latencyMs.max, 0),
+    outcome.failed,
+    disagreement || "agrees",
+  ]);
+  return plainTable(["leader killed", "longest wait ms", "failed", "count"], rows);
+}
+
+/** The tables of what was measured. */
+export function tablesOf({ rows, compared, steady, spread, stock, kills }: Results): string[] {
+  const shown = <One>(list: readonly One[], write: (list: readonly One[]) => string) =>
+    list.length > 0 ? [write(list)] : [];
+  return [
+    shown(rows, table),
+    shown(rows, timeLineTable),
+    shown(compared, comparisonTable),
+    shown(ratioRows(compared), (ratios) => plainTable(["Folio ÷ etcd, goroutines", "numbers/s", "p50"], ratios)),
+    shown(steady, steadyTable),
+    shown(spread, spreadTable),
+    shown(stock, stockTable),
+    shown(kills, killTable),
+  ].flat();
 }
 
 /** What one must know to compare a run with another. */

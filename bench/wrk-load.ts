@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runProgram } from "./child.js";
-import { clientId, type LoadGenerator, type LoadOutcome, type LoadPlan } from "./load.js";
+import { clientId, drawUrl, type LoadGenerator, type LoadOutcome, type LoadPlan } from "./load.js";
 
 const graceMs = 20_000;
 
@@ -63,12 +63,15 @@ export function parseWrk(output: string, inFlight: number): LoadOutcome {
 export const wrkLoad: LoadGenerator = {
   name: "wrk",
   protocol: "rest",
-  async run({ host, port, prefix, inFlight, seconds, isKeyed = false }: LoadPlan): Promise<LoadOutcome> {
+  async run(plan: LoadPlan): Promise<LoadOutcome> {
+    const { prefix, inFlight, seconds, headers = {}, isKeyed = false } = plan;
     const folder = mkdtempSync(join(tmpdir(), "folio-wrk-"));
     try {
       const path = join(folder, "draw.lua");
-      writeFileSync(path, script(prefix, isKeyed));
-      const url = `http://${host}:${port}/api/v1/next`;
+      // In the script, where a key is not shown in the list of processes.
+      const lines = Object.entries(headers).map(([name, value]) => `wrk.headers["${name}"] = ${JSON.stringify(value)}`);
+      writeFileSync(path, [script(prefix, isKeyed), ...lines].join("\n"));
+      const url = drawUrl(plan);
       const parameters = ["-t", "1", "-c", String(inFlight), "-d", `${seconds}s`, "--timeout", "10s", "-s", path, url];
       return parseWrk(await runProgram("wrk", parameters, seconds * 1000 + graceMs), inFlight);
     } finally {

@@ -32,11 +32,13 @@ interface Status {
 }
 
 class EtcdCluster implements RunningSystem {
+  readonly goClient;
   readonly #servers: readonly ServerProcess[];
   readonly #leader: string;
   readonly #generator: LoadGenerator;
 
-  constructor(servers: readonly ServerProcess[], leader: string, generator: LoadGenerator) {
+  constructor(servers: readonly ServerProcess[], urls: readonly string[], leader: string, generator: LoadGenerator) {
+    this.goClient = { program: "etcd", addresses: urls } as const;
     this.#servers = servers;
     this.#leader = leader;
     this.#generator = generator;
@@ -107,7 +109,7 @@ export function etcd(generator: LoadGenerator): OtherSystem {
         await Promise.all(servers.map((server) => server.stop("SIGKILL")));
         throw error;
       }
-      return new EtcdCluster(servers, leader ?? "", generator);
+      return new EtcdCluster(servers, urls, leader ?? "", generator);
     },
   };
 }

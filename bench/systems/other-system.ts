@@ -16,6 +16,8 @@ export interface RunningSystem {
   readonly pids: readonly number[];
   /** Where a single call draws a number, if it speaks gRPC. */
   readonly grpc?: { readonly host: string; readonly port: number; readonly call: GrpcCall };
+  /** The addresses of all nodes, if go/ has a program with its own client. */
+  readonly goClient?: { readonly program: "etcd"; readonly addresses: readonly string[] };
   /** Draws from one counter, closed loop. */
   draw(counter: string, inFlight: number, seconds: number): Promise<LoadOutcome>;
   /** Where the counter stands. */

@@ -1,7 +1,8 @@
 import t from "tap";
 import type { Compared } from "../../bench/comparison.js";
+import { medianRun } from "../../bench/load.js";
 import { pageOf, plotsOf } from "../../bench/page.js";
-import { comparisonTable, type Results } from "../../bench/report.js";
+import { comparisonTable, type Results, tablesOf, withGoClient } from "../../bench/report.js";
 import { parsePgbench } from "../../bench/systems/postgresql.js";
 import { parseRedisBenchmark } from "../../bench/systems/redis.js";
 
@@ -43,12 +44,31 @@ const results: Results = {
   steady: [],
   spread: [],
   stock: [],
+  kills: [],
 };
 
 t.test("the comparison says once what a number is worth in each system", (t) => {
   const text = comparisonTable(results.compared);
   t.match(text, /Folio.*64.*1000.*1\.00.*3\.00.*200.*agrees/);
   t.equal(text.match(/Folio: kept\./g)?.length, 1);
+  t.end();
+});
+
+t.test("of several runs the median is reported, unless one of them lost a number", (t) => {
+  const runs = [900, 100, 200].map((acknowledged) => compared("Folio", 1, acknowledged));
+  t.equal(medianRun(runs), runs[2]);
+  const wrong = { ...compared("Folio", 1, 5), disagreement: "LOST" };
+  t.equal(medianRun([...runs, wrong]), wrong);
+  t.end();
+});
+
+t.test("the Go clients are compared under the same load", (t) => {
+  const rows = [
+    compared(withGoClient("etcd"), 1, 10),
+    compared(withGoClient("Folio"), 64, 300),
+    compared(withGoClient("etcd"), 64, 200),
+  ];
+  t.match(tablesOf({ ...results, compared: rows }).at(-1), /64 .* 1\.50 .* 1\.00/);
   t.end();
 });
 

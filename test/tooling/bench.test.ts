@@ -86,6 +86,9 @@ t.test("options have defaults, and what makes no sense is refused with the optio
     ["--seconds", "1e3"],
     ["--at", "nowhere"],
     ["--unknown"],
+    ["--server", "ftp://127.0.0.1"],
+    ["--server", "127.0.0.1:8080", "--kills", "1"],
+    ["--kills", "1", "--nodes", "1"],
   ];
   for (const parameters of wrong) {
     t.throws(() => parseOptions(parameters), UsageError, parameters.join(" "));

@@ -1,0 +1,53 @@
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { runProgram } from "./child.js";
+import type { LoadOutcome } from "./load.js";
+
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+const FOLDER = join(ROOT, "dist/bench-go");
+/** Where Debian keeps the sources of Go packages. */
+const DEBIAN_GO = "/usr/share/gocode";
+const BUILD_MS = 600_000;
+const GRACE_MS = 20_000;
+
+/** Unpacked, not installed: installing them would replace the golang/protobuf that Folio's client needs with an older one. */
+const ETCD_PACKAGES = [
+  ...["etcd-server", "github-golang-protobuf-1-3", "github-gogo-protobuf", "github-google-uuid"],
+  ...["github-coreos-go-semver", "github-coreos-go-systemd", "github-coreos-pkg"],
+  ...["go.uber-zap", "go.uber-atomic", "go.uber-multierr"],
+].map((name) => `golang-${name}-dev`);
+
+export type Draws = (counter: string, inFlight: number, seconds: number) => Promise<LoadOutcome>;
+
+/** @returns the folder to add to GOPATH */
+async function etcdSources(): Promise<string> {
+  const folder = join(FOLDER, "etcd-client");
+  if (!existsSync(folder)) {
+    const cwd = `${folder}.partial`;
+    mkdirSync(cwd, { recursive: true });
+    await runProgram("apt-get", ["download", ...ETCD_PACKAGES], BUILD_MS, { cwd });
+    for (const file of readdirSync(cwd).filter((name) => name.endsWith(".deb"))) {
+      await runProgram("dpkg-deb", ["--extract", file, "."], BUILD_MS, { cwd });
+    }
+    renameSync(cwd, folder);
+  }
+  return join(folder, DEBIAN_GO);
+}
+
+/** Builds a program of go/: goroutines that share one client, which knows all nodes. @throws Error with the reason */
+export async function goLoad(system: "folio" | "etcd", addresses: readonly string[]): Promise<Draws> {
+  const sources = join(FOLDER, "src/folio-numbers");
+  rmSync(sources, { recursive: true, force: true });
+  cpSync(join(ROOT, "clients/go"), join(sources, "folio"), { recursive: true });
+  cpSync(join(ROOT, "bench/go"), join(sources, "bench"), { recursive: true });
+  const GOPATH = [FOLDER, ...(system === "etcd" ? [await etcdSources()] : []), DEBIAN_GO].join(delimiter);
+  const env = { ...process.env, GO111MODULE: "off", GOFLAGS: "", GOPATH };
+  const program = join(FOLDER, system);
+  await runProgram("go", ["build", "-o", program, `folio-numbers/bench/${system}`], BUILD_MS, { env });
+  return async (counter, callers, seconds) => {
+    const flags = { addresses: addresses.join(","), counter, callers, duration: `${seconds}s` };
+    const parameters = Object.entries(flags).map(([name, value]) => `-${name}=${value}`);
+    return JSON.parse(await runProgram(program, parameters, seconds * 1000 + GRACE_MS)) as LoadOutcome;
+  };
+}
