@@ -5,6 +5,10 @@ WORKDIR /folio
 COPY package.json package-lock.json .npmrc ./
 # Without scripts: that of Folio itself would build what is not here yet, and the libraries bring compiled code.
 RUN npm ci --include=dev --ignore-scripts
+# `npm sbom` reads the name of every workspace, although none of them is installed.
+COPY .ci/package.json .ci/
+COPY bench/package.json bench/
+COPY test/package.json test/
 COPY tsconfig.json buf.yaml buf.gen.yaml buf.gen.public.yaml ./
 COPY scripts scripts
 COPY proto proto
@@ -24,10 +28,10 @@ COPY --from=build /usr/local/bin/node /usr/local/bin/node
 # The data outlive the container; nothing else is written, so that its root may be read-only.
 RUN node --version && groupadd --gid 1000 node && useradd --uid 1000 --gid node node && install -d -o node -g node /data
 WORKDIR /folio
-COPY package.json LICENSE ./
 COPY --from=build /folio/sbom.cdx.json ./
 COPY --from=build /folio/node_modules node_modules
 COPY --from=build /folio/dist/bin dist/bin
+COPY package.json LICENSE ./
 ENV NODE_ENV=production HOST=0.0.0.0 DATA_DIR=/data
 # By its number: Kubernetes cannot tell whether a name is root's (runAsNonRoot).
 USER 1000

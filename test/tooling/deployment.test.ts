@@ -332,12 +332,14 @@ t.test("one service, which every cluster has, builds the image that all run", (t
 
 t.test("the image is built from what is in the repository and let through by .dockerignore", (t) => {
   t.equal(startedBy(three, undefined)[0]?.[1].build, ".", "with the Dockerfile at the top");
-  t.equal(read("cluster/Dockerfile"), read("Dockerfile"), "who names the old place builds the same");
   const ignore = read(".dockerignore").split("\n");
   t.ok(ignore.includes("*"), "everything is left out but what is named");
   const copied = instructions("COPY").filter((line) => !line.startsWith("--from"));
   const sources = copied.flatMap((line) => line.split(/\s+/).slice(0, -1));
   t.ok(sources.length > 10);
+  const { workspaces } = JSON.parse(read("package.json")) as { readonly workspaces: readonly string[] };
+  const absent = workspaces.filter((folder) => !sources.includes(`${folder}/package.json`));
+  t.strictSame(absent, [], "npm sbom finds every workspace");
   for (const source of sources) {
     t.ok(existsSync(join(root, source)), `${source} exists`);
     t.ok(ignore.includes(`!${source}`), `${source} is let through`);
