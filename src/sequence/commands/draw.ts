@@ -187,20 +187,17 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
   const draw = equalDraw(given, context.level);
   const problem = drawProblem(draw);
   if (problem !== undefined) return problem;
-  if (draw.idempotencyKey !== "" || draw.documentRef !== "") {
-    const repeated = repeatedDraw(state, draw, given, context);
-    if (repeated !== undefined) return repeated;
-  }
+  const repeated = repeatedDraw(state, draw, given, context);
+  if (repeated !== undefined) return repeated;
   const plan = planTaking(state, draw, given, context);
   if ("kind" in plan) return plan;
   if (draw.documentRef === "" && plan.sequence.definition.documentRequired) {
     return invalid("documentRef", `${draw.prefix} numbers documents that are named only: give the document's id`);
   }
-  const isMemorable = draw.idempotencyKey !== "" || draw.documentRef !== "";
   const full = fullKeysProblem(state, draw.idempotencyKey, context.steadyTime);
   if (full !== undefined) return full;
   const drawn = takeNumbers(state, plan, draw, context);
-  if (isMemorable) rememberDraw(state, draw, drawn, context);
+  rememberDraw(state, draw, drawn, context);
   return drawn;
 }
 

@@ -2,7 +2,7 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { NOWHERE } from "../definition/template.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/call-keys.js";
-import { type KeyedNumbers, rememberedCall } from "../draws/repeated-draw.js";
+import { callUnderKey, type KeyedNumbers } from "../draws/keyed-call.js";
 import type { Refused } from "../refusal.js";
 import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
 import { type ReservationNamed, settleReservation } from "../settling/settle-reservation.js";
@@ -71,7 +71,7 @@ function releaseOnce(
   const { prefix, period, scopeKey, counter = 0, reason } = release;
   const call: KeyedNumbers = { ...release, operation: "release", scope: NOWHERE, documentRef: "" };
   const fingerprint = JSON.stringify([period, scopeKey, String(counter), "", reason]);
-  const earlier = rememberedCall(state, call, context);
+  const earlier = callUnderKey(state, call, context)?.memo;
   if (earlier !== undefined) {
     if (earlier.call !== call.operation || earlier.fingerprint !== fingerprint) return usedOtherwise(context.level);
     const { epoch, ranges } = earlier;

@@ -6,6 +6,7 @@ import { givenScope, NOWHERE, presentScope, type ScopeValues } from "../definiti
 import { profiledReserveProblem } from "../definition-checks/profiles.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/call-keys.js";
 import { dateOf } from "../draws/draw-place.js";
+import { callUnderKey, type KeyedNumbers } from "../draws/keyed-call.js";
 import {
   enterAudit,
   foundSequence,
@@ -14,10 +15,9 @@ import {
   takeNumbers,
   type Wanted,
 } from "../draws/number-taking.js";
-import { type KeyedNumbers, rememberedCall } from "../draws/repeated-draw.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
-import { type DrawMemo, messageIdOf } from "../state/draw-memo.js";
+import { type DrawMemo, memoOf, messageIdOf } from "../state/draw-memo.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { equalScope, type NormalForms, normalForms } from "../state/equal-text.js";
 import { reuseFloor } from "../state/ledger.js";
@@ -158,9 +158,10 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const scope = equalScope(given, context.level);
   const { idempotencyKey = "" } = given;
   const call: KeyedNumbers = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
-  const earlier = idempotencyKey === "" ? undefined : rememberedCall(state, call, context);
+  const fingerprint = fingerprintOf({ ...given, scope });
+  const earlier = idempotencyKey === "" ? undefined : callUnderKey(state, call, context)?.memo;
   if (earlier !== undefined) {
-    const isSame = earlier.call === call.operation && earlier.fingerprint === fingerprintOf({ ...given, scope });
+    const isSame = earlier.call === call.operation && earlier.fingerprint === fingerprint;
     return isSame ? reservedBefore(state, { ...given, scope }, earlier) : usedOtherwise(context.level);
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
@@ -188,7 +189,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
     settled: undefined,
   };
   state.putReservation(messageIdOf(context), reservation);
-  if (idempotencyKey !== "") rememberUnderKey(state, call, memoOf({ ...given, scope }, numbers, context), context);
+  if (idempotencyKey !== "") rememberUnderKey(state, call, memoOf(fingerprint, numbers, context), context);
   return { ...numbers, kind: "reserved", late, expiresAt: context.time + limitMs };
 }
 
@@ -196,12 +197,6 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
 function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): string {
   const texts = [scope.site, scope.partition, scope.documentType, documentDate];
   return `${count} ${limitMs}${late ? " late" : ""}${JSON.stringify(texts)}`;
-}
-
-function memoOf(reserve: Reserve, { definition, epoch, ranges }: Drawn, { index, ordinal, time }: CommandContext) {
-  const fingerprint = fingerprintOf(reserve);
-  const place = { index, ordinal, time };
-  return { fingerprint, expiresAt: undefined, place, definitionVersion: definition.version, epoch, ranges };
 }
 
 /** The answer of an earlier call under the same key, whose time is not over yet. */

@@ -1,6 +1,6 @@
 import type { CommandPlace } from "../apply-context.js";
 import { NOWHERE, type ScopeValues } from "../definition/template.js";
-import type { Draw } from "./draw-request.js";
+import type { Draw, Drawn } from "./draw-request.js";
 import type { NumberRange } from "./series.js";
 
 /** What a draw that may be repeated has to answer again: under an idempotency key, or for a document. */
@@ -18,6 +18,13 @@ export interface DrawMemo {
   readonly confirmedIndex?: number;
   /** Under a key: what was called, and for which sequence (call-keys.ts). Absent before level 4, when the row's place told it. */
   readonly call?: string;
+}
+
+/** The memo of numbers that the command at this place drew. */
+export function memoOf(fingerprint: string, drawn: Drawn, { index, ordinal, time }: CommandPlace): DrawMemo {
+  const { definition, epoch, ranges } = drawn;
+  const place = { index, ordinal, time };
+  return { fingerprint, expiresAt: undefined, place, definitionVersion: definition.version, epoch, ranges };
 }
 
 /** Whose key it is, and for what. */

@@ -1,0 +1,63 @@
+import { type Refused, refused } from "../refusal.js";
+import { askedFor, type DrawMemo, documentFingerprint } from "../state/draw-memo.js";
+import type { Draw } from "../state/draw-request.js";
+import { EQUAL_TEXT_LEVEL, otherSpellings } from "../state/equal-text.js";
+import type { SequenceState } from "../state/state.js";
+import {
+  DOCUMENTS_KEEP_LEVEL,
+  type Earlier,
+  isEqualScope,
+  isForgotten,
+  type Named,
+  rangeText,
+} from "./earlier-draw.js";
+
+/**
+ * The draw that numbered the document, as long as any of its numbers still belong to it.
+ * @param given the draw with its texts as they came
+ */
+export function documentDraw(state: SequenceState, draw: Named, given: Named, level: number): Earlier | undefined {
+  const { prefix, documentRef } = draw;
+  const memo = state.documentDraw(prefix, documentRef) ?? documentSpelledOtherwise(state, draw, given, level);
+  if (memo === undefined) return undefined;
+  const earlier = { memo, asked: askedFor(memo.fingerprint) };
+  return level >= DOCUMENTS_KEEP_LEVEL && isForgotten(state, draw, earlier) ? undefined : earlier;
+}
+
+/** Documents from before texts that look equal were equal stand under the spelling of their first call. */
+function documentSpelledOtherwise(
+  state: SequenceState,
+  { prefix, documentRef }: Named,
+  given: Named,
+  level: number,
+): DrawMemo | undefined {
+  if (level < EQUAL_TEXT_LEVEL || state.sequence(prefix)?.ledger.hasEqualTexts === true) return undefined;
+  for (const text of otherSpellings(documentRef, given.documentRef, given.decomposed?.documentRef)) {
+    const memo = state.documentDraw(prefix, text);
+    if (memo !== undefined) return memo;
+  }
+  return undefined;
+}
+
+/** Refuses a draw that asks for something other than what its document already has. */
+export function documentMismatch(
+  state: SequenceState,
+  draw: Draw,
+  earlier: Earlier,
+  level: number,
+): Refused | undefined {
+  const { fingerprint, ranges } = earlier.memo;
+  const wanted = documentFingerprint(draw);
+  if (fingerprint === wanted) return undefined;
+  if (level < DOCUMENTS_KEEP_LEVEL) {
+    const detail = `this document has its numbers from ${draw.prefix} already, and they were drawn with another request`;
+    return refused("IDEMPOTENCY_MISMATCH", "documentRef", detail);
+  }
+  // The date may differ.
+  const { size, scope } = askedFor(fingerprint);
+  if (size === askedFor(wanted).size && isEqualScope(scope, draw)) return undefined;
+  const span = { first: ranges.at(0)?.first ?? 0, last: ranges.at(-1)?.last ?? 0 };
+  const numbers = rangeText(state, draw.prefix, earlier, span);
+  const detail = `this document has ${numbers} already, drawn for another count, site, partition or type`;
+  return refused("IDEMPOTENCY_MISMATCH", "documentRef", detail);
+}
