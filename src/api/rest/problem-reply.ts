@@ -64,7 +64,7 @@ export function documentOf(problem: Problem, requestId: string): string {
 }
 
 /** fastify's own errors carry a status and are about the request as a whole. */
-function problemOfFastify(error: unknown, bodyBytesMax = BODY_LIMIT_BYTES): Problem | undefined {
+export function problemOfFastify(error: unknown, bodyBytesMax = BODY_LIMIT_BYTES): Problem | undefined {
   if (!(error instanceof Error) || error instanceof Problem) return undefined;
   const { statusCode } = error as Partial<FastifyError>;
   if (statusCode === undefined || statusCode < 400 || statusCode > 499) return undefined;

@@ -1,7 +1,7 @@
 import type { FastifyReply, FastifyRequest, FastifySchemaCompiler, RouteOptions } from "fastify";
 import { type TSchema, Type } from "typebox";
 import { type FieldCheck, fieldCheck } from "../wire/field-check.js";
-import { invalidField, invalidFields, type Problem } from "../wire/problem.js";
+import { type FieldError, invalidField, invalidFields, type Problem } from "../wire/problem.js";
 import { closed } from "../wire/request-schemas.js";
 import { strayCheck, type strayLog } from "../wire/stray-fields.js";
 import type { RestApp } from "./edge.js";
@@ -65,16 +65,26 @@ export const requestValidator: FastifySchemaCompiler<TSchema> = ({ schema, httpP
   };
 };
 
+/** Words the error of a request with invalid values, with fields that were meant otherwise, or with both. */
+type Rejection = (invalid: readonly FieldError[], strays: readonly FieldError[]) => Problem;
+
+const straysFirst: Rejection = (invalid, strays) => invalidFields(strays.length > 0 ? strays : invalid);
+
 /** The same for calls that take any field, but those that were meant otherwise (stray-fields.ts). */
-export function strayValidator(passedOver: ReturnType<typeof strayLog>): FastifySchemaCompiler<TSchema> {
+export function strayValidator(
+  passedOver: ReturnType<typeof strayLog>,
+  reject = straysFirst,
+): FastifySchemaCompiler<TSchema> {
   return (part) => {
     const { schema, method, url, httpPart } = part;
-    const validate = requestValidator(part);
-    if (httpPart !== "body" && httpPart !== "querystring") return validate;
-    const strays = strayCheck(schema, passedOver(`${method} ${url}`));
+    const validate = requestValidator(part) as (value: unknown) => Verdict;
+    const hasStrays = httpPart === "body" || httpPart === "querystring";
+    const straysIn = hasStrays ? strayCheck(schema, passedOver(`${method} ${url}`)) : () => [];
     return (value: unknown) => {
-      const errors = strays(value);
-      return errors.length === 0 ? validate(value) : { error: invalidFields(errors) };
+      const result = validate(value);
+      const invalid = result !== true && "error" in result ? result.error.errors : [];
+      const strays = straysIn(value);
+      return invalid.length + strays.length === 0 ? result : { error: reject(invalid, strays) };
     };
   };
 }
@@ -99,7 +109,7 @@ function bodyVerdict(check: FieldCheck, body: unknown, schema: TSchema): Verdict
 }
 
 /** Many programs write null for what they have not. That of an unknown field stays: its name may be a slip. */
-export function withoutNulls(body: unknown, schema: TSchema): unknown {
+function withoutNulls(body: unknown, schema: TSchema): unknown {
   const known = propertiesOf(schema);
   if (typeof body !== "object" || body === null || Array.isArray(body)) return body;
   const members = Object.entries(body);

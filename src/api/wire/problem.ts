@@ -50,7 +50,16 @@ export interface FieldError {
   readonly message: string;
 }
 
+/** What the contract of an older system demands of one error, where that does not follow from its code. */
+interface OlderForm {
+  readonly code?: string;
+  readonly status?: number;
+  readonly details?: object;
+}
+
 export interface ProblemDetails {
+  /** Ignored by Folio's own formats. */
+  readonly older?: OlderForm;
   readonly errors?: readonly FieldError[];
   /** When a retry may succeed, ms; NOT_EXECUTED has one in any case. */
   readonly retryAfterMs?: number | undefined;
@@ -73,6 +82,7 @@ export function ownBudgetSpent(
 export class Problem extends Error {
   override readonly name = "Problem";
   readonly errors: readonly FieldError[];
+  readonly older: OlderForm;
   readonly principal: string | undefined;
   readonly retryAfterMs: number | undefined;
 
@@ -83,6 +93,7 @@ export class Problem extends Error {
   ) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });
     this.errors = details.errors ?? [];
+    this.older = details.older ?? {};
     this.principal = details.principal;
     this.retryAfterMs = details.retryAfterMs;
   }

@@ -1,15 +1,12 @@
 import { type Static, type TObject, type TSchema, Type } from "typebox";
 import { fieldCheck } from "../../../api/wire/field-check.js";
 import { invalidFields, snakeCase } from "../../../api/wire/problem.js";
+import { described } from "../orders/field-schemas.js";
 
 /** What requests for stock may hold, by the names of the .proto file. */
 
 const ITEMS_MAX = 10_000;
 const WHOLE_MAX = Number.MAX_SAFE_INTEGER;
-
-function described<Schema extends TSchema>(schema: Schema, description: string): Schema {
-  return Object.assign(schema, { description });
-}
 
 const id = described(Type.String({ minLength: 1, maxLength: 200 }), "1 to 200 characters");
 const storeId = described(Type.String({ maxLength: 200 }), "at most 200 characters");

@@ -1,10 +1,12 @@
-import { Problem, type ProblemCode } from "../../../api/wire/problem.js";
+import { Problem } from "../../../api/wire/problem.js";
 import type { CallContext, RpcsOf } from "../../../api/wire/rpc.js";
 import type { StockServiceService, Product as WireProduct } from "../../../generated/stock/stock.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 import { offsetProblem, type StockPort } from "../inventory/port.js";
+import { timeText } from "../orders/field-schemas.js";
+import { accepted } from "../wire/errors.js";
 import {
   allotmentsRequest,
   batchRequest,
@@ -24,13 +26,6 @@ const PAGE_PRESET = 50;
 const EVENTS_PER_RESPONSE = 100;
 /** An empty response tells the caller that the node lives. */
 const QUIET_MS = 10_000;
-
-const PROBLEMS: ReadonlyMap<string, ProblemCode> = new Map([
-  ["version_conflict", "PRECONDITION_FAILED"],
-  ["product_not_found", "NOT_FOUND"],
-  ["invalid_idempotency_key", "IDEMPOTENCY_MISMATCH"],
-  ["unauthenticated", "UNAUTHENTICATED"],
-]);
 
 // Stock is no sequence: whoever is held to some reads it, and changes it as `requireFree` says.
 const readers = { access: "reader", isForHeld: true } as const;
@@ -74,9 +69,9 @@ export function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof
         const author = authorOf(caller, storeId);
         const command = { author, body: { $case: "update", value } } as const;
         const [outcome] = await stock.change(command, sequence === "" ? undefined : sequence, undefined, caller.keyId);
-        if (outcome === undefined) throw new Error("a change has an outcome");
-        const { refusal, detail, quantity, version, lastUpdated, documentNumber } = outcome;
-        if (refusal !== "") throw new Problem(PROBLEMS.get(refusal) ?? "CONFLICT", detail);
+        // The fields were checked above: what is still invalid is so because of the product or the sequence.
+        if (outcome?.refusal === "invalid_request") throw new Problem("CONFLICT", outcome.detail);
+        const { quantity, version, lastUpdated, documentNumber } = accepted(outcome);
         return {
           available: BigInt(quantity),
           version: BigInt(version),
@@ -213,8 +208,4 @@ function productOf(product: Product): WireProduct {
 
 function eventOf({ kind, product, time, documentNumber }: StockEvent, offset: number) {
   return { offset: BigInt(offset), kind, product: productOf(product), time: timeText(time), documentNumber };
-}
-
-function timeText(time: number): string {
-  return new Date(time).toISOString();
 }

@@ -1,7 +1,7 @@
 import type { FastifyRequest } from "fastify";
 import { ApiKeys, type KeySettings } from "../../../access/api-keys.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
-import { CallFault } from "./fault.js";
+import { Problem } from "../../../api/wire/problem.js";
 
 /** What callers of the old system send where nobody has chosen keys. */
 const PRESET_KEY = "demo";
@@ -27,28 +27,28 @@ export class StockAccess {
     this.#administrators = administrators.length === 0 ? undefined : keysOf(administrators);
   }
 
-  /** @returns the caller's name @throws CallFault */
+  /** @returns the caller's name @throws Problem */
   caller(key: string | undefined): string {
     if (this.#chosen === undefined && this.#isClosed()) {
-      throw new CallFault(401, "unauthorized", "this call needs a key that the cluster holds, or one of API_KEYS");
+      throw new Problem("UNAUTHENTICATED", "this call needs a key that the cluster holds, or one of API_KEYS");
     }
     const authorisation = (this.#chosen ?? this.#preset).authorise(key, "drawer");
     if (authorisation.ok) return authorisation.principal;
-    throw new CallFault(401, "unauthorized", authorisation.refusal.detail);
+    throw new Problem("UNAUTHENTICATED", authorisation.refusal.detail);
   }
 
-  /** Administrators read what they set. @returns the name of whoever reads @throws CallFault */
+  /** Administrators read what they set. @returns the name of whoever reads @throws Problem */
   reader(key: string | undefined): string {
     const administrator = key === undefined ? undefined : this.#administrators?.authorise(key, "drawer");
     return administrator?.ok === true ? administrator.principal : this.caller(key);
   }
 
-  /** @returns the administrator's name @throws CallFault */
+  /** @returns the administrator's name @throws Problem */
   administrator(key: string | undefined): string {
-    if (key === undefined || key === "") throw new CallFault(401, "unauthorized", "this call needs a key in X-API-Key");
+    if (key === undefined || key === "") throw new Problem("UNAUTHENTICATED", "this call needs a key in X-API-Key");
     const authorisation = this.#administrators?.authorise(key, "drawer");
     if (authorisation?.ok === true) return authorisation.principal;
-    throw new CallFault(403, "forbidden", "this call needs an administrator's key");
+    throw new Problem("FORBIDDEN", "this call needs an administrator's key");
   }
 }
 
@@ -61,7 +61,7 @@ export interface KnownCallers {
 /**
  * Says of a request who makes it: whoever the cluster knows, or a caller by the settings.
  * @param otherwise the key of callers that send none
- * @throws CallFault, and what ClusterCallers throws
+ * @throws Problem
  */
 export async function recognise(
   request: FastifyRequest,

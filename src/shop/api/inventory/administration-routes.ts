@@ -1,13 +1,15 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { RestApp } from "../../../api/rest/edge.js";
+import { Problem } from "../../../api/wire/problem.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
+import { timeText } from "../orders/field-schemas.js";
+import { stockAuthorOf } from "../orders/route-options.js";
 import { ANSWERS } from "./answer-schemas.js";
 import type { CallLimit } from "./call-limit.js";
-import { CallFault, type FaultDetail } from "./fault.js";
 import { refuseLostChanges } from "./lost-changes.js";
 import type { StockPort } from "./port.js";
-import { noteRefusal, sendJson, sendResults, shownAdministration, timeText } from "./replies.js";
+import { noteRefusal, sendJson, sendResults, shownAdministration } from "./replies.js";
 import {
   type AllotmentBody,
   allotmentsBody,
@@ -17,6 +19,8 @@ import {
   settingsBody,
   shareQuery,
 } from "./request-schemas.js";
+
+type FaultDetail = Readonly<Record<"field" | "issue", string>>;
 
 const LIMIT_ROUTES = "/v1/admin/rate-limit";
 
@@ -122,9 +126,7 @@ async function run(
   },
 ): Promise<FastifyReply> {
   const { request, reply, ids, done } = answer;
-  const { principal, id: requestId, keyId } = request;
-  const author = { principal, storeId: "", requestId, keyId };
-  const outcomes = await stock.change({ author, body });
+  const outcomes = await stock.change({ author: stockAuthorOf(request), body });
   noteRefusal(request, outcomes);
   const succeeded = outcomes.filter(({ refusal }) => refusal === "").length;
   const summary = {
@@ -136,15 +138,16 @@ async function run(
   return sendResults(reply, { results: outcomes, shown, behind: { summary } });
 }
 
-/** @throws CallFault */
+/** @throws Problem */
 function listOf<Item>(list: readonly Item[] | undefined, name: string): readonly Item[] {
   if (list !== undefined && list.length > 0) return list;
-  throw new CallFault(400, "invalid_request", `${name} must be a list with something in it`);
+  throw new Problem("VALIDATION_ERROR", `${name} must be a list with something in it`);
 }
 
-/** @throws CallFault */
+/** @throws Problem */
 function refuseFaults(details: readonly FaultDetail[]): void {
-  if (details.length > 0) throw new CallFault(400, "validation_error", "nothing was changed", details);
+  if (details.length === 0) return;
+  throw new Problem("VALIDATION_ERROR", "nothing was changed", { older: { code: "validation_error", details } });
 }
 
 function fault(list: string, place: number, field: string, issue: string): FaultDetail[] {
@@ -180,8 +183,9 @@ export function limitRoutes(app: RestApp, limit: CallLimit | undefined): void {
   });
 }
 
-/** @throws CallFault */
+/** @throws Problem */
 function present(limit: CallLimit | undefined): CallLimit {
   if (limit !== undefined) return limit;
-  throw new CallFault(503, "rate_limiter_unavailable", "calls are not limited: RATE_LIMIT_ENABLED is false");
+  const older = { status: 503, code: "rate_limiter_unavailable" };
+  throw new Problem("CONFLICT", "calls are not limited: RATE_LIMIT_ENABLED is false", { older });
 }

@@ -1,28 +1,25 @@
-import type { FastifyRequest } from "fastify";
-import type { Logger } from "pino";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import { type Door, describe, openTo } from "../../../api/port-app.js";
 import type { RefusalLog } from "../../../api/refusal-log.js";
 import { collectMethods } from "../../../api/rest/allowed-methods.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
 import { addressOf } from "../../../api/wire/callers.js";
-import { Problem } from "../../../api/wire/problem.js";
-import { InvariantViolation } from "../../../assert.js";
-import { speakEnvelopes } from "../orders/checked-answers.js";
-import { CallFault as EnvelopeFault, type FaultCode } from "../orders/envelope.js";
+import type { Problem } from "../../../api/wire/problem.js";
+import { speakEnvelopes } from "../orders/envelope.js";
+import { answerErrors, logRefusals, type Reporting } from "../wire/errors.js";
 import { type KnownCallers, recognise } from "./access.js";
 import { administrationRoutes, allotmentRoutes, limitRoutes } from "./administration-routes.js";
 import type { CallLimit } from "./call-limit.js";
-import { CallFault, faultOf } from "./fault.js";
 import { plainApp, refuseOtherMethods } from "./plain-app.js";
 import type { StockPort } from "./port.js";
 import { productRoutes } from "./product-routes.js";
-import { sendFault, sendJson } from "./replies.js";
+import { sendJson, shownProblem } from "./replies.js";
 import type { StockMetrics } from "./stock-metrics.js";
 import { stockRoutes } from "./stock-routes.js";
 import { updateRoutes } from "./update-routes.js";
 
-export interface StockEdgeOptions extends Door, KnownCallers {
+export interface StockEdgeOptions extends Door, Reporting, KnownCallers {
   readonly stock: StockPort;
   /** Whose pages may change something, besides this port's own; default: nobody's. */
   readonly allowedOrigins?: readonly string[];
@@ -31,12 +28,9 @@ export interface StockEdgeOptions extends Door, KnownCallers {
   /** How long an update's key is remembered. */
   readonly keyRetentionMs: number;
   readonly version: string;
-  readonly logger: Pick<Logger, "error" | "info">;
   /** Where refused changes are told; undefined: nowhere. */
   readonly refusals?: RefusalLog | undefined;
   readonly metrics?: Pick<StockMetrics, "answered">;
-  /** Ends the process: an invariant did not hold while a request was answered. */
-  readonly crash: (violation: InvariantViolation) => void;
 }
 
 declare module "fastify" {
@@ -56,7 +50,11 @@ const ADMINISTRATION = "/v1/admin/";
 export async function buildStockApp(options: StockEdgeOptions): Promise<RestApp> {
   const { stock, limit, keyRetentionMs } = options;
   const app = plainApp(options.logger);
-  answerFaults(app, options);
+  answerErrors(app, options, sendError);
+  logRefusals(app, options, (request, problem) => ({
+    role: roleOf(request),
+    code: shownProblem(problem, "bad_request").error.code,
+  }));
   refuseForeignPages(app, namedPages(options.allowedOrigins ?? []));
   const closing = new AbortController();
   app.addHook("preClose", async () => closing.abort());
@@ -74,7 +72,6 @@ export async function buildStockApp(options: StockEdgeOptions): Promise<RestApp>
   await app.register((api: RestApp, _options, done) => {
     measure(api, options);
     admit(api, options);
-    tellRefused(api, options);
     productRoutes(api, stock, closing.signal);
     updateRoutes(api, stock, keyRetentionMs);
     administrationRoutes(api, stock);
@@ -87,22 +84,12 @@ export async function buildStockApp(options: StockEdgeOptions): Promise<RestApp>
   return app;
 }
 
-const FAULT_CODES: Readonly<Record<number, FaultCode>> = {
-  401: "UNAUTHORIZED",
-  403: "FORBIDDEN",
-  429: "RATE_LIMIT_EXCEEDED",
-};
-
 /** What a node's own port answers about stock: `folio stock` needs not know which of them it talks to. */
 function ownCalls(options: StockEdgeOptions) {
   return async (own: RestApp): Promise<void> => {
     speakEnvelopes(own, options);
     measure(own, options);
-    admit(own, options, (error) => {
-      const code = error instanceof CallFault ? FAULT_CODES[error.status] : undefined;
-      return code === undefined ? error : new EnvelopeFault(code, (error as CallFault).message);
-    });
-    tellRefused(own, options);
+    admit(own, options);
     stockRoutes(own, options.stock);
   };
 }
@@ -127,57 +114,29 @@ function measure(api: RestApp, { metrics, proxies }: StockEdgeOptions): void {
 }
 
 /** Whoever guesses keys has a count of its own: the right ones go on. */
-function admit(api: RestApp, options: StockEdgeOptions, asFault = (error: unknown) => error): void {
+function admit(api: RestApp, options: StockEdgeOptions): void {
   const { limit, proxies } = options;
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
   api.addHook("onRequest", async (request, reply) => {
-    const isAdministration = isForAdministrators(request);
-    const needed = isAdministration ? "operator" : request.method === "GET" ? "reader" : "drawer";
-    const call = { address: addressOf(request, proxies), isAdministration };
-    try {
-      const refusal = await recognise(request, options, { needed }).catch((error: unknown) => ({ error }));
-      limit?.spend({ ...call, isUnknown: refusal !== undefined }, reply);
-      if (refusal !== undefined) throw refusal.error;
-    } catch (error) {
-      throw asFault(error);
-    }
-  });
-}
-
-/** A key that ended while its change was on its way: the answer says so for each item, and the log once. */
-function tellRefused(api: RestApp, { refusals, proxies }: StockEdgeOptions): void {
-  api.decorateRequest("problem", undefined);
-  api.addHook("onResponse", (request, _reply, done) => {
-    const { problem } = request;
-    if (problem !== undefined) {
-      refusals?.answered(request, {
-        ...{ status: problem.status, code: "unauthorized", detail: problem.message },
-        ...{ role: isForAdministrators(request) ? "operator" : "drawer", caller: addressOf(request, proxies) },
-      });
-    }
-    done();
+    const needed = roleOf(request);
+    const call = { address: addressOf(request, proxies), isAdministration: needed === "operator" };
+    const refusal = await recognise(request, options, { needed }).catch((error: unknown) => ({ error }));
+    limit?.spend({ ...call, isUnknown: refusal !== undefined }, reply);
+    if (refusal !== undefined) throw refusal.error;
   });
 }
 
 /** By the route: the same address can be written in many ways. */
-function isForAdministrators({ routeOptions }: FastifyRequest): boolean {
-  return routeOptions.config.access === "operator" || routeOptions.url?.startsWith(ADMINISTRATION) === true;
+function roleOf({ routeOptions, method }: FastifyRequest): "reader" | "drawer" | "operator" {
+  if (routeOptions.config.access === "operator" || routeOptions.url?.startsWith(ADMINISTRATION)) return "operator";
+  return method === "GET" ? "reader" : "drawer";
 }
 
-function answerFaults(app: RestApp, { logger, crash, refusals, proxies }: StockEdgeOptions): void {
-  app.setErrorHandler((error, request, reply) => {
-    if (error instanceof InvariantViolation) crash(error);
-    const isAdministration = isForAdministrators(request);
-    const fault = faultOf(error, isAdministration ? "invalid_request" : "bad_request");
-    const { principal, retryAfterSeconds = 0 } = error instanceof Problem ? error : {};
-    refusals?.answered(request, {
-      ...{ status: fault.status, code: fault.code, detail: fault.message, principal },
-      role: isAdministration ? "operator" : "drawer",
-      caller: addressOf(request, proxies),
-    });
-    if (fault.status === 500) logger.error({ err: error }, "a call for stock failed");
-    if (retryAfterSeconds > 0) reply.header("retry-after", String(retryAfterSeconds));
-    return sendFault(reply, fault);
-  });
+function sendError(reply: FastifyReply, problem: Problem): FastifyReply {
+  const { status, error } = shownProblem(
+    problem,
+    roleOf(reply.request) === "operator" ? "invalid_request" : "bad_request",
+  );
+  return sendJson(reply, status, error);
 }

@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
-import { CallFault } from "./fault.js";
-import { timeText } from "./replies.js";
+import { Problem } from "../../../api/wire/problem.js";
+import { timeText } from "../orders/field-schemas.js";
 
 export interface CallLimitOptions {
   /** Whose calls are counted together. */
@@ -48,7 +48,7 @@ export class CallLimit {
     this.#options = options;
   }
 
-  /** Counts the call, and says in the answer what is left. @throws CallFault 429 */
+  /** Counts the call, and says in the answer what is left. @throws Problem 429 */
   spend({ address, isAdministration, isUnknown }: LimitedCall, reply: FastifyReply): void {
     const { type, calls, administratorCalls, now } = this.#options;
     const most = isAdministration ? administratorCalls : calls;
@@ -63,11 +63,12 @@ export class CallLimit {
     reply.header("x-ratelimit-reset", String(resetSeconds));
     if (fullest.count <= most) return;
     const waitSeconds = Math.max(1, Math.ceil((fullest.end - now()) / 1000));
-    reply.header("retry-after", String(waitSeconds));
-    throw new CallFault(429, "rate_limit_exceeded", `too many calls: try again in ${waitSeconds} seconds`, [
+    const details = [
       { field: "rate_limit", issue: `${most} calls in ${this.#options.windowMinutes} minutes` },
       { field: "retry_after", issue: String(waitSeconds) },
-    ]);
+    ];
+    const message = `too many calls: try again in ${waitSeconds} seconds`;
+    throw new Problem("RATE_LIMIT_EXCEEDED", message, { retryAfterMs: waitSeconds * 1000, older: { details } });
   }
 
   #windowOf(kind: string, place: string): Window {

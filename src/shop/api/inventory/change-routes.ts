@@ -5,6 +5,7 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { untilClosed } from "../../../api/rest/waiting-caller.js";
 import { timeOf } from "../../../api/wire/audit-filter.js";
 import { idempotencyKeyOf } from "../../../api/wire/callers.js";
+import { Problem } from "../../../api/wire/problem.js";
 import {
   INSTANT_EXPECTED,
   instantField,
@@ -17,10 +18,12 @@ import type { PastChange } from "../../domain/inventory/history.js";
 import { CHANGE_KNOWN_MS } from "../../domain/inventory/keyed-request.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { ANSWERS } from "../orders/answer-schemas.js";
-import { CallFault, type FaultCode, sendData } from "../orders/envelope.js";
+import { sendData } from "../orders/envelope.js";
 import { described, timeText, wholeText } from "../orders/field-schemas.js";
 import { pageQuery, windowOf } from "../orders/paging.js";
-import { authorOf, newProduct } from "../orders/product-routes.js";
+import { newProduct } from "../orders/product-routes.js";
+import { stockAuthorOf } from "../orders/route-options.js";
+import { accepted, badRequest } from "../wire/errors.js";
 import { offsetProblem, type StockPort } from "./port.js";
 
 const { product_id: productId } = newProduct.properties;
@@ -145,29 +148,22 @@ async function changesAfter(
   const offset = Number(after) + 1;
   const { events, end } = await stock.events({ ...page, offset });
   const problem = offsetProblem(offset, end);
-  if (problem !== undefined) throw new CallFault("BAD_REQUEST", problem);
+  if (problem !== undefined) throw badRequest(problem);
   const changes = events.map((event, place) => ({ ...event, offset: offset + place }));
   return changes.filter(({ product }) => id === undefined || product.productId === id).map(shownChange);
 }
 
-const CODES: Readonly<Record<string, FaultCode>> = {
-  product_not_found: "NOT_FOUND",
-  version_conflict: "PRECONDITION_FAILED",
-  unauthenticated: "UNAUTHORIZED",
-  invalid_request: "VALIDATION_ERROR",
-};
-
-/** @throws CallFault */
+/** @throws Problem */
 async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: ChangeBody }>): Promise<Outcome> {
   const { body } = request;
   const { pieces = 0, counted, from_store: fromStore, to_store: toStore, version } = body;
   const isTransfer = (fromStore ?? toStore) !== undefined;
   if ((body.pieces === undefined) === (counted === undefined) || (isTransfer && pieces < 1)) {
     const expected = isTransfer ? "pieces, from 1 on, to be moved between stores" : "either pieces or counted";
-    throw new CallFault("VALIDATION_ERROR", `expected ${expected}`);
+    throw new Problem("VALIDATION_ERROR", `expected ${expected}`);
   }
   if (isTransfer && (fromStore ?? "") === (toStore ?? "")) {
-    throw new CallFault("VALIDATION_ERROR", "to_store: expected another store than from_store");
+    throw new Problem("VALIDATION_ERROR", "to_store: expected another store than from_store");
   }
   const change = {
     ...{ productId: body.product_id, delta: pieces, version: version ?? 0, anyVersion: version === undefined, counted },
@@ -176,12 +172,10 @@ async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: Cha
   };
   const { reason = "", reference = "", generated_by: generatedBy = "", store_id: store = "" } = body;
   const [outcome] = await stock.change({
-    ...{ author: { ...authorOf(request), storeId: store }, reason, reference, generatedBy },
+    ...{ author: stockAuthorOf(request, store), reason, reference, generatedBy },
     body: { $case: "update", value: { changes: [change], keyRetentionMs: CHANGE_KNOWN_MS } },
   });
-  if (outcome === undefined) throw new Error("a change has an outcome");
-  if (outcome.refusal !== "") throw new CallFault(CODES[outcome.refusal] ?? "CONFLICT", outcome.detail);
-  return outcome;
+  return accepted(outcome);
 }
 
 /** What a change was that an earlier version of the cluster kept. */

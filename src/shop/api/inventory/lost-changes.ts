@@ -1,7 +1,6 @@
-import type { FieldError } from "../../../api/wire/problem.js";
+import { type FieldError, invalidFields } from "../../../api/wire/problem.js";
 import { lostChanges } from "../../../api/wire/stray-fields.js";
 import type { Product } from "../../domain/inventory/state.js";
-import { CallFault } from "./fault.js";
 import type { ChangeBody, UpdateBody } from "./request-schemas.js";
 
 /** What a call would pass over although its sender meant something by it. */
@@ -9,7 +8,7 @@ import type { ChangeBody, UpdateBody } from "./request-schemas.js";
 /** Only by these a single update says what it is. */
 const OF_ONE = ["productId", "delta", "version", "idempotencyKey", "numberSequence"] as const;
 
-/** @param body of a list of updates @throws CallFault */
+/** @param body of a list of updates @throws Problem */
 export function refuseBesideList(body: UpdateBody): void {
   const { updates = [], storeId = "" } = body;
   const beside = OF_ONE.filter((name) => body[name] !== undefined && body[name] !== "" && body[name] !== 0);
@@ -20,7 +19,7 @@ export function refuseBesideList(body: UpdateBody): void {
   ]);
 }
 
-/** @param body of a single update @throws CallFault */
+/** @param body of a single update @throws Problem */
 export function refuseList({ updates = [] }: UpdateBody, where: string): void {
   if (updates.length > 0) refuse([errorOf("updates", `send a list to ${where}`)]);
 }
@@ -36,7 +35,7 @@ export const NOT_UPDATED = ["name", "price", "available", "setAside"] as const;
  * Products may come back as they were read. What was changed in them and this call does not change is refused; where the product itself has
  * changed meanwhile, its version tells.
  * @param fields which this call only passes over
- * @throws CallFault
+ * @throws Problem
  */
 export async function refuseLostChanges(
   items: readonly Pick<ChangeBody, "productId" | "version">[],
@@ -56,8 +55,5 @@ export async function refuseLostChanges(
 }
 
 function refuse(errors: readonly FieldError[]): void {
-  const [first] = errors;
-  if (first === undefined) return;
-  const details = errors.map(({ field, expected }) => ({ field, issue: `expected ${expected}` }));
-  throw new CallFault(400, "bad_request", first.message, details);
+  if (errors.length > 0) throw invalidFields(errors);
 }

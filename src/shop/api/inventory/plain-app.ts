@@ -1,13 +1,12 @@
 import { randomUUID } from "node:crypto";
-import type { FastifySchemaCompiler, HTTPMethods } from "fastify";
+import type { HTTPMethods } from "fastify";
 import type { Logger } from "pino";
-import type { TSchema } from "typebox";
 import { whenDue } from "../../../api/long-work.js";
 import { portApp } from "../../../api/port-app.js";
 import type { RestApp } from "../../../api/rest/edge.js";
-import { fieldCheck } from "../../../api/wire/field-check.js";
-import { strayCheck, strayLog } from "../../../api/wire/stray-fields.js";
-import { CallFault } from "./fault.js";
+import { strayValidator } from "../../../api/rest/request-validator.js";
+import { invalidFields } from "../../../api/wire/problem.js";
+import { strayLog } from "../../../api/wire/stray-fields.js";
 import { JSON_TYPE } from "./replies.js";
 
 /** What the ports of the centre and of stores have in common, as callers of the old system know them. */
@@ -24,7 +23,9 @@ export function plainApp(logger?: Pick<Logger, "info">): RestApp {
     routerOptions: { maxParamLength: PARAMETER_LENGTH_MAX },
     genReqId: () => randomUUID(),
   });
-  app.setValidatorCompiler(fieldsCheck(strayLog(logger)));
+  app.setValidatorCompiler(
+    strayValidator(strayLog(logger), (invalid, strays) => invalidFields([...invalid, ...strays])),
+  );
   acceptAnyJson(app);
   // The framework adds a charset, which callers that compare the whole type do not expect.
   app.addHook("onSend", (_request, reply, _payload, done) => {
@@ -32,20 +33,6 @@ export function plainApp(logger?: Pick<Logger, "info">): RestApp {
     done();
   });
   return app;
-}
-
-/** What is wrong is told by the field's name. */
-function fieldsCheck(passedOver: ReturnType<typeof strayLog>): FastifySchemaCompiler<TSchema> {
-  return ({ schema, method, url }) => {
-    const check = fieldCheck(schema);
-    const strays = strayCheck(schema, passedOver(`${method} ${url}`));
-    return (value: unknown) => {
-      const [first, ...others] = [...check(value), ...strays(value)];
-      if (first === undefined) return { value };
-      const details = [first, ...others].map(({ field, expected }) => ({ field, issue: `expected ${expected}` }));
-      return { error: new CallFault(400, "bad_request", first.message, details) };
-    };
-  };
 }
 
 /** Whatever its type says, as callers that send forms' types with JSON in them are used to; null is as good as absent. */

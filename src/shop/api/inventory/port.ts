@@ -1,6 +1,7 @@
+import { OperatingFailure } from "../../../failure.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
-import type { Outcome } from "../../domain/inventory/outcome.js";
+import { type Outcome, refused } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 
 export interface ProductPage {
@@ -60,4 +61,10 @@ export interface StockPort {
     readonly waitMs: number;
     readonly signal: AbortSignal;
   }): Promise<EventPage>;
+}
+
+/** The outcome of a change that the cluster did not decide in time, by the names that older callers expect. @throws any other error */
+export function undecided(error: unknown): Outcome {
+  if (!(error instanceof OperatingFailure)) throw error;
+  return refused(error.code === "OUTCOME_UNKNOWN" ? "timeout" : "internal_error", error.message);
 }

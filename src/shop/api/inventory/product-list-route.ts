@@ -1,13 +1,15 @@
 import { type Static, Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { reasonField } from "../../../api/wire/request-fields.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import { ANSWERS } from "../orders/answer-schemas.js";
-import { CallFault, sendData } from "../orders/envelope.js";
+import { sendData } from "../orders/envelope.js";
 import { described } from "../orders/field-schemas.js";
-import { asNew, authorOf, changeOf, newProduct } from "../orders/product-routes.js";
+import { asNew, changeOf, newProduct } from "../orders/product-routes.js";
+import { stockAuthorOf } from "../orders/route-options.js";
 import type { StockPort } from "./port.js";
 
 const ITEMS_MAX = 100;
@@ -64,14 +66,14 @@ export function productListRoute(app: RestApp, stock: StockPort): void {
         response: ANSWERS.productsPut,
       },
     },
-    async (request, reply) => sendData(reply, 200, await putProducts(stock, request.body, authorOf(request))),
+    async (request, reply) => sendData(reply, 200, await putProducts(stock, request.body, stockAuthorOf(request))),
   );
 }
 
 async function putProducts(
   stock: StockPort,
   { products, update = false, reason }: Static<typeof productList>,
-  author: ReturnType<typeof authorOf>,
+  author: ReturnType<typeof stockAuthorOf>,
 ): Promise<readonly object[]> {
   const told = { author, ...(reason === undefined ? {} : { reason }) };
   const known = await Promise.all(products.map(({ product_id: id }) => stock.product(id)));
@@ -81,7 +83,7 @@ async function putProducts(
   const run = async (items: readonly ListedProduct[], result: string, body: StockCommand["body"]) => {
     if (items.length === 0) return;
     const outcomes = await stock.change({ ...told, body });
-    if (outcomes[0]?.refusal === "unauthenticated") throw new CallFault("UNAUTHORIZED", outcomes[0].detail);
+    if (outcomes[0]?.refusal === "unauthenticated") throw new Problem("UNAUTHENTICATED", outcomes[0].detail);
     for (const [place, item] of items.entries()) {
       const { refusal = "", detail = "" } = outcomes[place] ?? {};
       results.set(item, refusal === "" ? { result } : { result: "refused", message: detail });

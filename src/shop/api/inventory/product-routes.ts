@@ -1,6 +1,6 @@
 import type { RestApp } from "../../../api/rest/edge.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { ANSWERS } from "./answer-schemas.js";
-import { CallFault } from "./fault.js";
 import { END_OF_EVENTS, offsetProblem, type StockPort } from "./port.js";
 import { wholeNumber, within } from "./query-numbers.js";
 import { sendJson, shownEvent, shownProduct } from "./replies.js";
@@ -35,7 +35,7 @@ export function productRoutes(app: RestApp, stock: StockPort, closing: AbortSign
     { schema: { summary: "One product", response: ANSWERS.product } },
     async ({ params: { productId } }, reply) => {
       const product = await stock.product(productId);
-      if (product === undefined) throw new CallFault(404, "not_found", `product not found: ${productId}`);
+      if (product === undefined) throw new Problem("NOT_FOUND", `product not found: ${productId}`);
       return sendJson(reply, 200, shownProduct(product));
     },
   );
@@ -51,14 +51,16 @@ export function productRoutes(app: RestApp, stock: StockPort, closing: AbortSign
     },
     async (request, reply) => {
       const { query } = request;
+      const older = { code: "EVENTS_ERROR" };
       const asked = wholeNumber(query.offset);
-      if (asked === undefined) throw new CallFault(400, "EVENTS_ERROR", "offset is required, and a whole number");
+      if (asked === undefined)
+        throw new Problem("VALIDATION_ERROR", "offset is required, and a whole number", { older });
       const offset = Math.max(0, asked);
       const waitMs = within(query.wait, WAIT_SECONDS) * 1000;
       const page = await stock.events({ offset, limit: within(query.limit, EVENTS), waitMs, signal: closing });
       const problem = offset === END_OF_EVENTS ? undefined : offsetProblem(offset, page.end);
       // Stores of the old system take their products anew.
-      if (problem !== undefined) throw new CallFault(410, "EVENTS_ERROR", problem);
+      if (problem !== undefined) throw new Problem("CONFLICT", problem, { older: { ...older, status: 410 } });
       const events = page.events.map((event, place) => shownEvent(event, offset + place));
       request.eventsGiven = events.length;
       const isEmpty = events.length === 0;

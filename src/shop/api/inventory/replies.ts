@@ -4,7 +4,8 @@ import { ownTurn } from "../../../api/long-work.js";
 import { Problem } from "../../../api/wire/problem.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
-import type { CallFault } from "./fault.js";
+import { timeText } from "../orders/field-schemas.js";
+import { isUnavailable } from "../wire/errors.js";
 
 export const JSON_TYPE = "application/json";
 
@@ -46,9 +47,23 @@ export async function sendResults<Result>(
   return reply.header("content-length", length).send(Readable.from(written, { objectMode: false }));
 }
 
-export function sendFault(reply: FastifyReply, { status, code, message, details }: CallFault): FastifyReply {
-  return sendJson(reply, status, { code, message, ...(details.length === 0 ? {} : { details }) });
+/** A problem as the older inventory system wrote it. @param invalid its code for a bad request, which differs by route */
+export function shownProblem(problem: Problem, invalid: "bad_request" | "invalid_request") {
+  const { message, errors, older } = problem;
+  const issues = errors.map(({ field, expected }) => ({ field, issue: `expected ${expected}` }));
+  const details = older.details ?? (issues.length === 0 ? undefined : issues);
+  const status = older.status ?? (isUnavailable(problem) ? 503 : problem.status);
+  return { status, error: { code: older.code ?? ERROR_CODES[status] ?? invalid, message, details } };
 }
+
+const ERROR_CODES: Readonly<Record<number, string>> = {
+  401: "unauthorized",
+  403: "forbidden",
+  404: "not_found",
+  429: "rate_limit_exceeded",
+  500: "internal_error",
+  503: "unavailable",
+};
 
 /** Remembers for the log that nothing was carried out, because of who sent it. */
 export function noteRefusal(request: FastifyRequest, [first]: readonly Outcome[]): void {
@@ -113,9 +128,4 @@ export function shownBatchItem(productId: string, outcome: Outcome): object {
 export function shownAdministration(productId: string, { refusal, detail, version, lastUpdated }: Outcome): object {
   if (refusal !== "") return { productId, success: false, errorType: refusal, errorMessage: detail };
   return { productId, success: true, newVersion: version, lastUpdated: timeText(lastUpdated) };
-}
-
-/** RFC 3339 with its zone. */
-export function timeText(time: number): string {
-  return new Date(time).toISOString();
 }

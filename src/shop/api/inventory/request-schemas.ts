@@ -1,6 +1,7 @@
 import { type Static, type TSchema, Type } from "typebox";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
+import { described } from "../orders/field-schemas.js";
 
 /**
  * What callers send. An absent field is empty or 0. Unknown ones are passed over, unless they were meant to be one of these. A product
@@ -13,10 +14,6 @@ const NAME_LENGTH_MAX = 1000;
 
 /** What else is read of a product, besides its id and version. */
 const RECORD = ["name", "available", "price", "setAside", "lastUpdated"];
-
-function described<Schema extends TSchema>(schema: Schema, description: string): Schema {
-  return Object.assign(schema, { description });
-}
 
 const id = () => described(Type.String({ maxLength: ID_LENGTH_MAX }), `at most ${ID_LENGTH_MAX} characters`);
 const whole = () =>

@@ -1,28 +1,25 @@
-import type { FastifyReply, FastifyRequest } from "fastify";
-import type { Logger } from "pino";
+import type { FastifyReply } from "fastify";
 import { type Door, describe, openTo } from "../../../api/port-app.js";
 import { collectMethods } from "../../../api/rest/allowed-methods.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
-import { InvariantViolation } from "../../../assert.js";
+import type { Problem } from "../../../api/wire/problem.js";
+import { timeText } from "../orders/field-schemas.js";
+import { answerErrors, type Reporting } from "../wire/errors.js";
 import { type KnownCallers, recognise } from "./access.js";
-import { type CallFault, faultOf } from "./fault.js";
 import { plainApp, refuseOtherMethods } from "./plain-app.js";
-import { sendJson, timeText } from "./replies.js";
+import { sendJson, shownProblem } from "./replies.js";
 import { storePage } from "./store-page.js";
 import type { StorePort } from "./store-port.js";
-import { StoreFault, storeRoutes } from "./store-routes.js";
+import { storeRoutes } from "./store-routes.js";
 
-export interface StoreEdgeOptions extends Door, KnownCallers {
+export interface StoreEdgeOptions extends Door, Reporting, KnownCallers {
   readonly store: StorePort;
   /** Whose pages may change something, besides the store's own; default: nobody's. */
   readonly allowedOrigins?: readonly string[];
   readonly version: string;
-  readonly logger: Pick<Logger, "error" | "info">;
   /** With the store's page, whose calls are below /api. */
   readonly hasPage: boolean;
-  /** Ends the process: an invariant did not hold while a request was answered. */
-  readonly crash: (violation: InvariantViolation) => void;
 }
 
 const DRAIN_MS = 5000;
@@ -34,7 +31,7 @@ const PAGE_KEY = "demo";
 export async function buildStoreApp(options: StoreEdgeOptions): Promise<RestApp> {
   const { store, version, hasPage } = options;
   const app = plainApp(options.logger);
-  answerFaults(app, options);
+  answerErrors(app, options, sendError);
   openTo(app, options, DRAIN_MS);
   refuseForeignPages(app, namedPages(options.allowedOrigins ?? []));
   if (hasPage) storePage(app);
@@ -78,16 +75,7 @@ function admit(api: RestApp, options: StoreEdgeOptions, otherwise: string | unde
   });
 }
 
-function answerFaults(app: RestApp, { logger, crash }: StoreEdgeOptions): void {
-  app.setErrorHandler((error, _request: FastifyRequest, reply: FastifyReply) => {
-    if (error instanceof InvariantViolation) crash(error);
-    if (error instanceof StoreFault) {
-      const { status, code, message, details } = error;
-      return sendJson(reply, status, { error: { code, message, ...(details === undefined ? {} : { details }) } });
-    }
-    const { status, code, message, details }: CallFault = faultOf(error, "invalid_request");
-    if (status === 401) return sendJson(reply, 401, { error: message });
-    if (status === 500) logger.error({ err: error }, "a call of a store failed");
-    return sendJson(reply, status, { error: { code, message, ...(details.length === 0 ? {} : { details }) } });
-  });
+function sendError(reply: FastifyReply, problem: Problem): FastifyReply {
+  const { status, error } = shownProblem(problem, "invalid_request");
+  return sendJson(reply, status, { error: status === 401 ? error.message : error });
 }

@@ -1,27 +1,16 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { OperatingFailure } from "../../../failure.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
+import { timeText } from "../orders/field-schemas.js";
 import { ANSWERS } from "./answer-schemas.js";
 import { NOT_UPDATED, refuseBesideList, refuseList, refuseLostChanges } from "./lost-changes.js";
 import { pageOf } from "./product-routes.js";
-import { sendJson, sendResults, shownProduct, timeText } from "./replies.js";
+import { sendJson, sendResults, shownProduct } from "./replies.js";
 import { type ChangeBody, pageQuery, updateBody } from "./request-schemas.js";
 import type { StorePort, StoreStanding } from "./store-port.js";
-
-/** Ends a call of a store with the error body that is its own. */
-export class StoreFault extends Error {
-  override readonly name = "StoreFault";
-  constructor(
-    readonly status: number,
-    readonly code: string,
-    message: string,
-    readonly details?: object,
-  ) {
-    super(message);
-  }
-}
 
 /** Statuses by errorType; all others are 500. */
 const STATUSES: ReadonlyMap<string, number> = new Map([
@@ -79,7 +68,8 @@ function readingRoutes(app: RestApp, store: StorePort): void {
     async ({ params: { productId } }, reply) => {
       const product = store.product(productId);
       if (product === undefined) {
-        throw new StoreFault(404, "product_not_found", `product not found: ${productId}`, { productId });
+        const older = { code: "product_not_found", details: { productId } };
+        throw new Problem("NOT_FOUND", `product not found: ${productId}`, { older });
       }
       tellAge(reply, store);
       return sendJson(reply, 200, shownProduct(product));
@@ -122,7 +112,8 @@ function updatingRoutes(app: RestApp, store: StorePort): void {
       const outcomes = await update(updates, request).catch((error: unknown) => {
         if (!(error instanceof OperatingFailure)) throw error;
         const details = { storeId, updateCount: updates.length, error: error.message };
-        throw new StoreFault(500, "batch_update_failed", "nothing was changed", details);
+        const older = { status: 500, code: "batch_update_failed", details };
+        throw new Problem(error.code, "nothing was changed", { older });
       });
       const successCount = outcomes.filter(({ refusal }) => refusal === "").length;
       return sendResults(reply, {
@@ -171,7 +162,7 @@ function standingRoutes(app: RestApp, store: StorePort): void {
       if (await store.refresh()) {
         return sendJson(reply, 200, { message: "the store is up to date", status: shownStanding(store.standing()) });
       }
-      throw new StoreFault(500, "sync_failed", CUT_OFF);
+      throw new Problem("NOT_EXECUTED", CUT_OFF, { older: { status: 500, code: "sync_failed" } });
     },
   );
   app.get("/cache/stats", { schema: { summary: "What the store keeps" } }, async (_request, reply) => {

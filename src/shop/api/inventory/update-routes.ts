@@ -1,10 +1,10 @@
 import type { FastifyReply } from "fastify";
 import type { RestApp } from "../../../api/rest/edge.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
+import { stockAuthorOf } from "../orders/route-options.js";
 import { ANSWERS } from "./answer-schemas.js";
-import { undecided } from "./fault.js";
 import { NOT_UPDATED, refuseBesideList, refuseLostChanges } from "./lost-changes.js";
-import type { StockPort } from "./port.js";
+import { type StockPort, undecided } from "./port.js";
 import { noteRefusal, sendJson, sendResults, shownBatchItem, shownUpdate } from "./replies.js";
 import { type ChangeBody, type UpdateBody, updateBody } from "./request-schemas.js";
 
@@ -23,7 +23,7 @@ export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: num
       },
     },
     async (request, reply) => {
-      const { body, principal, id: requestId, keyId } = request;
+      const { body, keyId } = request;
       const { updates = [], storeId = "", numberSequence = "" } = body;
       const batch = updates.length > 0;
       const items = batch ? updates : [body];
@@ -31,7 +31,7 @@ export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: num
       await refuseLostChanges(items, NOT_UPDATED, (productId) => stock.product(productId));
       const changes = items.map(changeOf);
       const value = { changes, keyRetentionMs };
-      const command = { author: { principal, storeId, requestId, keyId }, body: { $case: "update", value } } as const;
+      const command = { author: stockAuthorOf(request, storeId), body: { $case: "update", value } } as const;
       const outcomes = await stock
         .change(command, batch || numberSequence === "" ? undefined : numberSequence, undefined, keyId)
         .catch((error: unknown) => changes.map(() => undecided(error)));

@@ -1,5 +1,4 @@
 import { randomUUID } from "node:crypto";
-import type { Logger } from "pino";
 import type { ApiKeys } from "../../../access/api-keys.js";
 import type { OwnTokens } from "../../../access/own-tokens.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
@@ -9,11 +8,11 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { letMonitors } from "../../../api/rest/monitoring-access.js";
 import { refuseLostHeaders } from "../../../api/rest/request-validator.js";
 import { addressOf } from "../../../api/wire/callers.js";
-import type { InvariantViolation } from "../../../assert.js";
+import { Problem } from "../../../api/wire/problem.js";
+import { logRefusals, type Reporting } from "../wire/errors.js";
 import { auditRoutes } from "./audit-routes.js";
-import { speakEnvelopes } from "./checked-answers.js";
 import { PLAIN, WITH_TOKENS } from "./dialects.js";
-import { CallFault } from "./envelope.js";
+import { speakEnvelopes } from "./envelope.js";
 import { orderRoutes } from "./order-routes.js";
 import type { OrdersPort } from "./port.js";
 import { countCalls } from "./service-metrics.js";
@@ -25,7 +24,7 @@ import { userRoutes } from "./user-routes.js";
 
 export type ServiceName = "user-service" | "order-service" | "audit-log-service";
 
-export interface ServiceOptions extends Door {
+export interface ServiceOptions extends Door, Reporting {
   /** Which of the old services answers at this port. */
   readonly service: ServiceName;
   readonly orders: OrdersPort;
@@ -42,9 +41,6 @@ export interface ServiceOptions extends Door {
   /** Who may read metrics; undefined: everybody. */
   readonly monitors?: ApiKeys | undefined;
   readonly version: string;
-  readonly logger: Pick<Logger, "error" | "info">;
-  /** Ends the process: an invariant did not hold while a request was answered. */
-  readonly crash: (violation: InvariantViolation) => void;
 }
 
 const SILENCE_MS = 60_000;
@@ -74,7 +70,7 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   speakEnvelopes(app, options);
   openTo(app, options, DRAIN_MS);
   admit(app, options);
-  tellRefused(app, options);
+  logRefusals(app, options, (_request, { code }) => ({ role: "drawer", code }));
   askForUsers(app, options);
   const metrics = countCalls(app, service.replaceAll("-", "_"), options.directory);
   await describe(app, { title: TITLES[service], version: options.version, hasKeys: false });
@@ -116,24 +112,12 @@ const TITLES: Readonly<Record<ServiceName, string>> = {
   "audit-log-service": "Folio: changes of users and orders",
 };
 
-function tellRefused(app: RestApp, { refusals, proxies }: ServiceOptions): void {
-  app.addHook("onResponse", (request, reply, done) => {
-    const { problem } = request;
-    const caller = addressOf(request, proxies);
-    if (problem !== undefined) {
-      const { code, message: detail, principal } = problem;
-      refusals?.answered(request, { status: reply.statusCode, role: "drawer", caller, code, detail, principal });
-    }
-    done();
-  });
-}
-
 /** Every answer has these headers, refusals too. */
 function admit(app: RestApp, { limit, proxies }: ServiceOptions): void {
   app.addHook("onRequest", async (request, reply) => {
     reply.headers(CORS).header("x-request-id", request.id);
     if (limit?.take(addressOf(request, proxies)) === false) {
-      throw new CallFault("RATE_LIMIT_EXCEEDED", "too many requests: try again later");
+      throw new Problem("RATE_LIMIT_EXCEEDED", "too many requests: try again later");
     }
     if (request.method === "OPTIONS") return reply.code(204).send();
     return undefined;

@@ -1,9 +1,10 @@
 import { Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { AuditEntry } from "../../domain/orders/audit.js";
 import { ANSWERS } from "./answer-schemas.js";
-import { CallFault, sendData } from "./envelope.js";
+import { sendData } from "./envelope.js";
 import { described, idParams, timeText } from "./field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "./paging.js";
 import type { OrdersPort } from "./port.js";
@@ -50,7 +51,7 @@ export function auditRoutes(app: RestApp, orders: OrdersPort): void {
   const one = route("getAuditLog", "One change of a user or an order", { params: idParams }, ANSWERS.audit);
   app.get("/audit-logs/:id", one, async ({ params: { id } }, reply) => {
     const entry = await orders.auditEntry(Number(id));
-    if (entry === undefined) throw new CallFault("NOT_FOUND", `there is no audit log ${id}`);
+    if (entry === undefined) throw new Problem("NOT_FOUND", `there is no audit log ${id}`);
     return sendData(reply, 200, shownEntry(entry));
   });
 }

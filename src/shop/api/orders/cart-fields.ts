@@ -23,7 +23,7 @@ const line = withStrays(
   { instead: { price: "unit_price", tax: "tax_rate" }, sentBack: ["line", "name", "amount"] },
 );
 
-/** An order of several products at prices that are checked. Its first field tells it from the older one (checked-answers.ts). */
+/** An order of several products at prices that are checked. Its first field tells it from the older one (envelope.ts). */
 export const newCart = () =>
   Type.Object(
     {

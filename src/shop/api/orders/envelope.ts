@@ -1,55 +1,46 @@
 import type { FastifyReply } from "fastify";
-import type { Outcome } from "../../domain/orders/outcome.js";
+import type { TSchema } from "typebox";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { strayValidator } from "../../../api/rest/request-validator.js";
+import { type FieldError, Problem } from "../../../api/wire/problem.js";
+import { strayLog } from "../../../api/wire/stray-fields.js";
+import { answerErrors, isUnavailable, type ProblemWriter, type Reporting } from "../wire/errors.js";
+import { kindsOf } from "./field-schemas.js";
 
-const STATUS_OF = {
-  NOT_FOUND: 404,
-  BAD_REQUEST: 400,
-  VALIDATION_ERROR: 400,
-  UNAUTHORIZED: 401,
-  FORBIDDEN: 403,
-  CONFLICT: 409,
-  PRECONDITION_FAILED: 412,
-  RATE_LIMIT_EXCEEDED: 429,
-  SERVICE_UNAVAILABLE: 503,
-  INTERNAL_ERROR: 500,
-} as const;
+/** The routes of this scope check, answer and refuse as the older services for users and orders did. */
+export function speakEnvelopes(app: RestApp, reporting: Reporting): void {
+  const compile = strayValidator(strayLog(reporting.logger), inOneSentence);
+  app.setValidatorCompiler<TSchema>((route) => {
+    const kinds = kindsOf(route.schema);
+    if (kinds === undefined) return compile(route);
+    const [special, usual] = kinds;
+    const [checkSpecial, checkUsual] = [compile({ ...route, schema: special }), compile({ ...route, schema: usual })];
+    const [field = ""] = Object.keys(special.properties);
+    // A null is as good as nothing.
+    const isSpecial = (value: unknown) => (Object(value)[field] ?? undefined) !== undefined;
+    return (value: unknown) => (isSpecial(value) ? checkSpecial : checkUsual)(value);
+  });
+  // Answers have their fields in the order in which they are written down.
+  app.setSerializerCompiler(() => (answer) => JSON.stringify(answer));
+  answerErrors(app, reporting, sendError);
+}
 
-export type FaultCode = keyof typeof STATUS_OF;
-
-/** A call that is answered with an error. */
-export class CallFault extends Error {
-  override readonly name = "CallFault";
-  readonly code: FaultCode;
-
-  /** @param message for the caller */
-  constructor(code: FaultCode, message: string) {
-    super(message);
-    this.code = code;
-  }
+/** An envelope has no list of errors. */
+function inOneSentence(invalid: readonly FieldError[], strays: readonly FieldError[]): Problem {
+  const expectations = invalid.map(({ field, expected }) => `${field}: expected ${expected}`);
+  return new Problem("VALIDATION_ERROR", [...expectations, ...strays.map(({ message }) => message)].join("; "));
 }
 
 export function sendData(reply: FastifyReply, status: number, data: unknown, meta?: object): FastifyReply {
-  return reply.code(status).send({ success: true, data, ...(meta === undefined ? {} : { meta }) });
+  return reply.code(status).send({ success: true, data, meta });
 }
 
-export function sendFault(reply: FastifyReply, { code, message }: CallFault): FastifyReply {
-  return reply.code(STATUS_OF[code]).send({ success: false, error: { code, message } });
-}
-
-const CODE_OF: Readonly<Record<string, FaultCode>> = {
-  forbidden: "FORBIDDEN",
-  unauthorized: "UNAUTHORIZED",
-  not_found: "NOT_FOUND",
-  conflict: "CONFLICT",
-  bad_request: "BAD_REQUEST",
-  invalid: "VALIDATION_ERROR",
-  changed_meanwhile: "CONFLICT",
-  outdated: "PRECONDITION_FAILED",
+const sendError: ProblemWriter = (reply, problem, origin) => {
+  const { message } = problem;
+  const send = (status: number, code: string) => reply.code(status).send({ success: false, error: { code, message } });
+  if (origin === "parser") return send(400, "BAD_REQUEST");
+  if (isUnavailable(problem)) return send(503, "SERVICE_UNAVAILABLE");
+  if (problem.code === "UNAUTHENTICATED") return send(401, "UNAUTHORIZED");
+  if (problem.code === "IDEMPOTENCY_MISMATCH") return send(409, "CONFLICT");
+  return send(problem.status, problem.older.code ?? problem.code);
 };
-
-/** @returns what the command made or changed @throws CallFault if it was refused */
-export function accepted(outcome: Outcome): Outcome {
-  const { refusal, detail } = outcome;
-  if (refusal === "") return outcome;
-  throw new CallFault(CODE_OF[refusal] ?? "BAD_REQUEST", detail);
-}

@@ -1,7 +1,7 @@
 import type { FastifyRequest } from "fastify";
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
 import { idempotencyKeyOf, KEY_HEADER } from "../../../api/wire/callers.js";
-import { CallFault } from "./envelope.js";
+import { Problem } from "../../../api/wire/problem.js";
 
 /** @param description what is expected; ends the sentence of a refusal */
 export function described<Schema extends TSchema>(schema: Schema, description: string): Schema {
@@ -72,10 +72,10 @@ export const keyFields = {
   }),
 };
 
-/** @throws Problem, CallFault */
+/** @throws Problem */
 export function keyOf(request: FastifyRequest<{ Body: { readonly idempotency_key?: string } }>): string | undefined {
   const { idempotency_key: written } = request.body;
   const sent = idempotencyKeyOf(request);
   if (written === undefined || sent === undefined || written === sent) return sent ?? written;
-  throw new CallFault("VALIDATION_ERROR", `idempotency_key: expected what the header ${KEY_HEADER} has, or nothing`);
+  throw new Problem("VALIDATION_ERROR", `idempotency_key: expected what the header ${KEY_HEADER} has, or nothing`);
 }

@@ -3,19 +3,20 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { accepts } from "../../../api/rest/event-stream.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { reasonField } from "../../../api/wire/request-fields.js";
 import { closed } from "../../../api/wire/request-schemas.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import type { Order } from "../../domain/orders/state.js";
+import { accepted } from "../wire/errors.js";
 import { documentAnswers } from "./answer-schemas.js";
-import { accepted, CallFault, sendData } from "./envelope.js";
+import { sendData } from "./envelope.js";
 import { counted, described, idParams, keyFields, keyOf, wholeText } from "./field-schemas.js";
 import { creditDocument, invoiceDocument, type ShownDocument } from "./invoice.js";
 import { documentPage } from "./invoice-page.js";
 import type { OrdersPort } from "./port.js";
-import { routesOf } from "./route-options.js";
+import { authorOf, routesOf } from "./route-options.js";
 import type { Found } from "./user-directory.js";
-import { authorOf } from "./user-routes.js";
 
 const noteParams = Type.Object({ ...idParams.properties, note: wholeText("a whole number from 1 on") });
 const credited = Type.Object({ line: counted(), quantity: counted() }, closed);
@@ -42,9 +43,8 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
   /** Also of an order that was deleted: its invoice was sent. */
   const invoiced = async (id: number) => {
     const order = await orders.placedOrder(id);
-    if (order === undefined) throw new CallFault("NOT_FOUND", `there is no order ${id}`);
-    if (order.invoiceNumber === "")
-      throw new CallFault("NOT_FOUND", `order ${id} has no invoice before it is confirmed`);
+    if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
+    if (order.invoiceNumber === "") throw new Problem("NOT_FOUND", `order ${id} has no invoice before it is confirmed`);
     return { order, customer: await customerOf(order) };
   };
   const customerOf = async ({ customer, userId }: Order): Promise<ShownDocument["customer"]> => {
@@ -72,7 +72,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     const { id, note: place } = request.params;
     const { order, customer } = await invoiced(Number(id));
     const note = order.creditNotes[Number(place) - 1];
-    if (note === undefined) throw new CallFault("NOT_FOUND", `order ${id} has no credit note ${place}`);
+    if (note === undefined) throw new Problem("NOT_FOUND", `order ${id} has no credit note ${place}`);
     return sendDocument(request, reply, creditDocument(order, note, customer));
   });
   const crediting = route(

@@ -4,16 +4,16 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { requireWanted } from "../../../api/wire/conditions.js";
 import { reasonField } from "../../../api/wire/request-fields.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
+import { accepted } from "../wire/errors.js";
 import { ANSWERS, orderAnswers } from "./answer-schemas.js";
 import type { Dialect } from "./dialects.js";
-import { accepted, sendData } from "./envelope.js";
+import { sendData } from "./envelope.js";
 import { idParams, own } from "./field-schemas.js";
 import type { OrdersPort } from "./port.js";
-import { routesOf } from "./route-options.js";
+import { authorOf, routesOf } from "./route-options.js";
 import { requireSentBack } from "./sent-back.js";
 import { existingOrder, sendOrder } from "./shown-order.js";
 import { SENT_BACK, strayRules } from "./stray-rules.js";
-import { authorOf } from "./user-routes.js";
 import { seenVersion, versionHeaders } from "./versions.js";
 
 /** What becomes of an order that there is. */

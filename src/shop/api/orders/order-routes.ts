@@ -3,23 +3,23 @@ import { Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { timeOf } from "../../../api/wire/audit-filter.js";
 import { requireWanted } from "../../../api/wire/conditions.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { instantField } from "../../../api/wire/request-fields.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
+import { accepted, badRequest } from "../wire/errors.js";
 import { orderAnswers } from "./answer-schemas.js";
 import { askedCart, newCart, productId } from "./cart-fields.js";
 import type { Dialect } from "./dialects.js";
-import { accepted, CallFault } from "./envelope.js";
 import { counted, described, eitherBody, idParams, keyFields, keyOf, own, wholeText } from "./field-schemas.js";
 import { invoiceRoutes } from "./invoice-routes.js";
 import { orderChangeRoutes } from "./order-change-routes.js";
 import { cursorQuery, sendCursorPage, windowOf } from "./paging.js";
 import type { OrdersPort } from "./port.js";
-import { routesOf } from "./route-options.js";
+import { authorOf, routesOf } from "./route-options.js";
 import { requireStart } from "./sent-back.js";
 import { existingOrder, sendOrder } from "./shown-order.js";
 import { strayRules } from "./stray-rules.js";
 import type { Found, UserDirectory } from "./user-directory.js";
-import { authorOf } from "./user-routes.js";
 import { versionHeaders } from "./versions.js";
 
 const newOrder = () =>
@@ -124,9 +124,9 @@ function read(text: string | undefined, of: (text: string) => number): number | 
   return text === undefined ? undefined : of(text);
 }
 
-/** @throws CallFault */
+/** @throws Problem */
 function requireActive(found: Found, id: number): Found {
-  if (found.kind === "unknown") throw new CallFault("NOT_FOUND", `there is no user ${id}`);
-  if (found.kind === "known" && !found.user.active) throw new CallFault("BAD_REQUEST", `user ${id} is not active`);
+  if (found.kind === "unknown") throw new Problem("NOT_FOUND", `there is no user ${id}`);
+  if (found.kind === "known" && !found.user.active) throw badRequest(`user ${id} is not active`);
   return found;
 }

@@ -1,7 +1,8 @@
 import type { FastifyReply } from "fastify";
 import { type TProperties, Type } from "typebox";
+import { Problem } from "../../../api/wire/problem.js";
 import type { Page, Window } from "../../domain/orders/pages.js";
-import { CallFault, sendData } from "./envelope.js";
+import { sendData } from "./envelope.js";
 import { described, wholeText } from "./field-schemas.js";
 
 const PAGE_SIZE = 10;
@@ -39,12 +40,12 @@ function sizeOf({ page_size: size }: Asked): number {
   return Number(size ?? 0) || PAGE_SIZE;
 }
 
-/** @throws CallFault */
+/** @throws Problem */
 export function windowOf(asked: Asked): Window {
   const { page, cursor } = asked;
   const limit = sizeOf(asked);
   if (cursor === undefined) return { offset: ((Number(page ?? 0) || 1) - 1) * limit, limit };
-  if (page !== undefined) throw new CallFault("VALIDATION_ERROR", "page: expected nothing, where cursor is given");
+  if (page !== undefined) throw new Problem("VALIDATION_ERROR", "page: expected nothing, where cursor is given");
   const [word, id] = cursor.split("-");
   return { offset: 0, limit, beside: { id: Number(id), direction: word === OLDER ? "older" : "newer" } };
 }

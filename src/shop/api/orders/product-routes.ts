@@ -1,13 +1,15 @@
-import type { FastifyRequest } from "fastify";
 import { type Static, type TSchema, Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { Product } from "../../domain/inventory/state.js";
 import type { StockPort } from "../inventory/port.js";
+import { accepted } from "../wire/errors.js";
 import { ANSWERS } from "./answer-schemas.js";
-import { CallFault, sendData } from "./envelope.js";
+import { sendData } from "./envelope.js";
 import { described, timeText } from "./field-schemas.js";
 import { pageQuery, sendPage, windowOf } from "./paging.js";
+import { stockAuthorOf } from "./route-options.js";
 import { PAGES } from "./stray-rules.js";
 
 const ID_LENGTH_MAX = 200;
@@ -85,7 +87,7 @@ export function productRoutes(app: RestApp, stock: StockPort): void {
     },
     async ({ params: { product_id: id } }, reply) => {
       const product = await stock.product(id);
-      if (product === undefined) throw new CallFault("NOT_FOUND", `there is no product ${id}`);
+      if (product === undefined) throw new Problem("NOT_FOUND", `there is no product ${id}`);
       return sendData(reply, 200, shownProduct(product));
     },
   );
@@ -102,19 +104,14 @@ export function productRoutes(app: RestApp, stock: StockPort): void {
       const { body } = request;
       const products = [{ ...changeOf(body), ...asNew(body) }];
       const [outcome] = await stock.change({
-        author: authorOf(request),
+        author: stockAuthorOf(request),
         body: { $case: "create", value: { products } },
       });
-      if (outcome?.refusal === "unauthenticated") throw new CallFault("UNAUTHORIZED", outcome.detail);
-      if (outcome !== undefined && outcome.refusal !== "") throw new CallFault("CONFLICT", outcome.detail);
+      accepted(outcome);
       const { product_id: id, name, available, price } = body;
       return sendData(reply, 201, { product_id: id, name, available, price });
     },
   );
-}
-
-export function authorOf({ principal, id: requestId, keyId }: FastifyRequest) {
-  return { principal, requestId, storeId: "", keyId };
 }
 
 type SentProduct = Pick<Static<typeof newProduct>, "product_id"> &

@@ -1,10 +1,11 @@
 import type { FastifyPluginAsync } from "fastify";
 import type { RestApp } from "../../../api/rest/edge.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { stockRoutes } from "../inventory/stock-routes.js";
+import type { Reporting } from "../wire/errors.js";
 import { auditRoutes } from "./audit-routes.js";
-import { type Reporting, speakEnvelopes } from "./checked-answers.js";
 import { PLAIN } from "./dialects.js";
-import { CallFault } from "./envelope.js";
+import { speakEnvelopes } from "./envelope.js";
 import { orderRoutes } from "./order-routes.js";
 import type { OrdersAtRest } from "./port.js";
 import { askForUsers, releaseHeld } from "./user-checks.js";
@@ -22,7 +23,7 @@ export const ordersScope: FastifyPluginAsync<OrdersAtRest & Reporting> = async (
     const isJudged = method === "POST" && routeOptions.url?.endsWith("/orders") === true && holdSeconds === undefined;
     if (!isHeld || method === "GET" || isJudged) return;
     const why = `the key of ${principal} is held to sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;
-    throw new CallFault("FORBIDDEN", why);
+    throw new Problem("FORBIDDEN", why);
   });
   // Keys say who may call here, so nobody logs in.
   // Users of another service have ids of its own: nobody is to be mistaken for one of them.

@@ -1,3 +1,4 @@
+import type { FastifyRequest } from "fastify";
 import type { TSchema } from "typebox";
 import type { Role } from "../../../access/roles.js";
 
@@ -13,4 +14,13 @@ export function routesOf(tag: "users" | "orders" | "audit") {
     const config = { access, isForHeld: true } as const;
     return { config, schema: { operationId, summary, tags: [tag], ...schema, response } };
   };
+}
+
+/** Only the node's own REST port knows who calls. */
+export function authorOf({ id, principal = "", keyId }: FastifyRequest) {
+  return { principal, requestId: id, keyId };
+}
+
+export function stockAuthorOf(request: FastifyRequest, storeId = "") {
+  return { ...authorOf(request), storeId };
 }

@@ -1,5 +1,5 @@
+import { Problem } from "../../../api/wire/problem.js";
 import { lostChanges } from "../../../api/wire/stray-fields.js";
-import { CallFault } from "./envelope.js";
 
 /**
  * Callers read a record, change one field, and send back all of it. What comes as it was read passes; a change that the call would lose
@@ -7,12 +7,12 @@ import { CallFault } from "./envelope.js";
  */
 const CHANGES_BY_ITSELF: readonly string[] = ["updated_at", "updated_by", "user"];
 
-/** @throws CallFault VALIDATION_ERROR */
+/** @throws Problem VALIDATION_ERROR */
 export function requireSentBack(given: object, stored: object, sentBack: readonly string[]): void {
   const fields = sentBack.filter((field) => field in stored && !CHANGES_BY_ITSELF.includes(field));
   const [first, ...others] = lostChanges(comparable(given), comparable(stored), fields);
   if (first === undefined) return;
-  throw new CallFault("VALIDATION_ERROR", [first, ...others].map(({ message }) => message).join("; "));
+  throw new Problem("VALIDATION_ERROR", [first, ...others].map(({ message }) => message).join("; "));
 }
 
 /** Programs write an instant in their own way: with or without fractions of a second, in UTC or not. */
@@ -28,7 +28,7 @@ const NOTHING: readonly unknown[] = [undefined, null, 0, ""];
 /**
  * A new record begins with some values, whatever its caller sends.
  * @param start by field; undefined: this call chooses it
- * @throws CallFault VALIDATION_ERROR
+ * @throws Problem VALIDATION_ERROR
  */
 export function requireStart(given: object, start: Readonly<Record<string, unknown>>): void {
   const sent: Readonly<Record<string, unknown>> = { ...given };
@@ -37,5 +37,5 @@ export function requireStart(given: object, start: Readonly<Record<string, unkno
   );
   if (lost.length === 0) return;
   const words = lost.map(([field, first]) => `${field}: expected ${first === undefined ? "" : `${first}, or `}nothing`);
-  throw new CallFault("VALIDATION_ERROR", words.join("; "));
+  throw new Problem("VALIDATION_ERROR", words.join("; "));
 }

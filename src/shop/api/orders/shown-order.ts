@@ -1,8 +1,9 @@
 import type { FastifyReply } from "fastify";
 import { versionTag } from "../../../api/wire/conditions.js";
+import { Problem } from "../../../api/wire/problem.js";
 import type { Order } from "../../domain/orders/state.js";
 import type { Dialect } from "./dialects.js";
-import { CallFault, sendData } from "./envelope.js";
+import { sendData } from "./envelope.js";
 import type { OrdersPort } from "./port.js";
 import type { Found } from "./user-directory.js";
 
@@ -20,9 +21,9 @@ export function sendOrder(reply: FastifyReply, status: number, { order, dialect,
   return sendData(reply.header("etag", versionTag(order.revision)), status, { ...dialect.order(order), ...user });
 }
 
-/** @throws CallFault */
+/** @throws Problem */
 export async function existingOrder(orders: OrdersPort, id: number): Promise<Order> {
   const order = await orders.order(id);
-  if (order === undefined) throw new CallFault("NOT_FOUND", `there is no order ${id}`);
+  if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
   return order;
 }

@@ -2,8 +2,9 @@ import { Type } from "typebox";
 import type { OwnTokens } from "../../../access/own-tokens.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import type { RestApp } from "../../../api/rest/edge.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { ANSWERS } from "./answer-schemas.js";
-import { CallFault, sendData } from "./envelope.js";
+import { sendData } from "./envelope.js";
 import { described, timeText } from "./field-schemas.js";
 
 /** Who may make which call, by the roles of his token. */
@@ -58,8 +59,8 @@ export function loginRoute(app: RestApp, tokens: OwnTokens): void {
         const data = { access_token: token, token_type: "Bearer", expires_at: timeText(expiresAt), roles: granted };
         return sendData(reply.header("cache-control", "no-store"), 200, data);
       }
-      if (outcome.refusal === "role") throw new CallFault("FORBIDDEN", `nobody has the role ${outcome.role} here`);
-      throw new CallFault("UNAUTHORIZED", "client_id or client_secret is wrong");
+      if (outcome.refusal === "role") throw new Problem("FORBIDDEN", `nobody has the role ${outcome.role} here`);
+      throw new Problem("UNAUTHENTICATED", "client_id or client_secret is wrong");
     },
   );
 }
@@ -76,7 +77,7 @@ export function requireTokens(app: RestApp, tokens: OwnTokens, callers: ClusterC
   });
   app.addHook("onRequest", async (request) => {
     const token = BEARER.exec(request.headers.authorization ?? "")?.[1];
-    if (token === undefined) throw new CallFault("UNAUTHORIZED", "this call needs Authorization: Bearer and a token");
+    if (token === undefined) throw new Problem("UNAUTHENTICATED", "this call needs Authorization: Bearer and a token");
     const bearer = await tokens.bearer(token);
     if ("fault" in bearer && bearer.hasEnded !== true) {
       const { authorization } = request.headers;
@@ -89,10 +90,10 @@ export function requireTokens(app: RestApp, tokens: OwnTokens, callers: ClusterC
         return;
       }
     }
-    if ("fault" in bearer) throw new CallFault("UNAUTHORIZED", `the token does not count: ${bearer.fault}`);
+    if ("fault" in bearer) throw new Problem("UNAUTHENTICATED", `the token does not count: ${bearer.fault}`);
     const needed = rolesOf(request.routeOptions.schema) ?? [];
     if (!bearer.roles.some((role) => needed.includes(role))) {
-      throw new CallFault("FORBIDDEN", `this call needs a token with the role ${needed.join(" or ")}`);
+      throw new Problem("FORBIDDEN", `this call needs a token with the role ${needed.join(" or ")}`);
     }
     request.principal = bearer.subject;
   });

@@ -1,19 +1,21 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { requireWanted, versionTag } from "../../../api/wire/conditions.js";
+import { Problem } from "../../../api/wire/problem.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
 import type { User } from "../../domain/orders/state.js";
 import { versionOf } from "../../domain/orders/users.js";
+import { accepted } from "../wire/errors.js";
 import { ANSWERS, userAnswers } from "./answer-schemas.js";
 import type { Dialect } from "./dialects.js";
-import { accepted, CallFault, sendData } from "./envelope.js";
+import { sendData } from "./envelope.js";
 import { described, idParams, own } from "./field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "./paging.js";
-import type { Author, OrdersPort } from "./port.js";
-import { routesOf } from "./route-options.js";
+import type { OrdersPort } from "./port.js";
+import { authorOf, routesOf } from "./route-options.js";
 import { requireSentBack, requireStart } from "./sent-back.js";
 import { SENT_BACK, strayRules } from "./stray-rules.js";
 import { seenVersion, versionHeaders } from "./versions.js";
@@ -36,7 +38,7 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
     sendData(reply.header("etag", versionTag(versionOf(user))), status, dialect.user(user));
   const existing = async (id: number): Promise<User> => {
     const user = await orders.user(id);
-    if (user === undefined) throw new CallFault("NOT_FOUND", `there is no user ${id}`);
+    if (user === undefined) throw new Problem("NOT_FOUND", `there is no user ${id}`);
     return user;
   };
   const versionMeant = (headers: IncomingHttpHeaders, id: number) =>
@@ -103,14 +105,9 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
   });
 }
 
-/** @throws CallFault if the command was refused */
+/** @throws Problem if the command was refused */
 function userOf(outcome: Outcome): User {
   const { user } = accepted(outcome);
   if (user === undefined) throw new Error("a command for a user ends with one");
   return user;
-}
-
-/** Only the node's own REST port knows who calls. */
-export function authorOf({ id, principal = "", keyId }: FastifyRequest): Author {
-  return { principal, requestId: id, keyId };
 }

@@ -1,0 +1,83 @@
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Logger } from "pino";
+import type { Door } from "../../../api/port-app.js";
+import type { RefusalLog, RefusedChange } from "../../../api/refusal-log.js";
+import type { RestApp } from "../../../api/rest/edge.js";
+import { problemOfFastify } from "../../../api/rest/problem-reply.js";
+import { addressOf } from "../../../api/wire/callers.js";
+import { Problem, type ProblemCode, problemOf } from "../../../api/wire/problem.js";
+import { InvariantViolation } from "../../../assert.js";
+
+export interface Reporting {
+  readonly logger: Pick<Logger, "error" | "info">;
+  /** Ends the process: an invariant did not hold while a request was answered. */
+  readonly crash: (violation: InvariantViolation) => void;
+}
+
+/** Sends a problem in one dialect. */
+export type ProblemWriter = (reply: FastifyReply, problem: Problem, origin: "parser" | "route") => FastifyReply;
+
+/** Every error of this scope becomes a `Problem`, and leaves through `write`. */
+export function answerErrors(app: RestApp, { logger, crash }: Reporting, write: ProblemWriter): void {
+  app.setErrorHandler((error, request, reply) => {
+    if (error instanceof InvariantViolation) crash(error);
+    const unreadable = problemOfFastify(error, request.routeOptions.bodyLimit);
+    const problem = unreadable ?? problemOf(error);
+    // For the logs and metrics of requests.
+    request.problem = problem;
+    if (problem.code === "INTERNAL_ERROR") logger.error({ err: error, request_id: request.id }, "request failed");
+    const retryAfterSeconds = problem.retryAfterSeconds ?? (isUnavailable(problem) ? 1 : undefined);
+    if (retryAfterSeconds !== undefined) reply.header("retry-after", String(retryAfterSeconds));
+    return write(reply, problem, unreadable === undefined ? "route" : "parser");
+  });
+}
+
+/** The older systems answer 503 whether or not the call may have been executed. */
+export function isUnavailable({ code }: Problem): boolean {
+  return code === "NOT_EXECUTED" || code === "OUTCOME_UNKNOWN";
+}
+
+/** Logs the changes that a caller was not allowed to make. */
+export function logRefusals(
+  app: RestApp,
+  { refusals, proxies }: Door & { readonly refusals?: RefusalLog | undefined },
+  describe: (request: FastifyRequest, problem: Problem) => Pick<RefusedChange, "role" | "code">,
+): void {
+  app.addHook("onResponse", (request, _reply, done) => {
+    if (request.problem !== undefined) {
+      const { status, message: detail, principal } = request.problem;
+      const caller = addressOf(request, proxies);
+      refusals?.answered(request, { status, detail, principal, caller, ...describe(request, request.problem) });
+    }
+    done();
+  });
+}
+
+/** A well-formed request that makes no sense: the older services for users and orders have a separate code for it. */
+export function badRequest(message: string): Problem {
+  return new Problem("VALIDATION_ERROR", message, { older: { code: "BAD_REQUEST" } });
+}
+
+/** By the refusals of both machines. All others are conflicts. */
+const CODES: Readonly<Record<string, ProblemCode>> = {
+  forbidden: "FORBIDDEN",
+  unauthorized: "UNAUTHENTICATED",
+  unauthenticated: "UNAUTHENTICATED",
+  not_found: "NOT_FOUND",
+  product_not_found: "NOT_FOUND",
+  invalid: "VALIDATION_ERROR",
+  invalid_request: "VALIDATION_ERROR",
+  invalid_idempotency_key: "IDEMPOTENCY_MISMATCH",
+  outdated: "PRECONDITION_FAILED",
+  version_conflict: "PRECONDITION_FAILED",
+};
+
+/** @returns what the command made or changed @throws Problem if it was refused */
+export function accepted<Outcome extends { readonly refusal: string; readonly detail: string }>(
+  outcome: Outcome | undefined,
+): Outcome {
+  if (outcome === undefined) throw new Error("a command has an outcome");
+  const { refusal, detail } = outcome;
+  if (refusal === "") return outcome;
+  throw refusal === "bad_request" ? badRequest(detail) : new Problem(CODES[refusal] ?? "CONFLICT", detail);
+}
