@@ -291,7 +291,7 @@ module.exports = {
       [
         "^src/shop/backend/",
         "^src/(sequence|shop/domain|machine|replica)/",
-        "^src/(shop/)?api/(port|wire/authors|orders/port|inventory/(port|store-port|fault))\\.ts$",
+        "^src/(shop/)?api/(port|wire/authors|(orders|inventory|store)/port)\\.ts$",
         "^src/storage/",
         "^src/generated/folio/",
         "^src/(assert|failure|replica-calls|system-ports)\\.ts$",

@@ -1,6 +1,6 @@
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { EventTickets } from "../../access/event-tickets.js";
-import { ordersScope } from "../../shop/api/orders/rest-scope.js";
+import { ordersScope } from "../../shop/api/rest-scope.js";
 import { PLAIN_CALLS } from "../calls.js";
 import { EDGE_COMMANDS } from "../commands.js";
 import { DrawActivity } from "../draw-activity.js";

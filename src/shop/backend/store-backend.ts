@@ -2,7 +2,7 @@ import type { Logger } from "pino";
 import { OperatingFailure } from "../../failure.js";
 import type { Clock } from "../../replica/ports.js";
 import type { ProductPage } from "../api/inventory/port.js";
-import type { SaleAuthor, StorePort, StoreStanding, StoreUpdate } from "../api/inventory/store-port.js";
+import type { SaleAuthor, StorePort, StoreStanding, StoreUpdate } from "../api/store/port.js";
 import { STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
 import {
   type KeyedRequest,

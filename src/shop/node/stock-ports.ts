@@ -10,7 +10,7 @@ import type { Replica } from "../../replica/replica.js";
 import { systemClock } from "../../system-ports.js";
 import type { NodeMetrics } from "../../telemetry/metrics.js";
 import { buildMetricsApp } from "../api/inventory/metrics-app.js";
-import { buildStoreApp } from "../api/inventory/store-app.js";
+import { buildStoreApp } from "../api/store/app.js";
 import { SalesJournal } from "../backend/sales-journal.js";
 import type { StockBackend } from "../backend/stock-backend.js";
 import { StoreBackend } from "../backend/store-backend.js";

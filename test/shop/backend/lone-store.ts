@@ -3,7 +3,7 @@ import type { RestApp } from "../../../src/api/rest/edge.js";
 import { NEWEST_LEVEL } from "../../../src/machine/levels.js";
 import type { ProposedCommand, Waiter } from "../../../src/replica/requests/proposals.js";
 import { StockAccess } from "../../../src/shop/api/inventory/access.js";
-import { buildStoreApp, type StoreEdgeOptions } from "../../../src/shop/api/inventory/store-app.js";
+import { buildStoreApp, type StoreEdgeOptions } from "../../../src/shop/api/store/app.js";
 import { SalesJournal } from "../../../src/shop/backend/sales-journal.js";
 import { StoreBackend } from "../../../src/shop/backend/store-backend.js";
 import { systemClock } from "../../../src/system-ports.js";

@@ -1,7 +1,7 @@
 import { type Static, type TObject, type TSchema, Type } from "typebox";
 import { fieldCheck } from "../../../api/wire/field-check.js";
 import { invalidFields, snakeCase } from "../../../api/wire/problem.js";
-import { described } from "../orders/field-schemas.js";
+import { described } from "../wire/field-schemas.js";
 
 /** What requests for stock may hold, by the names of the .proto file. */
 

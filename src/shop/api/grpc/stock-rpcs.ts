@@ -5,8 +5,8 @@ import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 import { offsetProblem, type StockPort } from "../inventory/port.js";
-import { timeText } from "../orders/field-schemas.js";
 import { accepted } from "../wire/errors.js";
+import { timeText } from "../wire/field-schemas.js";
 import {
   allotmentsRequest,
   batchRequest,

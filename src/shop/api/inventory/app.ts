@@ -6,7 +6,8 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
 import { addressOf } from "../../../api/wire/callers.js";
 import type { Problem } from "../../../api/wire/problem.js";
-import { speakEnvelopes } from "../orders/envelope.js";
+import { stockRoutes } from "../products/routes.js";
+import { speakEnvelopes } from "../wire/envelope.js";
 import { answerErrors, logRefusals, type Reporting } from "../wire/errors.js";
 import { type KnownCallers, recognise } from "./access.js";
 import { administrationRoutes, allotmentRoutes, limitRoutes } from "./administration-routes.js";
@@ -16,7 +17,6 @@ import type { StockPort } from "./port.js";
 import { productRoutes } from "./product-routes.js";
 import { sendJson, shownProblem } from "./replies.js";
 import type { StockMetrics } from "./stock-metrics.js";
-import { stockRoutes } from "./stock-routes.js";
 import { updateRoutes } from "./update-routes.js";
 
 export interface StockEdgeOptions extends Door, Reporting, KnownCallers {

@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
 import { Problem } from "../../../api/wire/problem.js";
-import { timeText } from "../orders/field-schemas.js";
+import { timeText } from "../wire/field-schemas.js";
 
 export interface CallLimitOptions {
   /** Whose calls are counted together. */

@@ -4,8 +4,8 @@ import { ownTurn } from "../../../api/long-work.js";
 import { Problem } from "../../../api/wire/problem.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
-import { timeText } from "../orders/field-schemas.js";
 import { isUnavailable } from "../wire/errors.js";
+import { timeText } from "../wire/field-schemas.js";
 
 export const JSON_TYPE = "application/json";
 

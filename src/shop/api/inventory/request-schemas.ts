@@ -1,7 +1,7 @@
 import { type Static, type TSchema, Type } from "typebox";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
-import { described } from "../orders/field-schemas.js";
+import { described } from "../wire/field-schemas.js";
 
 /**
  * What callers send. An absent field is empty or 0. Unknown ones are passed over, unless they were meant to be one of these. A product

@@ -1,7 +1,7 @@
 import type { FastifyReply } from "fastify";
 import type { RestApp } from "../../../api/rest/edge.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import { stockAuthorOf } from "../orders/route-options.js";
+import { stockAuthorOf } from "../wire/route-options.js";
 import { ANSWERS } from "./answer-schemas.js";
 import { NOT_UPDATED, refuseBesideList, refuseLostChanges } from "./lost-changes.js";
 import { type StockPort, undecided } from "./port.js";

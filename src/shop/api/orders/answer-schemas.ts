@@ -1,7 +1,7 @@
 import { type TSchema, Type } from "typebox";
 import { MOVEMENT_KINDS } from "../../domain/inventory/history.js";
+import { timeField } from "../wire/field-schemas.js";
 import type { Dialect } from "./dialects.js";
-import { timeField } from "./field-schemas.js";
 
 /** What callers get; for documentation. */
 

@@ -3,12 +3,12 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { Problem } from "../../../api/wire/problem.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { AuditEntry } from "../../domain/orders/audit.js";
+import { sendData } from "../wire/envelope.js";
+import { described, idParams, timeText } from "../wire/field-schemas.js";
+import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
+import { routesOf } from "../wire/route-options.js";
 import { ANSWERS } from "./answer-schemas.js";
-import { sendData } from "./envelope.js";
-import { described, idParams, timeText } from "./field-schemas.js";
-import { cursorQuery, sendCursorPage, windowOf } from "./paging.js";
 import type { OrdersPort } from "./port.js";
-import { routesOf } from "./route-options.js";
 import { PAGES } from "./stray-rules.js";
 
 const text = (most: number) =>

@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import { type AskedCart, LINES_MAX } from "../../domain/orders/cart.js";
-import { counted, described, keyFields } from "./field-schemas.js";
+import { counted, described, keyFields } from "../wire/field-schemas.js";
 
 /** Far more than anybody orders, and few enough that quantities of all lines are counted exactly. */
 const QUANTITY_MAX = 1_000_000_000;

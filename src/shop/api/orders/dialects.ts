@@ -1,7 +1,7 @@
 import { type TProperties, Type } from "typebox";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
 import type { Order, User } from "../../domain/orders/state.js";
-import { described, timeText } from "./field-schemas.js";
+import { described, timeText } from "../wire/field-schemas.js";
 import { shownLines } from "./invoice.js";
 import type { ShownUser } from "./user-directory.js";
 

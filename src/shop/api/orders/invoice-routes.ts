@@ -8,14 +8,14 @@ import { reasonField } from "../../../api/wire/request-fields.js";
 import { closed } from "../../../api/wire/request-schemas.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import type { Order } from "../../domain/orders/state.js";
+import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
+import { counted, described, idParams, keyFields, keyOf, wholeText } from "../wire/field-schemas.js";
+import { authorOf, routesOf } from "../wire/route-options.js";
 import { documentAnswers } from "./answer-schemas.js";
-import { sendData } from "./envelope.js";
-import { counted, described, idParams, keyFields, keyOf, wholeText } from "./field-schemas.js";
 import { creditDocument, invoiceDocument, type ShownDocument } from "./invoice.js";
 import { documentPage } from "./invoice-page.js";
 import type { OrdersPort } from "./port.js";
-import { authorOf, routesOf } from "./route-options.js";
 import type { Found } from "./user-directory.js";
 
 const noteParams = Type.Object({ ...idParams.properties, note: wholeText("a whole number from 1 on") });

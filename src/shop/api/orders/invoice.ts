@@ -9,7 +9,7 @@ import {
 } from "../../domain/orders/money.js";
 import { CANCELLED } from "../../domain/orders/orders.js";
 import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
-import { timeText } from "./field-schemas.js";
+import { timeText } from "../wire/field-schemas.js";
 
 type Pieces = readonly CreditedLine[];
 

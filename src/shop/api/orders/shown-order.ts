@@ -2,8 +2,8 @@ import type { FastifyReply } from "fastify";
 import { versionTag } from "../../../api/wire/conditions.js";
 import { Problem } from "../../../api/wire/problem.js";
 import type { Order } from "../../domain/orders/state.js";
+import { sendData } from "../wire/envelope.js";
 import type { Dialect } from "./dialects.js";
-import { sendData } from "./envelope.js";
 import type { OrdersPort } from "./port.js";
 import type { Found } from "./user-directory.js";
 

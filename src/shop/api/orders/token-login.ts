@@ -3,9 +3,9 @@ import type { OwnTokens } from "../../../access/own-tokens.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { Problem } from "../../../api/wire/problem.js";
+import { sendData } from "../wire/envelope.js";
+import { described, timeText } from "../wire/field-schemas.js";
 import { ANSWERS } from "./answer-schemas.js";
-import { sendData } from "./envelope.js";
-import { described, timeText } from "./field-schemas.js";
 
 /** Who may make which call, by the roles of his token. */
 const ROLES_OF: Readonly<Record<string, readonly string[]>> = {

@@ -278,7 +278,7 @@ t.test("keys of callers and of administrators are told apart", async (t) => {
   t.equal((await edge.call("GET", "/health", undefined, "")).text, '{"status":"healthy"}\n');
   const preset = new StockAccess({ clients: ["demo", "admin-x"], admins: [] });
   t.ok(preset.administrator("admin-x"));
-  t.throws(() => preset.administrator("demo"), { code: "forbidden" });
+  t.throws(() => preset.administrator("demo"), { code: "FORBIDDEN" });
 });
 
 t.test("what is no call is refused in plain words, or none", async (t) => {

@@ -4,7 +4,7 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { strayValidator } from "../../../api/rest/request-validator.js";
 import { type FieldError, Problem } from "../../../api/wire/problem.js";
 import { strayLog } from "../../../api/wire/stray-fields.js";
-import { answerErrors, isUnavailable, type ProblemWriter, type Reporting } from "../wire/errors.js";
+import { answerErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
 
 /** The routes of this scope check, answer and refuse as the older services for users and orders did. */

@@ -4,13 +4,13 @@ import { Problem } from "../../../api/wire/problem.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { Product } from "../../domain/inventory/state.js";
 import type { StockPort } from "../inventory/port.js";
+import { ANSWERS } from "../orders/answer-schemas.js";
+import { PAGES } from "../orders/stray-rules.js";
+import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { ANSWERS } from "./answer-schemas.js";
-import { sendData } from "./envelope.js";
-import { described, timeText } from "./field-schemas.js";
-import { pageQuery, sendPage, windowOf } from "./paging.js";
-import { stockAuthorOf } from "./route-options.js";
-import { PAGES } from "./stray-rules.js";
+import { described, timeText } from "../wire/field-schemas.js";
+import { pageQuery, sendPage, windowOf } from "../wire/paging.js";
+import { stockAuthorOf } from "../wire/route-options.js";
 
 const ID_LENGTH_MAX = 200;
 

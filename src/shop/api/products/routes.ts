@@ -1,8 +1,8 @@
 import type { RestApp } from "../../../api/rest/edge.js";
-import { productRoutes } from "../orders/product-routes.js";
+import type { StockPort } from "../inventory/port.js";
 import { changeRoutes } from "./change-routes.js";
-import type { StockPort } from "./port.js";
-import { productListRoute } from "./product-list-route.js";
+import { productListRoute } from "./list-route.js";
+import { productRoutes } from "./product-routes.js";
 
 /** All that a node's own port answers about stock. */
 export function stockRoutes(app: RestApp, stock: StockPort): void {

@@ -4,13 +4,13 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { Problem } from "../../../api/wire/problem.js";
 import { OperatingFailure } from "../../../failure.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import { timeText } from "../orders/field-schemas.js";
-import { ANSWERS } from "./answer-schemas.js";
-import { NOT_UPDATED, refuseBesideList, refuseList, refuseLostChanges } from "./lost-changes.js";
-import { pageOf } from "./product-routes.js";
-import { sendJson, sendResults, shownProduct } from "./replies.js";
-import { type ChangeBody, pageQuery, updateBody } from "./request-schemas.js";
-import type { StorePort, StoreStanding } from "./store-port.js";
+import { ANSWERS } from "../inventory/answer-schemas.js";
+import { NOT_UPDATED, refuseBesideList, refuseList, refuseLostChanges } from "../inventory/lost-changes.js";
+import { pageOf } from "../inventory/product-routes.js";
+import { sendJson, sendResults, shownProduct } from "../inventory/replies.js";
+import { type ChangeBody, pageQuery, updateBody } from "../inventory/request-schemas.js";
+import { timeText } from "../wire/field-schemas.js";
+import type { StorePort, StoreStanding } from "./port.js";
 
 /** Statuses by errorType; all others are 500. */
 const STATUSES: ReadonlyMap<string, number> = new Map([

@@ -1,15 +1,15 @@
 import type { FastifyPluginAsync } from "fastify";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { Problem } from "../../../api/wire/problem.js";
-import { stockRoutes } from "../inventory/stock-routes.js";
-import type { Reporting } from "../wire/errors.js";
-import { auditRoutes } from "./audit-routes.js";
-import { PLAIN } from "./dialects.js";
-import { speakEnvelopes } from "./envelope.js";
-import { orderRoutes } from "./order-routes.js";
-import type { OrdersAtRest } from "./port.js";
-import { askForUsers, releaseHeld } from "./user-checks.js";
-import { userRoutes } from "./user-routes.js";
+import type { RestApp } from "../../api/rest/edge.js";
+import { Problem } from "../../api/wire/problem.js";
+import { auditRoutes } from "./orders/audit-routes.js";
+import { PLAIN } from "./orders/dialects.js";
+import { orderRoutes } from "./orders/order-routes.js";
+import type { OrdersAtRest } from "./orders/port.js";
+import { askForUsers, releaseHeld } from "./orders/user-checks.js";
+import { userRoutes } from "./orders/user-routes.js";
+import { stockRoutes } from "./products/routes.js";
+import { speakEnvelopes } from "./wire/envelope.js";
+import type { Reporting } from "./wire/errors.js";
 
 /** The calls of the ports for users and orders once more, for callers who have a key of the node's; stock is beside them. */
 export const ordersScope: FastifyPluginAsync<OrdersAtRest & Reporting> = async (app: RestApp, options) => {

@@ -5,12 +5,12 @@ import { reasonField } from "../../../api/wire/request-fields.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
+import type { StockPort } from "../inventory/port.js";
 import { ANSWERS } from "../orders/answer-schemas.js";
-import { sendData } from "../orders/envelope.js";
-import { described } from "../orders/field-schemas.js";
-import { asNew, changeOf, newProduct } from "../orders/product-routes.js";
-import { stockAuthorOf } from "../orders/route-options.js";
-import type { StockPort } from "./port.js";
+import { sendData } from "../wire/envelope.js";
+import { described } from "../wire/field-schemas.js";
+import { stockAuthorOf } from "../wire/route-options.js";
+import { asNew, changeOf, newProduct } from "./product-routes.js";
 
 const ITEMS_MAX = 100;
 const LIST_BYTES_MAX = 1024 * 1024;

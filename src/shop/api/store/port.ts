@@ -1,7 +1,7 @@
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product } from "../../domain/inventory/state.js";
-import type { ProductPage } from "./port.js";
+import type { ProductPage } from "../inventory/port.js";
 
 /** How a store stands towards the others. */
 export interface StoreStanding {

@@ -4,14 +4,14 @@ import { collectMethods } from "../../../api/rest/allowed-methods.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
 import type { Problem } from "../../../api/wire/problem.js";
-import { timeText } from "../orders/field-schemas.js";
+import { type KnownCallers, recognise } from "../inventory/access.js";
+import { plainApp, refuseOtherMethods } from "../inventory/plain-app.js";
+import { sendJson, shownProblem } from "../inventory/replies.js";
 import { answerErrors, type Reporting } from "../wire/errors.js";
-import { type KnownCallers, recognise } from "./access.js";
-import { plainApp, refuseOtherMethods } from "./plain-app.js";
-import { sendJson, shownProblem } from "./replies.js";
-import { storePage } from "./store-page.js";
-import type { StorePort } from "./store-port.js";
-import { storeRoutes } from "./store-routes.js";
+import { timeText } from "../wire/field-schemas.js";
+import { storePage } from "./page.js";
+import type { StorePort } from "./port.js";
+import { storeRoutes } from "./routes.js";
 
 export interface StoreEdgeOptions extends Door, Reporting, KnownCallers {
   readonly store: StorePort;
