@@ -4,12 +4,12 @@
 # One address:  docker compose --profile proxy up --build     REST at 127.0.0.1:8000, gRPC at 127.0.0.1:9000
 # Backups:      docker compose --profile backups up --build     with FOLIO_BACKUP_KEY in .env
 # Monitoring:   docker compose --profile monitoring up --build     then http://127.0.0.1:3000     (docs/monitoring.md)
-# Stores:       docker compose --env-file cluster/stores.env --profile stores up --build     (docs/stock.md)
+# Stores:       docker compose --env-file cluster/stores.env --profile stores up --build     (docs/reference/older-services.md#stores)
 #               with a .env (keys!):  docker compose --env-file .env --env-file cluster/stores.env --profile stores up --build
-# Learners:     docker compose up --build --scale learner=2     (docs/operations.md)
+# Learners:     docker compose up --build --scale learner=2     (docs/operations/containers.md#learners)
 #
 # Compose reads .env by itself only as long as no --env-file is given: with five.env alone its keys would be gone.
-# Growing from three to five, upgrades, backups: docs/operations.md#containers
+# Growing from three to five, upgrades, backups: docs/operations/containers.md#containers
 #
 # A cluster is founded by the members that PEERS names at its very first start. REST is on 127.0.0.1:8080, 8081, ...,
 # gRPC on 127.0.0.1:9090, 9091, ...; learners take the next free ones of 8090 to 8099 and 9100 to 9109.
@@ -192,7 +192,7 @@ services:
     ports: ["127.0.0.1:8086:8083", "127.0.0.1:3013:3010"]
     volumes: ["store-s4:/data", /tmp]
 
-  # One a day, of which the newest seven stay; docs/operations.md#back-up-the-containers
+  # One a day, of which the newest seven stay; docs/operations/containers.md#back-up-the-containers
   backup:
     image: folio:local
     pull_policy: never
@@ -209,7 +209,7 @@ services:
       FOLIO_API_KEY: ${FOLIO_BACKUP_KEY:-}
     volumes: ["backups:/data", /tmp]
 
-  # One address for all nodes; docs/operations.md#one-address-for-all-nodes
+  # One address for all nodes; docs/operations/containers.md#one-address-for-all-nodes
   proxy:
     image: haproxy:3.2-alpine
     profiles: [proxy]

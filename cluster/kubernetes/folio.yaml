@@ -1,4 +1,4 @@
-# Three nodes that vote. docs/operations.md#kubernetes says how to start, change and grow them.
+# Three nodes that vote. docs/operations/containers.md#kubernetes says how to start, change and grow them.
 apiVersion: v1
 kind: ConfigMap
 metadata:

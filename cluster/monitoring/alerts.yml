@@ -97,7 +97,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The cluster's time is {{ $value | humanizeDuration }} ahead of the clock of {{ $labels.instance }}"
-          description: Numbers get that date. docs/operations.md#a-clock-that-was-ahead
+          description: Numbers get that date. docs/operations.md#recover-after-a-clock-ran-fast
           runbook: docs/operations/alerts.md#folioclockahead
 
       - alert: FolioFilesNotChecked

@@ -68,8 +68,8 @@ function grpcReach(): readonly Reach[] {
   );
 }
 
-t.test("docs/security.md says of every route and RPC who may call it", async (t) => {
-  const path = join(root, "docs/security.md");
+t.test("docs/reference/access.md says of every route and RPC who may call it", async (t) => {
+  const path = join(root, "docs/reference/access.md");
   const page = readFileSync(path, "utf8");
   const [rest, grpc] = [await restReach(t), grpcReach()];
   t.ok(rest.length > 50 && grpc.length > 30, "they were found");

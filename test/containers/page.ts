@@ -10,9 +10,9 @@ import { serves, until } from "../cluster/waiting.js";
 import { commandBlocksOf, root } from "../docs/page.js";
 import { clonedFolder, removeVolumes, volumesInUse, whyNotHere } from "./engine.js";
 
-// The commands for containers of docs/operations.md, typed into a real Docker engine as they stand there.
+// The commands for containers of docs/operations/containers.md, typed into a real Docker engine as they stand there.
 
-const PAGE = "docs/operations.md";
+const PAGE = "docs/operations/containers.md";
 const ADMIN_KEY = "an-administrators-key";
 const FOUNDERS = [1, 2, 3];
 

@@ -2,7 +2,7 @@ import { createHash, randomInt } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import t, { type Test } from "tap";
-import { clusterDesk, type Desk, ordersDesk, quietDesk, stockDesk, typed, typist } from "./desk.js";
+import { clusterDesk, type Desk, olderServicesDesk, ordersDesk, quietDesk, stockDesk, typed, typist } from "./desk.js";
 import { difference } from "./likeness.js";
 import { type Command, commandBlocksOf, root } from "./page.js";
 import { followTutorial, TUTORIAL } from "./tutorial.js";
@@ -20,26 +20,38 @@ interface Elsewhere {
 const STEPS = { test: "test/cluster/operators-steps.test.ts", word: "members(" };
 const ELSEWHERE: readonly Elsewhere[] = [
   // They install, need the network or take long.
+  { page: "README.md", line: /^git clone /, test: "test/package/installed.ts", word: "git clone" },
   { page: "README.md", line: /^npm start /, test: "test/cluster/launcher-command.test.ts", word: "folioCluster(" },
   { page: "README.md", line: /^npm test /, test: "test/main.ts", word: "npm test" },
-  { page: "", line: /^(npm install|npx folio cluster|npx tsx) /, test: "test/package/installed.ts", word: "install" },
+  { page: "", line: /^(npm install|folio cluster|npx tsx) /, test: "test/package/installed.ts", word: "install" },
   { page: "clients/go/", line: /^go mod /, test: "test/clients/go.ts", word: "GOPATH" },
   { page: "clients/python/", line: /^pip install /, test: "test/clients/python.ts", word: '"pip", "install"' },
   { page: "test/simulation/", line: /^npm run simulate/, test: "test/simulation/mutants.test.ts", word: "README.md" },
   // Page by page, with what stands between them.
-  { page: "docs/year.md", line: /^npx folio /, test: "test/docs/year.test.ts", word: "docs/year.md" },
-  { page: "docs/recipes.md", line: /^npx folio /, test: "test/docs/recipes.test.ts", word: "docs/recipes.md" },
+  { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/taking-over.md" },
+  { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/audit.md" },
+  { page: "docs/documents.md", line: / (find|release) INV /, test: "test/docs/recipes.test.ts", word: "release INV" },
   // Without an end, or lsof, which not every system has.
-  { page: "docs/events.md", line: /^curl -N /, test: "test/api/events.test.ts", word: "text/event-stream" },
-  { page: "docs/operations.md", line: /^kill /, test: "test/cluster/launcher-command.test.ts", word: "SIGKILL" },
+  { page: "docs/api.md", line: /^curl -N /, test: "test/api/events.test.ts", word: "text/event-stream" },
+  { page: "docs/start.md", line: /^kill /, test: "test/cluster/launcher-command.test.ts", word: "SIGKILL" },
   // Several machines, containers, and disks and clocks that fail.
   { page: "", line: /^[A-Z_]+=.* folio node$/, ...STEPS },
-  { page: "docs/operations.md", line: /^docker /, test: "test/containers/page.ts", word: "commandBlocksOf(PAGE)" },
-  { page: "docs/operations.md", line: /^sudo /, test: "test/tooling/systemd.test.ts", word: "systemd-analyze" },
-  { page: "docs/operations.md", line: /^npx folio members (add|remove) /, ...STEPS },
+  {
+    page: "docs/operations/containers.md",
+    line: /^docker /,
+    test: "test/containers/page.ts",
+    word: "commandBlocksOf(PAGE)",
+  },
+  {
+    page: "docs/operations/containers.md",
+    line: /^sudo /,
+    test: "test/tooling/systemd.test.ts",
+    word: "systemd-analyze",
+  },
+  { page: "docs/operations.md", line: /^folio members (add|remove) /, ...STEPS },
   { page: "docs/operations.md", line: /^folio repair /, test: "test/cli/repair.test.ts", word: "--rejoin" },
-  { page: "docs/operations.md", line: /^npx folio recover /, test: "test/cli/recover.test.ts", word: "--new-cluster" },
-  { page: "docs/operations.md", line: /^npx folio clock /, test: "test/api/clock.test.ts", word: "clock set-back" },
+  { page: "docs/operations.md", line: /^folio recover /, test: "test/cli/recover.test.ts", word: "--new-cluster" },
+  { page: "docs/operations.md", line: /^folio clock /, test: "test/api/clock.test.ts", word: "clock set-back" },
   { page: "docs/operations.md", line: /refresh-zones /, test: "test/node/zone-tables.test.ts", word: "refresh-zones" },
   // With a secret that all nodes know, and a key that nobody else does.
   { page: "docs/security.md", line: /\/token /, test: "test/api/key-tokens.test.ts", word: "client_credentials" },
@@ -48,17 +60,16 @@ const ELSEWHERE: readonly Elsewhere[] = [
 
 /** What a page takes for granted. */
 const BEFORE: Readonly<Record<string, string>> = {
-  "docs/api.md": "for prefix in INVV SG SG PO PO QUO; do curl localhost:8080/api/v1/next/$prefix; done",
-  "docs/audit.md": "for day in 1 2 3; do curl localhost:8080/api/v1/next/INV; done",
-  "docs/events.md": "for day in 1 2 3 4 5 6 7 8 9; do curl localhost:8080/api/v1/next/SG; done",
-  "docs/profiles.md": "curl localhost:8080/api/v1/next/NFE",
-  "docs/stock.md": `echo '{"products":{},"metadata":{}}' > inventory.json
-    printf '%s\\n' 'sku,name,stock,price,location,supplier,reorder level' 'LAMP-1,Lamp,10,39.90,Shelf 3,Lux Ltd,5' > products.csv`,
+  "docs/api.md":
+    "for prefix in INV INVV SG SG SG SG SG SG SG SG SG PO PO QUO; do curl localhost:8080/api/v1/next/$prefix; done",
+  "docs/audit.md": "for day in 1 2 3; do curl localhost:8080/api/v1/next/INV; done; folio export INV invoices.ndjson",
+  "docs/numbering.md": "curl localhost:8080/api/v1/next/NFE",
+  "docs/reference/older-services.md": `echo '{"products":{},"metadata":{}}' > inventory.json`,
+  "docs/shop/stock.md": `printf '%s\\n' 'sku,name,stock,price,location,supplier,reorder level' 'LAMP-1,Lamp,10,39.90,Shelf 3,Lux Ltd,5' > products.csv`,
   "docs/taking-over.md": `
     FOLIO_API_KEY=admin-demo folio config set BILL --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly
     curl localhost:8080/api/v1/next/BILL
-    printf '%s\\n' Invoice BILL2026-0001 > invoices-2026.csv
-    { echo Invoice; { seq -f BILL2025-%04g 348; echo BILL2025-0017; echo BILL2025-0200; } | sort | grep -v 0120; } > invoices.csv`,
+    printf '%s\\n' Invoice BILL2026-0001 > invoices-2026.csv`,
 };
 /** Pages share its folder, and one shows the answer to a repeated call. */
 const BEFORE_ON_CLUSTER = `rm -f folio.backup
@@ -67,17 +78,19 @@ const BEFORE_ON_CLUSTER = `rm -f folio.backup
 const SEED = Number(process.env["FOLIO_PAGES_SEED"] ?? randomInt(2 ** 31));
 /** Pages that are not read on the same node as the others. */
 const DESKS: Readonly<Record<string, (t: Test, typist: string) => Promise<Desk>>> = {
-  "docs/stock.md": stockDesk,
-  "docs/orders.md": ordersDesk,
+  "docs/reference/older-services.md": olderServicesDesk,
+  "docs/shop/stock.md": stockDesk,
+  "docs/shop/orders.md": ordersDesk,
   // As it says, nobody gets in without a key from then on.
   "docs/security.md": quietDesk,
 };
 /** What one node without a cluster cannot do. */
-const OF_CLUSTER = /\bfolio (members|backup|restore|apply|checkpoints -o)\b|\/cluster\/|\bbuf\b/;
+const OF_CLUSTER = /\bfolio-numbers (members|backup|restore|apply|checkpoints -o)\b|\/cluster\/|\bbuf\b/;
 
-/** Which key it is sent with makes no difference. */
+/** The key and the way `folio` is called make no difference. */
 const isOf = ({ page, line }: Elsewhere, command: Command): boolean =>
-  command.page.startsWith(page) && line.test(command.line.replace(/^FOLIO_API_KEY=\S+ /, ""));
+  command.page.startsWith(page) &&
+  line.test(command.line.replace(/^FOLIO_API_KEY=\S+ /, "").replace(/^npx folio-numbers /, "folio "));
 
 /** Of this checkout: none of a dependency, and none that was built. */
 function pages(): readonly string[] {

@@ -9,7 +9,7 @@ import { localPorts } from "../../cluster/ports.js";
 import { domainBackend } from "../api/domain-backend.js";
 import { ADMIN, call, startEdge } from "../api/rest-edge.js";
 import { folioCluster, freeOffset } from "../cluster/folio-cluster.js";
-import { startStockEdge } from "../shop/api/inventory/stock-edge.js";
+import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { type Command, root } from "./page.js";
 
@@ -65,16 +65,22 @@ export async function stockDesk(t: Test, typist: string): Promise<Desk> {
   };
 }
 
-/** One node's ports for users and for orders. */
+/** A node's own port, and its port for stock. */
+export async function olderServicesDesk(t: Test, typist: string): Promise<Desk> {
+  const [node, stock] = await Promise.all([quietDesk(t, typist), stockDesk(t, typist)]);
+  return { ...stock, own: (line) => (line.includes("localhost:8080") ? node : stock).own(line) };
+}
+
+/** A node with ORDERS_ENABLED. */
 export async function ordersDesk(t: Test, typist: string): Promise<Desk> {
-  const { apps } = await startServices(t);
-  const users = `127.0.0.1:${await apps.users.listenAt("127.0.0.1", 0)}`;
-  const orders = `127.0.0.1:${await apps.orders.listenAt("127.0.0.1", 0)}`;
+  const { backend, replica } = await startServices(t);
+  const { app } = await startEdge(t, { orders: { orders: backend, stock: stockOf(replica) } });
+  const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   return {
     folder: mkdtempSync(join(typist, "page-")),
     typist,
     env: {},
-    own: (line) => line.replaceAll("localhost:8081", users).replaceAll("localhost:8082", orders),
+    own: (line) => line.replaceAll("localhost:8080", address),
   };
 }
 
@@ -124,7 +130,13 @@ export async function typist(t: Test): Promise<string> {
 
 /** What a reader has installed. curl tells by its exit code that a call was refused. */
 const INSTALLED = `
-npx() { "$@"; }
+npx() {
+  case $1 in
+    folio-numbers) shift; folio "$@" ;;
+    folio) echo "outside a project, npx folio runs another package"; return 1 ;;
+    *) "$@" ;;
+  esac
+}
 folio() {
   code=$(printf '%s\\0' "$PWD" "$FOLIO_SERVER" "$FOLIO_API_KEY" "$TYPIST/$$" "$@" | command curl -s --unix-socket "$TYPIST/door" --data-binary @- http://typist/)
   cat "$TYPIST/$$.out"

@@ -5,9 +5,7 @@ import { startClientLoad } from "../cluster/client-load.js";
 import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/real-cluster.js";
 import { until } from "../cluster/waiting.js";
 import { postgres, withoutPostgres } from "../postgres.js";
-import { blocksOf, programOf } from "./page.js";
-
-const PAGE = "docs/events.md";
+import { exampleOf, programOf } from "./page.js";
 
 type CopyNumbers = (signal: AbortSignal) => Promise<void>;
 
@@ -22,9 +20,9 @@ t.test(
     const db = new pg.Client(server);
     await db.connect();
     t.teardown(() => db.end());
-    for (const statements of blocksOf(PAGE, "sql")) await db.query(statements);
+    await db.query(exampleOf("copy-numbers.sql"));
     for (const [name, value] of Object.entries(server)) process.env[`PG${name.toUpperCase()}`] = String(value);
-    const source = blocksOf(PAGE, "ts").find((block) => block.startsWith("import")) ?? "";
+    const source = exampleOf("copy-numbers.mts");
     const { copyNumbers } = (await programOf(t, source, addresses)) as { readonly copyNumbers: CopyNumbers };
 
     const stopping = new AbortController();

@@ -13,6 +13,11 @@ export function blocksOf(path: string, language: string): readonly string[] {
   return [...page.matchAll(new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, "gms"))].map(([, block = ""]) => block);
 }
 
+/** A file of docs/examples. */
+export function exampleOf(name: string): string {
+  return readFileSync(join(root, "docs/examples", name), "utf8");
+}
+
 /**
  * A program of a page, checked and compiled as its readers do it.
  *

@@ -8,9 +8,9 @@ import { FolioClient } from "../../src/client/folio-client.js";
 import { outputOf } from "../clients/language.js";
 import { ADMIN_KEY, clusterHere } from "../cluster/real-cluster.js";
 import { postgres, withoutPostgres } from "../postgres.js";
-import { blocksOf, programOf, root } from "./page.js";
+import { blocksOf, exampleOf, programOf, root } from "./page.js";
 
-const PAGE = "docs/recipes.md";
+const PAGE = "docs/documents.md";
 
 interface TillNumbers {
   refill(count: number): Promise<void>;
@@ -39,23 +39,35 @@ function foldersSynced(t: Test): readonly string[] {
   return synced;
 }
 
-/** What the programs of the page export. */
+/** What invoices.mts exports. */
 interface Recipes {
   readonly folio: FolioClient;
   readonly db: pg.Pool;
   readonly issue: (id: string) => Promise<string>;
   readonly issueAll: (day: string) => Promise<number>;
   readonly submitted: (form: { readonly id: string; readonly amount: string }) => Promise<string>;
+}
+
+/** What till.mts exports. */
+interface Till {
+  readonly folio: FolioClient;
   readonly TillNumbers: new (site: string, path: string) => TillNumbers;
 }
 
-/** The page's commands, by the first word after `folio`. */
+/** The page's commands, by their first words after `folio`. */
 function commandOf(name: string): string {
   const page = readFileSync(join(root, PAGE), "utf8");
-  const [, command] = new RegExp(`^\\$ (?:FOLIO_API_KEY=\\S+ )?npx folio (${name} .*)$`, "m").exec(page) ?? [];
+  const [, command] = new RegExp(`^\\$ (?:FOLIO_API_KEY=\\S+ )?npx folio-numbers (${name} .*)$`, "m").exec(page) ?? [];
   if (command === undefined) throw new Error(`${PAGE} has no command ${name}`);
   return command;
 }
+
+t.test("the page quotes its example exactly", async (t) => {
+  t.strictSame(
+    blocksOf(PAGE, "ts").map((block) => exampleOf("invoices.mts").includes(block)),
+    [true],
+  );
+});
 
 t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
   const [cluster, server] = await Promise.all([clusterHere(t), postgres(t)]);
@@ -64,16 +76,16 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
   t.teardown(() => admin.close());
   await admin.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
   for (const [name, value] of Object.entries(server)) process.env[`PG${name.toUpperCase()}`] = String(value);
-  const { folio, db, issue, issueAll, submitted, TillNumbers } = (await programOf(
+  const { folio, db, issue, issueAll, submitted } = (await programOf(
     t,
-    blocksOf(PAGE, "ts").join("\n"),
+    exampleOf("invoices.mts"),
     addresses,
   )) as Recipes;
   t.teardown(async () => {
     folio.close();
     await db.end();
   });
-  for (const statements of blocksOf(PAGE, "sql")) await db.query(statements);
+  await db.query(exampleOf("invoices.sql"));
   /** Runs a command of the page in a shell. */
   const run = (name: string): Promise<string> => {
     const folio = `"${process.execPath}" "${join(root, "dist/bin/folio/main.js")}"`;
@@ -112,7 +124,7 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
     await t.rejects(issue(id), { message: /constraint "broken"/ });
     await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
     t.match(await run("find"), "INV2026-0004");
-    await run("release");
+    await run("release INV");
     t.match((await admin.gaps("INV")).gaps, [{ state: "released", reason: "the order was cancelled" }]);
   });
 
@@ -144,7 +156,9 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
   });
 
   await t.test("a till goes on while it is offline", async (t) => {
-    await run("config");
+    await run("config set TILL");
+    const { folio, TillNumbers } = (await programOf(t, exampleOf("till.mts"), addresses)) as Till;
+    t.teardown(() => folio.close());
     const path = join(t.testdir(), "till.json");
     const till = new TillNumbers("7", path);
     t.throws(() => till.take(), { message: "till 7 has no numbers left: it must go online" });

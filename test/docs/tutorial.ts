@@ -7,9 +7,9 @@ import { freePorts } from "../../cluster/free-ports.js";
 import { outputOf } from "../clients/language.js";
 import { type Desk, typed } from "./desk.js";
 import { difference } from "./likeness.js";
-import { commandsIn, root } from "./page.js";
+import { commandsIn, exampleOf, root } from "./page.js";
 
-export const TUTORIAL = "docs/tutorial.md";
+export const TUTORIAL = "docs/shop/tutorial.md";
 
 const BLOCK = /^```(\w+)\n(.*?)^```$/gms;
 const COMPILER = join(root, "node_modules/@typescript/native/bin/tsc");
@@ -35,6 +35,7 @@ export async function followTutorial(t: Test, cluster: Desk): Promise<void> {
     const name = /^\/\/ (\S+\.mts)\n/.exec(text)?.[1];
     return name === undefined ? [] : [{ name, text }];
   });
+  programs.push({ name: "shop.mts", text: exampleOf("shop.mts") });
   for (const { name, text } of programs) writeFileSync(join(folder, name), own(text));
   const parameters = [COMPILER, ...OPTIONS.split(" "), ...programs.map(({ name }) => name)];
   await outputOf({ program: process.execPath, parameters, cwd: folder });

@@ -2,16 +2,23 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
 import { quietDesk, typed, typist } from "./desk.js";
-import { blocksOf, commandsIn } from "./page.js";
+import { blocksOf, commandBlocksOf } from "./page.js";
 
-const PAGE = "docs/year.md";
+/** Their commands for the sequence SHOP are one story. */
+const PAGES = ["docs/taking-over.md", "docs/audit.md"] as const;
 
-t.test("a year of invoices goes as the page says, from the import to the verified export", async (t) => {
+t.test("a year of invoices goes as the pages say, from the import to the verified export", async (t) => {
   const desk = await quietDesk(t, await typist(t));
-  const [list = ""] = blocksOf(PAGE, "csv");
+  const [list = ""] = blocksOf(PAGES[0], "csv");
   await writeFile(join(desk.folder, "old.csv"), list);
-  const steps = blocksOf(PAGE, "console").flatMap((block) => commandsIn(PAGE, block));
-  t.ok(steps.length > 10, "the page has its steps");
+  const steps = PAGES.flatMap(commandBlocksOf)
+    .flat()
+    .filter(({ line }) => /\bSHOP\b/.test(line));
+  t.ok(steps.length > 10, "the pages have their steps");
   const outcomes = await typed(desk, steps);
-  for (const [place, { line, shown }] of steps.entries()) t.equal(outcomes[place]?.output.trim(), shown, line);
+  for (const [place, { line, shown }] of steps.entries()) {
+    const { code, output = "" } = outcomes[place] ?? {};
+    t.equal(code, 0, line, { output });
+    if (shown !== "") t.equal(output.trim(), shown, line);
+  }
 });

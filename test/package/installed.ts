@@ -42,8 +42,7 @@ const commonJs = `const { FolioClient } = require("folio-numbers"); console.log(
 t.test("Folio runs in a project of one's own", async (t) => {
   const scratch = await mkdtemp(join(tmpdir(), "folio-package-"));
   t.teardown(() => rm(scratch, { recursive: true, force: true }));
-  const guide = await guideIn("docs/api.md");
-  t.strictSame(await guideIn("README.md"), guide, "both pages say the same");
+  const guide = await guideIn("README.md");
   const project = async (name: string, node?: string): Promise<OwnProject> => {
     await mkdir(join(scratch, name));
     return new OwnProject(join(scratch, name), guide, node);
@@ -88,7 +87,7 @@ t.test("Folio runs in a project of one's own", async (t) => {
   });
 
   await t.test("inside a program, as the page shows it", async (t) => {
-    const page = await readFile(join(root, "docs/embedding.md"), "utf8");
+    const page = await readFile(join(root, "docs/start.md"), "utf8");
     const [single = "", member = "", tests = ""] = codeIn(page, "ts");
     const offset = await freeOffset();
     for (const [name, program] of Object.entries({ single, member, tests })) {

@@ -3,14 +3,15 @@ import { join } from "node:path";
 import t from "tap";
 import { SLOT_STATES } from "../../src/sequence/state/slot-states.js";
 
-t.test("docs/gaps.md has the table of transitions that the code goes by", (t) => {
-  const page = readFileSync(join(import.meta.dirname, "../../../docs/gaps.md"), "utf8");
-  const rows = [...page.matchAll(/^\| `(\w+)` \| [^|]+ \| ([^|]*)\|$/gm)];
-  const told = Object.fromEntries(
+t.test("docs/documents.md has the table of transitions that the code goes by", (t) => {
+  const page = readFileSync(join(import.meta.dirname, "../../../docs/documents.md"), "utf8");
+  const section = page.split("## The states of a number")[1]?.split("\n## ")[0] ?? "";
+  const rows = [...section.matchAll(/^\| `(\w+)` \| [^|]+ \| ([^|]*)\|$/gm)];
+  const documented = Object.fromEntries(
     rows.map(([, state = "", next = ""]) => [state, [...next.matchAll(/\w+/g)].map(String)]),
   );
-  // Nobody is told of numbers that are yet to come.
+  // The page leaves out numbers that haven't been reached yet.
   const { unreached: _, ...states } = SLOT_STATES;
-  t.same(told, { ...states, skipped: [] });
+  t.same(documented, { ...states, skipped: [] });
   t.end();
 });

@@ -257,8 +257,8 @@ t.test("learners are published on ports of their own, on loopback, as many as th
   t.end();
 });
 
-t.test("docs/operations.md walks through scaling with the ports and variables of the Compose file", (t) => {
-  const section = read("docs/operations.md").split("## Learners")[1]?.split("\n## ")[0] ?? "";
+t.test("docs/operations/containers.md walks through scaling with the ports and variables of the Compose file", (t) => {
+  const section = read("docs/operations/containers.md").split("## Learners")[1]?.split("\n## ")[0] ?? "";
   t.match(section, "--scale learner=2");
   for (const [name, value] of Object.entries(learner?.environment ?? {})) {
     if (["NODE_ID", "ADVERTISE_ADDRESS", "VOTER", "LEAVE"].includes(name)) t.match(section, `${name}=${value}`);
@@ -268,7 +268,7 @@ t.test("docs/operations.md walks through scaling with the ports and variables of
 });
 
 t.test("what is documented for Compose names services that there are, and loses no .env", (t) => {
-  const guide = read("docs/operations.md");
+  const guide = read("docs/operations/containers.md");
   const commands = guide.split("\n").filter((line) => line.startsWith("docker compose "));
   t.ok(commands.length > 15);
   for (const command of commands) {

@@ -2,7 +2,7 @@ import { performance } from "node:perf_hooks";
 import { type DemoNumbers, PLACES, type Place } from "./demo-numbers.js";
 import { countOf, type DemoReport, judge, told } from "./report.js";
 
-/** Names and order of the steps are those that pages of the older service show (docs/api.md). */
+/** Names and order of the steps are those that pages of the older service show. */
 
 const ABANDONED: Place = { site: "site-2", partition: "partition-b", documentType: "suppressed" };
 const [FIRST, SECOND] = PLACES;

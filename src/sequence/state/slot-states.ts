@@ -1,6 +1,6 @@
 /**
  * A slot is a counter value in one epoch of a series. It is in exactly one of these states at any time, and changes by this table
- * only. docs/gaps.md tells the same table to users, which a test compares.
+ * only. docs/documents.md shows the same table to users, which a test compares.
  */
 export const SLOT_STATES = {
   /** The series has not come to it yet. */
