@@ -4,7 +4,7 @@ FROM node:24-bookworm-slim AS build
 WORKDIR /folio
 COPY package.json package-lock.json .npmrc ./
 # Without scripts: that of Folio itself would build what is not here yet, and the libraries bring compiled code.
-RUN npm ci --include=dev --ignore-scripts
+RUN npm ci --omit=dev --ignore-scripts && mv node_modules /libraries && npm ci --include=dev --ignore-scripts
 # `npm sbom` reads the name of every workspace, although none of them is installed.
 COPY .ci/package.json .ci/
 COPY bench/package.json bench/
@@ -16,7 +16,6 @@ COPY docs/operations/alerts.md docs/operations/alerts.md
 COPY src src
 COPY cluster cluster
 RUN node scripts/prepare.mjs --folio && node scripts/sbom.mjs > sbom.cdx.json
-RUN npm prune --omit=dev --ignore-scripts
 
 # Node and what runs: no npm, no compiler.
 FROM debian:bookworm-slim
@@ -28,10 +27,6 @@ COPY --from=build /usr/local/bin/node /usr/local/bin/node
 # The data outlive the container; nothing else is written, so that its root may be read-only.
 RUN node --version && groupadd --gid 1000 node && useradd --uid 1000 --gid node node && install -d -o node -g node /data
 WORKDIR /folio
-COPY --from=build /folio/sbom.cdx.json ./
-COPY --from=build /folio/node_modules node_modules
-COPY --from=build /folio/dist/bin dist/bin
-COPY package.json LICENSE ./
 ENV NODE_ENV=production HOST=0.0.0.0 DATA_DIR=/data
 # By its number: Kubernetes cannot tell whether a name is root's (runAsNonRoot).
 USER 1000
@@ -43,3 +38,8 @@ HEALTHCHECK --interval=10s --timeout=30s --start-period=30s --retries=3 \
   CMD ["node", "-e", "require(process.env.TLS_DIR ? 'https' : 'http').get({ port: process.env.PORT || 8080, path: '/livez', rejectUnauthorized: false }, (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"]
 ENTRYPOINT ["node", "dist/bin/folio/main.js"]
 CMD ["node"]
+# Last, so that a new version reuses all layers above.
+COPY --from=build /libraries node_modules
+COPY --from=build /folio/sbom.cdx.json ./
+COPY --from=build /folio/dist/bin dist/bin
+COPY package.json LICENSE ./

@@ -43,6 +43,18 @@ export function volumesInUse(): readonly string[] {
         .filter(Boolean);
 }
 
+/** The ids of a service's running containers. */
+export function runningOf(service: string): readonly string[] {
+  const filters = ["--filter", LABEL, "--filter", `label=com.docker.compose.service=${service}`];
+  return docker("ps", "--quiet", ...filters)
+    .text.split("\n")
+    .filter(Boolean);
+}
+
+export function imageOf(container: string): string {
+  return docker("inspect", "--format", "{{.Image}}", container).text;
+}
+
 /** Those that are there. */
 export function removeVolumes(names: Iterable<string>): void {
   const there = new Set(docker("volume", "ls", "--quiet").text.split("\n"));

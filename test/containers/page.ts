@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, readFileSync } from "node:fs";
+import { appendFileSync, chmodSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
@@ -8,7 +8,7 @@ import { localPorts } from "../../cluster/ports.js";
 import { FolioClient } from "../../src/client/index.js";
 import { serves, until } from "../cluster/waiting.js";
 import { commandBlocksOf, root } from "../docs/page.js";
-import { clonedFolder, removeVolumes, volumesInUse, whyNotHere } from "./engine.js";
+import { clonedFolder, imageOf, removeVolumes, runningOf, volumesInUse, whyNotHere } from "./engine.js";
 
 // The commands for containers of docs/operations/containers.md, typed into a real Docker engine as they stand there.
 
@@ -70,11 +70,13 @@ class Reader {
     return output.trim();
   }
 
-  /** A command that goes on for as long as the containers do. */
-  leaves(line: string): void {
-    const child = this.#start(line);
-    child.stdout.resume();
+  /** A command that runs for as long as the containers do. Rejects if it ends before `isUp` holds, as after a failed build. */
+  async leaves(line: string, isUp: () => Promise<boolean>): Promise<void> {
+    const child = this.#start(`exec ${line}`);
+    const output = text(child.stdout);
     this.#t.teardown(() => child.kill("SIGKILL"));
+    await until(async () => child.exitCode !== null || (await isUp()));
+    if (child.exitCode !== null) throw new Error(`${line} ended with ${child.exitCode}:\n${await output}`);
   }
 
   #start(line: string) {
@@ -122,31 +124,41 @@ async function losesItsLeader(t: Test, reader: Reader): Promise<void> {
   await reader.types([`docker compose start folio-${leader}`]);
 }
 
+/** To an image that differs: Compose restarts nothing otherwise. */
+async function upgrades(t: Test, reader: Reader, folder: string): Promise<void> {
+  const images = () => ["folio-1", "folio-2", "folio-3", "learner"].flatMap(runningOf).map(imageOf);
+  const before = images();
+  appendFileSync(join(folder, "LICENSE"), "\n");
+  await reader.types(BLOCKS.upgrade);
+  t.equal(images().filter((image) => !before.includes(image)).length, 5, "all nodes run the new image");
+}
+
 t.test("every command for containers is typed here", async (t) => {
   t.same([LEARNERS, ...Object.values(BLOCKS), GROWTH].flat().toSorted(), blocks.flat().toSorted());
   t.match(readFileSync(join(root, PAGE), "utf8"), "| three nodes | `docker compose up --build` |");
 });
 
 const reason = await whyNotHere();
-const skip = reason === undefined ? false : `left out: ${reason}`;
+const skip = reason === undefined || process.env["FOLIO_TEST_ALL"] === "1" ? false : `left out: ${reason}`;
 
 t.test("the containers do what the page says", { skip }, async (t) => {
+  if (reason !== undefined) throw new Error(reason);
   const volumes = new Set<string>();
   // Begun first, and so carried out once the containers are gone.
   t.teardown(() => removeVolumes(volumes));
   const folder = clonedFolder(t, ADMIN_KEY);
   const reader = new Reader(t, folder, volumes);
-  reader.leaves("docker compose up --build");
+  await reader.leaves("docker compose up --build", () => serves(rest(1)));
   await reader.finds(...FOUNDERS);
   await losesItsLeader(t, reader);
   await reader.finds(...FOUNDERS);
 
-  for (const line of LEARNERS) reader.leaves(line);
-  await until(async () => (await reader.reads("docker compose ps --quiet learner")).split("\n").length === 2);
+  for (const line of LEARNERS) await reader.leaves(line, async () => runningOf("learner").length === 2);
   const learner = await reader.reads("docker compose port --index 2 learner 8080");
   await until(() => serves(`http://${learner}`));
   for (const [name, lines] of Object.entries(BLOCKS)) {
-    await reader.types(lines);
+    if (name === "upgrade") await upgrades(t, reader, folder);
+    else await reader.types(lines);
     // Whoever copies it out may be somebody else than uid 1000.
     if (name === "backup") chmodSync(join(folder, "folio.backup"), 0o644);
     await reader.finds(...FOUNDERS);

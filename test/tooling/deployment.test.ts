@@ -372,7 +372,8 @@ t.test("the image runs `folio node` without privileges, stops by SIGTERM and kee
   t.strictSame(instructions("STOPSIGNAL"), ["SIGTERM"]);
   t.strictSame(instructions("VOLUME"), [imageEnvironment()["DATA_DIR"]]);
   t.match(instructions("HEALTHCHECK")[0], "/livez'");
-  t.match(instructions("RUN").join("\n"), "npm prune --omit=dev");
+  t.match(instructions("RUN").join("\n"), "npm ci --omit=dev --ignore-scripts && mv node_modules /libraries");
+  t.ok(instructions("COPY").includes("--from=build /libraries node_modules"));
   const labels = instructions("LABEL").join(" ");
   for (const [name, value] of Object.entries({ version, licenses: license })) {
     t.match(labels, `org.opencontainers.image.${name}="${value}"`);
