@@ -2,7 +2,10 @@ import type { Provenance } from "../../sequence/command.js";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { ScopeValues } from "../../sequence/definition/template.js";
 import { ONE_CALL_LEVEL } from "../../sequence/draws/call-keys.js";
+import { HELD_KEYS_LEVEL } from "../../sequence/draws/keyed-call.js";
 import type { StatusAnswer } from "../../sequence/query.js";
+import type { CommandResult } from "../../sequence/result.js";
+import { RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
 import type { Backend, Reading } from "../port.js";
 import { KEY_HEADER } from "../wire/callers.js";
 import { answerOf, resultOf } from "../wire/results.js";
@@ -37,36 +40,13 @@ export class SiteNumbers {
     this.#backend = backend;
   }
 
-  async draw({ prefix, scope, count, idempotencyKey }: SiteDraw, provenance: Provenance): Promise<SiteNumbersDrawn> {
+  async draw(asked: SiteDraw, provenance: Provenance): Promise<SiteNumbersDrawn> {
+    const { prefix, scope } = asked;
     if (prefix === SITES_SEQUENCE && !this.#isOpen) await this.#open(provenance);
-    const asked = { provenance, prefix, count, scope, documentDate: "" };
-    const heldMs = scope.documentType === SUPPRESSED ? await this.#heldMs(prefix) : 0;
-    const drawn =
-      heldMs > 0
-        ? resultOf(
-            await this.#backend.propose({
-              kind: "reserve",
-              ...asked,
-              limitMs: heldMs,
-              late: false,
-              // Members of an earlier level know no such keys.
-              ...(this.#backend.cluster().level < ONE_CALL_LEVEL ? {} : { idempotencyKey }),
-            }),
-            "reserved",
-            fieldName,
-          )
-        : resultOf(
-            await this.#backend.propose({
-              kind: "draw",
-              ...asked,
-              batch: true,
-              contiguous: false,
-              documentRef: "",
-              idempotencyKey,
-            }),
-            "drawn",
-            fieldName,
-          );
+    const result = await (scope.documentType === SUPPRESSED
+      ? this.#hold(asked, provenance)
+      : this.#take(asked, provenance, 0));
+    const drawn = result.kind === "reserved" ? result : resultOf(result, "drawn", fieldName);
     const { step } = drawn.definition;
     const counters = drawn.ranges.flatMap(({ first, last }) =>
       Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
@@ -80,7 +60,34 @@ export class SiteNumbers {
     };
   }
 
-  /** How long such a number is held; 0: until somebody releases it. */
+  async #hold(asked: SiteDraw, provenance: Provenance): Promise<CommandResult> {
+    const heldMs = await this.#heldMs(asked.prefix);
+    const result = await this.#take(asked, provenance, heldMs);
+    const isMismatch = result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH";
+    if (!isMismatch || this.#backend.cluster().level < HELD_KEYS_LEVEL) return result;
+    // If the setting changed from or to 0 since the first attempt, the key stands for the other command.
+    return this.#take(asked, provenance, heldMs === 0 ? RESERVED_MS_MAX : 0);
+  }
+
+  /** @param heldMs 0: draws the numbers; otherwise reserves them */
+  #take({ prefix, scope, count, idempotencyKey }: SiteDraw, provenance: Provenance, heldMs: number) {
+    const asked = { provenance, prefix, count, scope, documentDate: "" };
+    if (heldMs === 0) {
+      return this.#backend.propose({
+        kind: "draw",
+        ...asked,
+        batch: true,
+        contiguous: false,
+        documentRef: "",
+        idempotencyKey,
+      });
+    }
+    // Members of an earlier level know no such keys.
+    const key = this.#backend.cluster().level < ONE_CALL_LEVEL ? {} : { idempotencyKey };
+    return this.#backend.propose({ kind: "reserve", ...asked, limitMs: heldMs, late: false, ...key });
+  }
+
+  /** How long such a number is held; 0: until a caller releases it. */
   async #heldMs(prefix: string): Promise<number> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     const { suppressedSeconds } =

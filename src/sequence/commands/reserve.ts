@@ -6,7 +6,8 @@ import { givenScope, NOWHERE, presentScope, type ScopeValues } from "../definiti
 import { profiledReserveProblem } from "../definition-checks/profiles.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/call-keys.js";
 import { dateOf } from "../draws/draw-place.js";
-import { callUnderKey, type KeyedNumbers } from "../draws/keyed-call.js";
+import { endedInPart } from "../draws/earlier-draw.js";
+import { callUnderKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/keyed-call.js";
 import {
   enterAudit,
   foundSequence,
@@ -159,10 +160,11 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const { idempotencyKey = "" } = given;
   const call: KeyedNumbers = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
   const fingerprint = fingerprintOf({ ...given, scope });
-  const earlier = idempotencyKey === "" ? undefined : callUnderKey(state, call, context)?.memo;
+  const earlier = idempotencyKey === "" ? undefined : callUnderKey(state, call, context);
   if (earlier !== undefined) {
-    const isSame = earlier.call === call.operation && earlier.fingerprint === fingerprint;
-    return isSame ? reservedBefore(state, { ...given, scope }, earlier) : usedOtherwise(context.level);
+    if (!isSameReserve(earlier.memo, fingerprint, context.level)) return usedOtherwise(context.level);
+    const ended = context.level < HELD_KEYS_LEVEL ? undefined : endedInPart(state, prefix, earlier, "idempotencyKey");
+    return ended ?? reservedBefore(state, { ...given, scope }, earlier.memo);
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
   const taking = planTaking(state, wanted, given, context);
@@ -199,7 +201,13 @@ function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): 
   return `${count} ${limitMs}${late ? " late" : ""}${JSON.stringify(texts)}`;
 }
 
-/** The answer of an earlier call under the same key, whose time is not over yet. */
+/** Callers with a key neither choose nor see the time limit: it is a setting, which may change between two attempts. */
+function isSameReserve(earlier: DrawMemo, fingerprint: string, level: number): boolean {
+  const compared = (text: string) => (level < HELD_KEYS_LEVEL ? text : text.replace(/ \d+/, ""));
+  return earlier.call === "reserve" && compared(earlier.fingerprint) === compared(fingerprint);
+}
+
+/** The answer of an earlier call under the same key, which still has its numbers. */
 function reservedBefore(
   state: SequenceState,
   { prefix, count, late, limitMs, scope, documentDate }: Reserve,

@@ -3,7 +3,7 @@ import { periodOf } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template.js";
 import { numberRenderer } from "../format/number-renderer.js";
 import { type Refused, refused } from "../refusal.js";
-import { FIRST_DRAW, isSamePlace, type SlotMark, stretchesOf } from "../slots/slots.js";
+import { FIRST_DRAW, isSamePlace, type SlotMark, stateOf, stretchesOf } from "../slots/slots.js";
 import { type AskedFor, type DrawMemo, messageIdOf } from "../state/draw-memo.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import { looksEqual, type NormalForms } from "../state/equal-text.js";
@@ -27,6 +27,8 @@ export type Named = Pick<Draw, "prefix" | "documentRef" | "scope"> & NormalForms
 export interface Earlier {
   readonly memo: DrawMemo;
   readonly asked: Pick<AskedFor, "scope" | "documentDate">;
+  /** Given for a reservation: numbers that have expired by this steady time no longer belong to it. */
+  readonly heldAt?: number | undefined;
 }
 
 /** Its answer again, byte for byte. */
@@ -121,7 +123,9 @@ function endedNumbers(state: SequenceState, prefix: string, earlier: Earlier): E
   const { memo, asked } = earlier;
   const { definition, period } = drawnFrom(state, prefix, earlier);
   const series = state.series(prefix, period, scopeKeyOf(definition.scope, asked.scope));
-  if (series === undefined || series.endedIndex < memo.place.index || series.epoch !== memo.epoch) return undefined;
+  if (series === undefined || series.epoch !== memo.epoch) return undefined;
+  // Reservations expire without a command, so the series has no note of it.
+  if (earlier.heldAt === undefined && series.endedIndex < memo.place.index) return undefined;
   const shown: NumberRange[] = [];
   let isAll = true;
   for (const range of memo.ranges) {
@@ -135,8 +139,9 @@ function endedNumbers(state: SequenceState, prefix: string, earlier: Earlier): E
 }
 
 /** Whether the slot still belongs to the draw. */
-function isOwn(mark: SlotMark | undefined, { memo }: Earlier): boolean {
+function isOwn(mark: SlotMark | undefined, { memo, heldAt }: Earlier): boolean {
   if (mark === undefined) return true;
-  if (mark.state === "released" || mark.state === "void") return false;
+  const standing = heldAt === undefined ? mark.state : stateOf(mark, heldAt);
+  if (standing === "released" || standing === "void") return false;
   return isSamePlace(mark.life, FIRST_DRAW) || isSamePlace(mark.life, memo.place);
 }

@@ -6,6 +6,12 @@ import type { SequenceState } from "../state/state.js";
 import { type KeyedCall, memosUnder } from "./call-keys.js";
 import { DOCUMENTS_KEEP_LEVEL, type Earlier, isForgotten, type Named } from "./earlier-draw.js";
 
+/**
+ * From this level on the key of a reservation follows each of its numbers, however they are confirmed or released, and
+ * the time for which they are held is no part of the request.
+ */
+export const HELD_KEYS_LEVEL = 6;
+
 /** A draw, a reservation or a release with an idempotency key. */
 export type KeyedNumbers = KeyedCall & Named;
 
@@ -22,7 +28,8 @@ export function callUnderKey(
   for (const memo of memosUnder(state, call, context)) {
     // The document knows what it was drawn for first; the key may have been given to a later call for it.
     const isOfDocument = document !== undefined && messageIdOf(document.memo.place) === messageIdOf(memo.place);
-    const earlier = { memo, asked: isOfDocument ? document.asked : askedFor(memo.fingerprint) };
+    const heldAt = memo.call === "reserve" && context.level >= HELD_KEYS_LEVEL ? context.steadyTime : undefined;
+    const earlier = { memo, asked: isOfDocument ? document.asked : askedFor(memo.fingerprint), heldAt };
     if (!isFree(state, call, earlier, context)) return earlier;
   }
   return undefined;
@@ -63,8 +70,10 @@ function isFree(state: SequenceState, call: Named, earlier: Earlier, { steadyTim
   if (level < DOCUMENTS_KEEP_LEVEL || memo.call === "release") return false;
   if (memo.call === "reserve") {
     const { settled, freeAt = 0, late } = state.reservation(messageIdOf(memo.place)) ?? {};
-    if (settled === undefined ? freeAt <= steadyTime : settled.outcome === "released") return true;
-    if (late === true) return false;
+    const isOver = settled === undefined ? freeAt <= steadyTime : settled.outcome === "released";
+    if (late === true) return isOver;
+    // Otherwise its numbers decide: some may have been confirmed one by one.
+    if (isOver && (level < HELD_KEYS_LEVEL || state.sequence(call.prefix) === undefined)) return true;
   }
   return isForgotten(state, call, earlier);
 }

@@ -2,11 +2,20 @@ import type { CommandContext } from "../apply-context.js";
 import { NOWHERE } from "../definition/template.js";
 import { numbersOf } from "../draws/repeated-draw.js";
 import { numberRenderer } from "../format/number-renderer.js";
-import { refused } from "../refusal.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../state/draw-memo.js";
 import { equalDocument, type NormalForms } from "../state/equal-text.js";
 import type { SequenceState } from "../state/state.js";
 import type { Holder } from "./settle-reservation.js";
+
+/** Before this level `document_required` applies to draws only. */
+const CONFIRM_NEEDS_DOCUMENT_LEVEL = 6;
+
+/** Why reserved numbers of the sequence cannot be confirmed without a document; undefined if they can. */
+export function missingDocument(state: SequenceState, prefix: string, level: number): Refused | undefined {
+  if (level < CONFIRM_NEEDS_DOCUMENT_LEVEL || !state.sequence(prefix)?.definition.documentRequired) return undefined;
+  return invalid("documentRef", `documentRef is required by ${prefix}: confirm the reservation with the document's id`);
+}
 
 /** The document for which a reservation is confirmed: its numbers are the document's, as if they had been drawn for it. */
 export function documentHolder(
@@ -29,6 +38,7 @@ export function documentHolder(
       );
     },
     problem: (prefix) => {
+      if (documentRef === "") return missingDocument(state, prefix, level);
       const drawn = found(prefix);
       if (drawn === undefined) return undefined;
       const number = numberRenderer(drawn.definition, drawn.date, drawn.scope)(drawn.ranges[0]?.first ?? 0);

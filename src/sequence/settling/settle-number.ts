@@ -5,6 +5,7 @@ import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, stateOf, stretchesOf } f
 import { messageIdOf } from "../state/draw-memo.js";
 import type { Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
+import { missingDocument } from "./document-holder.js";
 import type { Settlement } from "./settled.js";
 import { type SettledState, settleSlots, settlingProblem } from "./settling.js";
 
@@ -39,7 +40,7 @@ export function settleNumber(
     return refused("NOT_FOUND", "counter", neverDrawn(name, series, counter));
   const stretches = [...stretchesOf(state, series, { first: counter, last: counter, step: run.step })];
   const mark = stretches[0]?.mark;
-  if (isOthers(mark, named.messageId)) {
+  if (mark !== undefined && isOthers(mark, named.messageId)) {
     const detail = `${name} went on to another draw: it belongs to ${messageIdOf(mark.life)} now`;
     return refused("CONFLICT", "messageId", detail);
   }
@@ -54,7 +55,10 @@ export function settleNumber(
   };
   if (stateOf(mark, context.steadyTime) === to) return { ...settlement, repeated: true, earlier: [] };
   const slots = { sequence, series, stretches };
-  const problem = settlingProblem(state, slots, to, context, () => name);
+  const confirmsReserved = to === "confirmed" && mark?.state === "reserved";
+  const problem =
+    settlingProblem(state, slots, to, context, () => name) ??
+    (confirmsReserved ? missingDocument(state, prefix, context.level) : undefined);
   if (problem !== undefined) return problem;
   const earlier = settleSlots(state, slots, to, context);
   enterAudit(state, sequence, context.index);
@@ -66,7 +70,7 @@ function neverDrawn(name: string, series: Series | undefined, counter: number): 
   return isGap ? `${name} was passed over: it is a gap already` : `${name} was never drawn`;
 }
 
-function isOthers(mark: SlotMark | undefined, messageId: string): mark is SlotMark {
-  if (messageId === "" || mark === undefined || isSamePlace(mark.life, FIRST_DRAW)) return false;
+function isOthers(mark: SlotMark, messageId: string): boolean {
+  if (messageId === "" || isSamePlace(mark.life, FIRST_DRAW)) return false;
   return messageIdOf(mark.life) !== messageId;
 }
