@@ -6,6 +6,8 @@ export type RefusalCode =
   | "PRECONDITION_FAILED"
   | "IDEMPOTENCY_MISMATCH"
   | "NOT_EXECUTED"
+  /** From level 6 on: this attempt did nothing, and it is too late to know whether an earlier one did. */
+  | "OUTCOME_UNKNOWN"
   | "UNAUTHENTICATED"
   | "FORBIDDEN";
 
@@ -36,6 +38,7 @@ const CODES: Readonly<Record<RefusalCode, true>> = {
   PRECONDITION_FAILED: true,
   IDEMPOTENCY_MISMATCH: true,
   NOT_EXECUTED: true,
+  OUTCOME_UNKNOWN: true,
   UNAUTHENTICATED: true,
   FORBIDDEN: true,
 };

@@ -18,6 +18,7 @@ t.test("every refusal of the domain has its status", async (t) => {
     PRECONDITION_FAILED: 412,
     IDEMPOTENCY_MISMATCH: 422,
     NOT_EXECUTED: 503,
+    OUTCOME_UNKNOWN: 504,
     UNAUTHENTICATED: 401,
     FORBIDDEN: 403,
   };

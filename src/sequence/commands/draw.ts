@@ -5,6 +5,7 @@ import { formatCivilDate, isSameDay } from "../definition/civil-date.js";
 import { givenScope, isSameScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
 import { fullKeysProblem } from "../draws/call-keys.js";
 import { dateOf } from "../draws/draw-place.js";
+import { laneOf } from "../draws/lanes.js";
 import { planTaking, takeNumbers } from "../draws/number-taking.js";
 import { fewLeft } from "../draws/range-end.js";
 import { rememberDraw, repeatedDraw } from "../draws/repeated-draw.js";
@@ -187,17 +188,19 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
   const draw = equalDraw(given, context.level);
   const problem = drawProblem(draw);
   if (problem !== undefined) return problem;
-  const repeated = repeatedDraw(state, draw, given, context);
+  const lane = laneOf(state, draw, context);
+  const attempt = { draw, given, lane };
+  const repeated = repeatedDraw(state, attempt, context);
   if (repeated !== undefined) return repeated;
   const plan = planTaking(state, draw, given, context);
   if ("kind" in plan) return plan;
   if (draw.documentRef === "" && plan.sequence.definition.documentRequired) {
     return invalid("documentRef", `${draw.prefix} numbers documents that are named only: give the document's id`);
   }
-  const full = fullKeysProblem(state, draw.idempotencyKey, context.steadyTime);
+  const full = lane?.row === undefined ? fullKeysProblem(state, draw.idempotencyKey, context) : undefined;
   if (full !== undefined) return full;
   const drawn = takeNumbers(state, plan, draw, context);
-  rememberDraw(state, draw, drawn, context);
+  rememberDraw(state, attempt, drawn, context);
   return drawn;
 }
 

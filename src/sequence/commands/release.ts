@@ -78,7 +78,7 @@ function releaseOnce(
     const settlement = { prefix, period, epoch, scopeKey, ranges, written: undefined, drawn: false, earlier: [] };
     return { kind: "released", ...settlement, repeated: true };
   }
-  const full = fullKeysProblem(state, release.idempotencyKey, context.steadyTime);
+  const full = fullKeysProblem(state, release.idempotencyKey, context);
   if (full !== undefined) return full;
   const settlement = settleNumber(state, release, "released", context);
   if ("kind" in settlement) return settlement;

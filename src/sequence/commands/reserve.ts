@@ -172,8 +172,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const unfit = late ? undefined : profiledReserveProblem(taking.sequence.definition);
   if (unfit !== undefined) return unfit;
   const full =
-    fullKeysProblem(state, idempotencyKey, context.steadyTime) ??
-    (late ? undefined : noRoom(state, taking, count, context));
+    fullKeysProblem(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, taking, count, context));
   if (full !== undefined) return full;
   const freeAt = context.steadyTime + limitMs;
   const numbers = late

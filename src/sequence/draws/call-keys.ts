@@ -2,7 +2,7 @@ import type { CommandContext } from "../apply-context.js";
 import { type Refused, refused } from "../refusal.js";
 import type { DrawMemo, KeyScope } from "../state/draw-memo.js";
 import { rememberedKey, spellingsOf } from "../state/key-spelling.js";
-import { countKey, forgetExpired, type KeyUsage, lastExpiry } from "../state/key-usage.js";
+import { countKey, forgetExpired, lastExpiry } from "../state/key-usage.js";
 import type { Provenance } from "../state/provenance.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
@@ -12,6 +12,9 @@ import type { SequenceState } from "../state/state.js";
  * and batches had keys of their own. Each sequence still has: programs number an order's invoice and its delivery note under one key.
  */
 export const ONE_CALL_LEVEL = 4;
+
+/** From this level on draws with numbered keys share rows (lanes.ts). Before it, those are ordinary keys. */
+export const LANE_LEVEL = 6;
 
 export type KeyedOperation = "draw" | "batch" | "reserve" | "release";
 
@@ -52,22 +55,32 @@ function* memosOf(
   }
 }
 
-function isLive(memo: DrawMemo | undefined, steadyTime: number): memo is DrawMemo {
+export function isLive(memo: DrawMemo | undefined, steadyTime: number): memo is DrawMemo {
   return (memo?.expiresAt ?? 0) > steadyTime;
 }
 
 /** @param memo is kept for as long as the settings say */
 export function rememberUnderKey(state: SequenceState, call: KeyedCall, memo: DrawMemo, context: CommandContext): void {
   const { steadyTime, level } = context;
-  const settings = state.settings() ?? DEFAULT_SETTINGS;
-  const usage = liveKeyUsage(state, steadyTime);
-  if (usage.total >= settings.idempotencyKeysMax) return;
-  const isOne = level >= ONE_CALL_LEVEL;
-  if (isOne) usage.olderKeysEnd = olderKeysEnd(state);
-  const expiresAt = steadyTime + settings.idempotencyRetentionMs;
+  if (!hasRoom(state, steadyTime)) return;
+  const expiresAt = keyExpiry(state, steadyTime);
+  addKey(state, expiresAt, context);
+  const called = level >= ONE_CALL_LEVEL ? { call: call.operation } : {};
+  state.putKeyedDraw(scopeOfCall(call, level), { ...memo, expiresAt, ...called });
+}
+
+/** When a key expires that is used at this steady time. */
+export function keyExpiry(state: SequenceState, steadyTime: number): number {
+  return steadyTime + (state.settings() ?? DEFAULT_SETTINGS).idempotencyRetentionMs;
+}
+
+/** Counts a new key. The first one of a level notes when the keys from before that level end. */
+export function addKey(state: SequenceState, expiresAt: number, { level }: CommandContext): void {
+  const usage = state.keyUsage();
+  if (level >= ONE_CALL_LEVEL) usage.olderKeysEnd = olderKeysEnd(state);
+  if (level >= LANE_LEVEL) usage.lanelessKeysEnd = lanelessKeysEnd(state);
   countKey(usage, expiresAt);
   state.putKeyUsage(usage);
-  state.putKeyedDraw(scopeOfCall(call, level), { ...memo, expiresAt, ...(isOne ? { call: call.operation } : {}) });
 }
 
 function scopeOfCall({ operation, prefix, provenance, idempotencyKey }: KeyedCall, level: number): KeyScope {
@@ -83,19 +96,31 @@ function olderKeysEnd(state: SequenceState): number {
   return usage.olderKeysEnd ?? lastExpiry(usage);
 }
 
-/** The count of keys, at this steady time. */
-function liveKeyUsage(state: SequenceState, time: number): KeyUsage {
+/** The same for keys from before there were lanes. */
+export function lanelessKeysEnd(state: SequenceState): number {
   const usage = state.keyUsage();
-  if (forgetExpired(usage, time)) state.putKeyUsage(usage);
-  return usage;
+  return usage.lanelessKeysEnd ?? lastExpiry(usage);
 }
 
-/** Whether there is room for another key. */
-export function fullKeysProblem(state: SequenceState, idempotencyKey: string, time: number): Refused | undefined {
-  if (idempotencyKey === "") return undefined;
-  const { idempotencyKeysMax } = state.settings() ?? DEFAULT_SETTINGS;
-  if (liveKeyUsage(state, time).total < idempotencyKeysMax) return undefined;
-  const detail = "as many idempotency keys are remembered as may be: try again later";
+/** Whether another key fits, once those that have expired are no longer counted. */
+function hasRoom(state: SequenceState, steadyTime: number): boolean {
+  const usage = state.keyUsage();
+  if (forgetExpired(usage, steadyTime)) state.putKeyUsage(usage);
+  return usage.total < (state.settings() ?? DEFAULT_SETTINGS).idempotencyKeysMax;
+}
+
+/** Refuses a new key at the limit. */
+export function fullKeysProblem(
+  state: SequenceState,
+  idempotencyKey: string,
+  { steadyTime, level }: CommandContext,
+): Refused | undefined {
+  if (idempotencyKey === "" || hasRoom(state, steadyTime)) return undefined;
+  // Refusals are journalled, so their wording belongs to the level.
+  const detail =
+    level < LANE_LEVEL
+      ? "as many idempotency keys are remembered as may be: try again later"
+      : "the cluster has reached IDEMPOTENCY_KEYS_MAX: send a document_ref instead of a key, or retry when older keys have expired; to use fewer keys, keep one client for the whole program";
   return refused("NOT_EXECUTED", "idempotencyKey", detail);
 }
 

@@ -9,27 +9,49 @@ import { ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "./call-keys.js"
 import { documentDraw, documentMismatch } from "./document-draw.js";
 import { type Earlier, endedInPart, type Named, replay } from "./earlier-draw.js";
 import { callOf, drawUnderKey, isSameRequest } from "./keyed-call.js";
+import { advanceLane, drawInLane, type LaneDraw, lateTurn } from "./lanes.js";
+
+/** A draw that may be a retry. */
+interface Attempt {
+  readonly draw: Draw;
+  /** The same with its texts as they came. */
+  readonly given: Draw;
+  /** undefined: its key is not numbered. */
+  readonly lane: LaneDraw | undefined;
+}
 
 /**
- * Answers a draw that was made before: with the first answer, or with a refusal if the request differs. The key is
- * looked up first, then the document. undefined: the draw is new.
- *
- * @param given the draw with its texts as they came
+ * Answers a draw that was made before: with the first answer, or with a refusal if that cannot be given. The key
+ * decides first, then the document. undefined: the draw is new.
  */
 export function repeatedDraw(
   state: SequenceState,
-  draw: Draw,
-  given: Draw,
+  attempt: Attempt,
   context: CommandContext,
 ): Drawn | Refused | undefined {
+  const { draw, given, lane } = attempt;
   const document = draw.documentRef === "" ? undefined : documentDraw(state, draw, given, context.level);
-  const keyed = draw.idempotencyKey === "" ? undefined : drawUnderKey(state, draw, given, context, document);
-  if (keyed !== undefined) return answerByKey(state, draw, given, keyed, context.level);
-  if (document !== undefined) return answerByDocument(state, draw, document, context);
-  return undefined;
+  const keyed = findByKey(state, attempt, context, document);
+  if (keyed !== undefined) return answerByKey(state, attempt, keyed, context.level);
+  if (document !== undefined) return answerByDocument(state, attempt, document, context);
+  return lane && lateTurn(lane);
 }
 
-function answerByKey(state: SequenceState, draw: Draw, given: Draw, earlier: Earlier, level: number): Drawn | Refused {
+function findByKey(
+  state: SequenceState,
+  { draw, given, lane }: Attempt,
+  context: CommandContext,
+  document: Earlier | undefined,
+): Earlier | undefined {
+  if (draw.idempotencyKey === "") return undefined;
+  if (lane !== undefined) {
+    const newest = drawInLane(state, draw, lane);
+    if (newest !== undefined || !lane.mayPredateLanes) return newest;
+  }
+  return drawUnderKey(state, draw, given, context, document);
+}
+
+function answerByKey(state: SequenceState, { draw, given }: Attempt, earlier: Earlier, level: number): Drawn | Refused {
   const mismatch = isSameRequest(earlier.memo, draw, given) ? undefined : usedOtherwise(level);
   // From this level on the key may stand for a release, which has no drawn numbers to check.
   if (mismatch !== undefined && level >= ONE_CALL_LEVEL) return mismatch;
@@ -38,7 +60,7 @@ function answerByKey(state: SequenceState, draw: Draw, given: Draw, earlier: Ear
 
 function answerByDocument(
   state: SequenceState,
-  draw: Draw,
+  { draw, lane }: Attempt,
   earlier: Earlier,
   context: CommandContext,
 ): Drawn | Refused {
@@ -46,15 +68,21 @@ function answerByDocument(
     documentMismatch(state, draw, earlier, context.level) ?? endedInPart(state, draw.prefix, earlier, "documentRef");
   if (problem !== undefined) return problem;
   // At the limit of keys this one is dropped, and the document still answers.
-  if (draw.idempotencyKey !== "") {
+  if (draw.idempotencyKey !== "" && lane === undefined) {
     rememberUnderKey(state, callOf(draw), { ...earlier.memo, fingerprint: keyFingerprint(draw) }, context);
   }
   return replay(state, draw, earlier);
 }
 
 /** Stores a new draw under its key and for its document, where it has them. */
-export function rememberDraw(state: SequenceState, draw: Draw, drawn: Drawn, context: CommandContext): void {
-  if (draw.idempotencyKey !== "") {
+export function rememberDraw(
+  state: SequenceState,
+  { draw, lane }: Attempt,
+  drawn: Drawn,
+  context: CommandContext,
+): void {
+  if (lane !== undefined) advanceLane(state, lane, draw, drawn, context);
+  else if (draw.idempotencyKey !== "") {
     rememberUnderKey(state, callOf(draw), memoOf(keyFingerprint(draw), drawn, context), context);
   }
   if (draw.documentRef !== "") {

@@ -21,6 +21,7 @@ import type { Series } from "../state/series.js";
  * | m1/s/prefix/period/scope | StoredSeries |
  * | m1/g/prefix/period/scope/epoch/ordinal | Segment: a finished run of the series |
  * | m1/k//call/principal/key | StoredMemo under an idempotency key; before level 4 m1/k/prefix/operation/principal/key |
+ * | m1/k//lane/principal/lane | StoredMemo of a lane's newest draw |
  * | m1/r/prefix/document | StoredMemo of a document, for ever |
  * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before level 3 |
  * | m1/h/prefix | StoredAuditHead |

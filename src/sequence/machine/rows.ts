@@ -16,6 +16,7 @@ import type { NumberLook } from "../definition/definition-template.js";
 import type { DrawMemo } from "../state/draw-memo.js";
 import { KeyRing, NO_LIMITS } from "../state/key-ring.js";
 import type { KeyUsage } from "../state/key-usage.js";
+import type { LaneTurn } from "../state/lane.js";
 import type { FormUse, Ledger } from "../state/ledger.js";
 import type { Series } from "../state/series.js";
 import { seriesKey } from "./keys.js";
@@ -134,16 +135,18 @@ export function seriesOfRow({ key, value }: StateRow): Series {
   return series;
 }
 
-export function encodeMemo(memo: DrawMemo, writer?: BinaryWriter): Uint8Array {
+export function encodeMemo(memo: DrawMemo, writer?: BinaryWriter, newest?: LaneTurn): Uint8Array {
   const { fingerprint, expiresAt, definitionVersion, epoch, place, confirmedIndex = 0, call = "" } = memo;
   const { index, ordinal, time } = place;
   const ranges = [...memo.ranges];
-  const what = { fingerprint, expiresAt, definitionVersion, epoch, ranges, confirmedIndex, call };
-  return StoredMemo.encode({ ...what, index, ordinal, time }, writer).finish();
+  return StoredMemo.encode(
+    { fingerprint, expiresAt, index, ordinal, time, definitionVersion, epoch, ranges, confirmedIndex, call, newest },
+    writer,
+  ).finish();
 }
 
 export function decodeMemo(bytes: Uint8Array): DrawMemo {
-  const { index, ordinal, time, confirmedIndex, call, ...memo } = StoredMemo.decode(bytes);
+  const { index, ordinal, time, confirmedIndex, call, newest: _ofLane, ...memo } = StoredMemo.decode(bytes);
   const told = { ...memo, expiresAt: memo.expiresAt, place: { index, ordinal, time } };
   const read = call === "" ? told : { ...told, call };
   return confirmedIndex === 0 ? read : { ...read, confirmedIndex };
@@ -166,18 +169,19 @@ export function decodeKeyRing(bytes: Uint8Array | undefined): KeyRing {
   return new KeyRing(read, isClosed);
 }
 
-export function encodeKeyUsage({ buckets, hour, olderKeysEnd }: KeyUsage): Uint8Array {
+export function encodeKeyUsage({ buckets, hour, olderKeysEnd, lanelessKeysEnd }: KeyUsage): Uint8Array {
   const sorted = [...buckets].sort(([a], [b]) => a - b);
   return StoredKeyUsage.encode({
     hours: sorted.map(([bucket]) => bucket),
     counts: sorted.map(([, count]) => count),
     hour,
     olderKeysEnd,
+    lanelessKeysEnd,
   }).finish();
 }
 
 export function decodeKeyUsage(bytes: Uint8Array): KeyUsage {
-  const { hours, counts, hour, olderKeysEnd } = StoredKeyUsage.decode(bytes);
+  const { hours, counts, hour, olderKeysEnd, lanelessKeysEnd } = StoredKeyUsage.decode(bytes);
   const buckets = new Map<number, number>();
   let total = 0;
   for (const [place, bucket] of hours.entries()) {
@@ -186,5 +190,5 @@ export function decodeKeyUsage(bytes: Uint8Array): KeyUsage {
     buckets.set(bucket, count);
     total += count;
   }
-  return { buckets, total, hour, olderKeysEnd };
+  return { buckets, total, hour, olderKeysEnd, lanelessKeysEnd };
 }

@@ -7,7 +7,9 @@ import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
 import { NumberRenderers } from "../format/number-renderer.js";
 import { keylessProblem, keyProblem } from "../state/key-ring.js";
+import { keysAt } from "../state/key-usage.js";
 import type { LastBackup } from "../state/last-backup.js";
+import { DEFAULT_SETTINGS } from "../state/settings.js";
 import { AuditChain, CHAIN_LEVEL } from "./audit-chain.js";
 import { toldOf } from "./audit-record.js";
 import { decodeCommand } from "./command-codec.js";
@@ -76,6 +78,12 @@ export class SequenceMachine implements Machine {
   /** undefined: nobody told of any. */
   get lastBackup(): LastBackup | undefined {
     return this.tables.lastBackup();
+  }
+
+  /** @param now by the wall clock, ms: keys also expire while nothing is applied */
+  idempotencyKeys(now: number): { readonly count: number; readonly max: number } {
+    const count = keysAt(this.tables.keyUsage(), Math.max(now, this.#steadyTime));
+    return { count, max: (this.tables.settings() ?? DEFAULT_SETTINGS).idempotencyKeysMax };
   }
 
   apply(payload: Uint8Array, context: CommandContext): AppliedCommand {

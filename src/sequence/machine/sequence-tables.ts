@@ -47,6 +47,7 @@ import {
   slotKey,
   versionKey,
 } from "./keys.js";
+import { LaneTable } from "./lane-table.js";
 import {
   decodeClosings,
   decodeKeyRing,
@@ -86,6 +87,7 @@ export interface DefinitionListener {
  * decoded in memory and become rows in `flush`. Everything else is written as it happens.
  */
 export class SequenceTables implements SequenceState {
+  readonly lanes: LaneTable;
   readonly #state: Rows;
   readonly #listener: DefinitionListener | undefined;
   readonly #sequences: Table<Sequence>;
@@ -120,6 +122,7 @@ export class SequenceTables implements SequenceState {
     this.#versions = storedUnderKey(state, VERSIONS_KEPT, (bytes) => this.#zones.decode(bytes), encodeDefinition);
     this.#marks = storedUnderKey(state, MARKS_KEPT, decodeMarks, (marks) => encodeMarks(marks, this.#writer));
     this.#pools = storedUnderKey(state, POOLS_KEPT, decodePool, (pool) => encodePool(pool, this.#writer));
+    this.lanes = new LaneTable(state);
     this.#loadWhole();
   }
 
@@ -130,6 +133,7 @@ export class SequenceTables implements SequenceState {
     this.#versions.clear();
     this.#marks.clear();
     this.#pools.clear();
+    this.lanes.clear();
     this.#loadWhole();
   }
 
@@ -148,6 +152,7 @@ export class SequenceTables implements SequenceState {
     this.#series.flush();
     this.#marks.flush();
     this.#pools.flush();
+    this.lanes.flush();
     if (!this.#keyUsageIsDirty) return;
     this.#keyUsageIsDirty = false;
     this.#state.put(KEY_USAGE_KEY, encodeKeyUsage(this.#keyUsage));

@@ -30,8 +30,8 @@ export function memoOf(fingerprint: string, drawn: Drawn, { index, ordinal, time
 /** Whose key it is, and for what. */
 export interface KeyScope {
   readonly principal: string;
-  /** A call stands for any of them, of any sequence: its prefix is "". */
-  readonly operation: "draw" | "batch" | "call";
+  /** "call" stands for any operation. A lane belongs to no sequence: its prefix is "". */
+  readonly operation: "draw" | "batch" | "call" | "lane";
   readonly prefix: string;
   readonly key: string;
 }

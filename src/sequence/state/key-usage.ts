@@ -11,6 +11,8 @@ export interface KeyUsage {
   hour: number;
   /** By when all keys have expired that were remembered before level 4, ms; undefined: all were. */
   olderKeysEnd?: number | undefined;
+  /** The same for level 6. */
+  lanelessKeysEnd?: number | undefined;
 }
 
 const HOUR_MS = 3_600_000;
@@ -36,6 +38,25 @@ export function countKey(usage: KeyUsage, expiresAt: number): void {
   const bucket = Math.floor(expiresAt / HOUR_MS);
   usage.buckets.set(bucket, (usage.buckets.get(bucket) ?? 0) + 1);
   usage.total++;
+}
+
+/** Moves a counted key to its new expiry. @returns whether that is another bucket */
+export function recountKey(usage: KeyUsage, before: number, expiresAt: number): boolean {
+  const bucket = Math.floor(before / HOUR_MS);
+  if (bucket === Math.floor(expiresAt / HOUR_MS)) return false;
+  const left = (usage.buckets.get(bucket) ?? 0) - 1;
+  if (left > 0) usage.buckets.set(bucket, left);
+  else usage.buckets.delete(bucket);
+  usage.total--;
+  countKey(usage, expiresAt);
+  return true;
+}
+
+/** How many keys count at that time, for readers outside apply: it changes nothing. */
+export function keysAt(usage: KeyUsage, time: number): number {
+  const copy = { ...usage, buckets: new Map(usage.buckets) };
+  forgetExpired(copy, time);
+  return copy.total;
 }
 
 /** By when all keys that are remembered now have expired, ms. */

@@ -2,6 +2,7 @@ import type { Definition } from "../definition/definition.js";
 import type { DrawMemo, KeyScope } from "./draw-memo.js";
 import type { KeyRing } from "./key-ring.js";
 import type { KeyUsage } from "./key-usage.js";
+import type { Lanes } from "./lane.js";
 import type { LastBackup } from "./last-backup.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
@@ -60,6 +61,7 @@ export interface SequenceState {
   /** A memo that has expired may or may not be there any more: apply must not care. */
   keyedDraw(scope: KeyScope): DrawMemo | undefined;
   putKeyedDraw(scope: KeyScope, memo: DrawMemo): void;
+  readonly lanes: Lanes;
   keyUsage(): KeyUsage;
   putKeyUsage(usage: KeyUsage): void;
   documentDraw(prefix: string, documentRef: string): DrawMemo | undefined;

@@ -1,0 +1,97 @@
+import type { CommandContext } from "../apply-context.js";
+import { earlierNames } from "../caller-names.js";
+import { type Refused, refused } from "../refusal.js";
+import { askedFor, keyFingerprint } from "../state/draw-memo.js";
+import type { Draw, Drawn } from "../state/draw-request.js";
+import { rememberedKey } from "../state/key-spelling.js";
+import { recountKey } from "../state/key-usage.js";
+import type { Lane, LaneTurn } from "../state/lane.js";
+import type { SequenceState } from "../state/state.js";
+import { addKey, isLive, keyExpiry, LANE_LEVEL, lanelessKeysEnd } from "./call-keys.js";
+import { type Earlier, isForgotten } from "./earlier-draw.js";
+
+/**
+ * Clients number the keys that they generate: `~lane~turn~nonce`. A lane carries one draw at a time, and its client
+ * starts the next turn only once it has the answer. So only the newest turn can need a replay, and each draw
+ * overwrites the row of the one before.
+ */
+const NUMBERED_KEY = /^~([A-Za-z0-9._-]{16,60})~([1-9][0-9]{0,14})~([A-Za-z0-9_-]{8,22})$/;
+
+/** A draw's numbered key, and what is stored of its lane. */
+export interface LaneDraw {
+  readonly id: string;
+  readonly key: LaneTurn;
+  /** undefined: the lane is new, or has expired. */
+  readonly row: Lane | undefined;
+  /** Keys from before the level are still alive: the lane's earlier turns, or this one, may be among them. */
+  readonly mayPredateLanes: boolean;
+}
+
+/** undefined: the draw has an ordinary key, or none. */
+export function laneOf(state: SequenceState, draw: Draw, context: CommandContext): LaneDraw | undefined {
+  const { level, steadyTime } = context;
+  if (level < LANE_LEVEL || draw.idempotencyKey === "") return undefined;
+  const parts = NUMBERED_KEY.exec(rememberedKey(draw.idempotencyKey, level));
+  if (parts === null) return undefined;
+  const id = `${parts[1]} ${draw.provenance.principal}`;
+  let row = liveRow(state, id, steadyTime);
+  // A caller that was renamed continues its lanes under the old name.
+  for (const name of earlierNames(draw, level)) row ??= liveRow(state, `${parts[1]} ${name}`, steadyTime);
+  const key = { turn: Number(parts[2]), nonce: parts[3] ?? "", prefix: draw.prefix };
+  return { id, key, row, mayPredateLanes: steadyTime < lanelessKeysEnd(state) };
+}
+
+function liveRow(state: SequenceState, id: string, steadyTime: number): Lane | undefined {
+  const row = state.lanes.get(id);
+  return isLive(row?.memo, steadyTime) ? row : undefined;
+}
+
+/** The lane's newest draw, if the key is that draw's and it still has its numbers. */
+export function drawInLane(state: SequenceState, draw: Draw, { key, row }: LaneDraw): Earlier | undefined {
+  if (row === undefined) return undefined;
+  const { newest, memo } = row;
+  if (newest.turn !== key.turn || newest.nonce !== key.nonce || newest.prefix !== key.prefix) return undefined;
+  const earlier = { memo, asked: askedFor(memo.fingerprint) };
+  return isForgotten(state, draw, earlier) ? undefined : earlier;
+}
+
+/** Refuses a turn that may have drawn before: its lane has moved on, or expired. */
+export function lateTurn({ key, row, mayPredateLanes }: LaneDraw): Refused | undefined {
+  const isNew = row === undefined ? key.turn === 1 || mayPredateLanes : key.turn > row.newest.turn;
+  if (isNew) return undefined;
+  const detail =
+    "this attempt drew nothing, and it is too late to replay an earlier one: look for its idempotency key in the audit trail";
+  return refused("OUTCOME_UNKNOWN", "idempotencyKey", detail);
+}
+
+export function advanceLane(
+  state: SequenceState,
+  { id, key, row }: LaneDraw,
+  draw: Draw,
+  { definition, epoch, ranges }: Drawn,
+  context: CommandContext,
+): void {
+  const { index, ordinal, time, steadyTime } = context;
+  // While `mayPredateLanes` holds, a missing row lets any turn draw, so no row may expire before that.
+  const expiresAt = Math.max(keyExpiry(state, steadyTime), lanelessKeysEnd(state));
+  // Written out: spreading another memo would take longer than the rest of the draw.
+  const memo = {
+    fingerprint: keyFingerprint(draw),
+    expiresAt,
+    place: { index, ordinal, time },
+    definitionVersion: definition.version,
+    epoch,
+    ranges,
+    call: draw.batch ? "batch" : "draw",
+  };
+  if (row === undefined) {
+    addKey(state, expiresAt, context);
+    state.lanes.put(id, { id, newest: key, memo });
+    return;
+  }
+  const usage = state.keyUsage();
+  if (recountKey(usage, row.memo.expiresAt ?? 0, expiresAt)) state.putKeyUsage(usage);
+  row.newest = key;
+  row.memo = memo;
+  state.lanes.put(row.id, row);
+}

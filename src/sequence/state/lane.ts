@@ -1,0 +1,23 @@
+import type { DrawMemo } from "./draw-memo.js";
+
+/** Which draw of a lane a numbered key stands for (../draws/lanes.ts). */
+export interface LaneTurn {
+  readonly turn: number;
+  /** Differs between two copies of a client that continue from the same turn. */
+  readonly nonce: string;
+  readonly prefix: string;
+}
+
+/** The newest draw of a lane. Changed in place by apply. */
+export interface Lane {
+  /** The lane's name, a space, and its caller's name. */
+  readonly id: string;
+  newest: LaneTurn;
+  memo: DrawMemo;
+}
+
+export interface Lanes {
+  /** A lane that has expired may or may not be there any more: apply must not care. */
+  get(id: string): Lane | undefined;
+  put(id: string, lane: Lane): void;
+}
