@@ -72,7 +72,8 @@ export function nextCommand(): Command {
       idempotencyKey: options.idempotencyKey,
     });
     tellRepeat(body, options);
-    if (options.plain) writeLine(String(property(body, "full_number")));
+    const isAtTerminal = options.output === "table" && command.getOptionValueSource("output") === "default";
+    if (options.plain || isAtTerminal) writeLine(String(property(body, "full_number")));
     else writeRecord(options.output, body);
   });
 }
@@ -134,6 +135,9 @@ function writeBatch(output: OutputFormat, body: unknown): void {
   });
 }
 
+/** They repeat other fields, for programs written for the older counter service. */
+const OLDER_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
+
 /** `folio status PREFIX` */
 export function statusCommand(): Command {
   const command = new Command("status")
@@ -161,7 +165,7 @@ export function statusCommand(): Command {
         },
         repeatability: "read",
       });
-      writeRecord(options.output, body);
+      writeRecord(options.output, body, options.output === "table" && process.stdout.isTTY ? OLDER_FIELDS : []);
     },
   );
 }

@@ -94,6 +94,7 @@ export function summaryCommand(): Command {
 
 const MONTHS: Listing = {
   list: "months",
+  what: "numbers",
   columns: [
     ["MONTH", "month"],
     ["PERIOD", "period"],

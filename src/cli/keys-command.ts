@@ -7,7 +7,7 @@ import { exitCodeHelp } from "./exit-code.js";
 import { property } from "./json-body.js";
 import { counter, overlapHours } from "./option-values.js";
 import { writeLine, writeListing, writeRecord } from "./output.js";
-import { type Column, writeRows } from "./tables.js";
+import type { Column } from "./tables.js";
 import { refuseUnknown } from "./unknown-command.js";
 
 const columns: readonly Column[] = [
@@ -47,7 +47,7 @@ function listCommand(): Command {
   return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys list"]).action(
     async (options: ConnectionOptions) => {
       const body = await connect(options).call({ method: "GET", path: "/keys", repeatability: "read" });
-      writeListing(options.output, body, { list: "callers", columns }, (callers) => writeRows(callers, columns));
+      writeListing(options.output, body, { list: "callers", what: "keys", columns });
     },
   );
 }

@@ -48,6 +48,8 @@ export function writeNumbers(fullNumbers: readonly unknown[]): void {
 /** A list of objects that the body holds under a name. */
 export interface Listing {
   readonly list: string;
+  /** What an empty list has none of; default: the list's name. */
+  readonly what?: string;
   readonly columns: readonly Column[];
   /** What a spreadsheet gets, if that is more than what fits a terminal. */
   readonly names?: readonly string[];
@@ -59,8 +61,9 @@ export interface Listing {
 export function writeListing(
   output: OutputFormat,
   body: unknown,
-  { list: name, columns, names = columns.map(([, property]) => property), goesOn }: Listing,
-  table = (rows: readonly unknown[]) => writeRows(rows, columns),
+  { list: name, what = name, columns, names = columns.map(([, property]) => property), goesOn }: Listing,
+  table = (rows: readonly unknown[]) =>
+    writeRows(rows, columns, goesOn || property(body, "next") ? "" : `No ${what}.\n`),
 ): void {
   if (output === "json") writeJson(body);
   else if (output === "csv") writeCsv(list(body, name), names, goesOn);

@@ -36,6 +36,7 @@ function listCommand(): Command {
 
 const CLOSINGS: Listing = {
   list: "closings",
+  what: "closed periods",
   columns: [
     ["FIRST DAY", "first_day"],
     ["LAST DAY", "last_day"],

@@ -48,7 +48,8 @@ export async function runProgram(program: Command, parameters: readonly string[]
 /** Names the code, the field where the sentence does not, and the request for whoever reads the node's logs. */
 function sentenceOf(error: FolioError): string {
   const field = error.field === "" || error.message.includes(error.field) ? "" : `${error.field}: `;
-  const sentence = `folio: ${error.code}: ${field}${oneLine(error.message)}`;
+  const hint = error.code === "UNAUTHENTICATED" ? "; set FOLIO_API_KEY to your key" : "";
+  const sentence = `folio: ${error.code}: ${field}${oneLine(error.message)}${hint}`;
   if (error.isUnreached) return `${sentence}; set the nodes' addresses with --server or FOLIO_SERVER`;
   return error.requestId === "" ? sentence : `${sentence} (request ${error.requestId})`;
 }

@@ -14,7 +14,11 @@ const AROUND_TWO = 7;
 const ROOM_LEAST = 10;
 
 /** One row per element, in the given columns. On a terminal what is too long or too much is cut; elsewhere nothing is. */
-export function writeRows(rows: readonly unknown[], columns: readonly Column[]): void {
+export function writeRows(rows: readonly unknown[], columns: readonly Column[], ifEmpty = "Nothing to list.\n"): void {
+  if (rows.length === 0 && process.stdout.isTTY) {
+    process.stdout.write(ifEmpty);
+    return;
+  }
   const cells = rows.map((row) =>
     columns.map(([, name, show]) => {
       const value = property(row, name);
@@ -30,7 +34,7 @@ export function writeRows(rows: readonly unknown[], columns: readonly Column[]):
     writeTable(cells, { headings, widths: natural });
     return;
   }
-  const isFilled = headings.map((_, place) => cells.length === 0 || cells.some((row) => row[place] !== ""));
+  const isFilled = headings.map((_, place) => cells.some((row) => row[place] !== ""));
   const { widths, leftOut } = fitColumns(natural, isFilled, available);
   if (leftOut.length > 0 && available < TABLE_WIDTH_LEAST) {
     for (const row of cells) process.stdout.write(paragraphOf(headings, row, available));
@@ -92,7 +96,7 @@ function emphasized(text: string): string {
 }
 
 /** Control characters of stored texts must not reach a terminal. */
-function shown(value: unknown): string {
+export function shown(value: unknown): string {
   if (value === undefined || value === null) return "";
   const text = typeof value === "object" ? JSON.stringify(value) : String(value);
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is replaced

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
+import { Readable } from "node:stream";
 import { runFolio } from "../../src/cli/folio-program.js";
 
 export interface Outcome {
@@ -25,27 +26,49 @@ let last: Promise<unknown> = Promise.resolve();
  * test's own results, goes where it always goes. One command runs after the other, because a process has one environment and one exit code.
  *
  * @param env the whole environment
+ * @param typed what a person types at the terminal; undefined: there is no terminal
  */
-export function runHere(parameters: readonly string[], env: NodeJS.ProcessEnv = process.env): Promise<Outcome> {
-  const outcome = last.then(() => run(parameters, env));
+export function runHere(
+  parameters: readonly string[],
+  env: NodeJS.ProcessEnv = process.env,
+  typed?: string,
+): Promise<Outcome> {
+  const outcome = last.then(() => run(parameters, env, typed));
   last = outcome.catch(() => undefined);
   return outcome;
 }
 
-async function run(parameters: readonly string[], env: NodeJS.ProcessEnv): Promise<Outcome> {
+async function run(parameters: readonly string[], env: NodeJS.ProcessEnv, typed: string | undefined): Promise<Outcome> {
   hear();
   const written: Written = { stdout: [], stderr: [] };
   const { env: own, exitCode: ownCode } = process;
   process.env = env;
   process.exitCode = undefined;
+  const undo = typed === undefined ? [] : openTerminal(typed);
   try {
     const returned = await running.run(written, () => runFolio(version, parameters));
     const code = returned === 0 ? Number(process.exitCode ?? 0) : returned;
     return { code, stdout: written.stdout.join(""), stderr: written.stderr.join("") };
   } finally {
+    for (const restore of undo) restore();
     process.env = own;
     process.exitCode = ownCode;
   }
+}
+
+/** @returns what puts the process's own streams back */
+function openTerminal(typed: string): readonly (() => void)[] {
+  const replaced = [
+    [process, "stdin", Object.assign(Readable.from([typed]), { isTTY: true })],
+    [process.stdout, "isTTY", true],
+    [process.stdout, "columns", 120],
+  ] as const;
+  return replaced.map(([owner, name, value]) => {
+    const before = Object.getOwnPropertyDescriptor(owner, name);
+    Object.defineProperty(owner, name, { value, configurable: true });
+    return () =>
+      before === undefined ? Reflect.deleteProperty(owner, name) : Object.defineProperty(owner, name, before);
+  });
 }
 
 /** From now on commands write into their outcomes. */
