@@ -14,6 +14,7 @@ import { LIST_SEQUENCES } from "./calls/list-sequences.js";
 import { CHANGE_KEY, END_KEY, LIST_KEYS, MAKE_KEY, ROTATE_KEY } from "./calls/manage-keys.js";
 import { NOTE_BACKUP } from "./calls/note-backup.js";
 import { PREVIEW_NUMBERS } from "./calls/preview-numbers.js";
+import { REPORT_PERIOD } from "./calls/report-period.js";
 import { RESERVE } from "./calls/reserve-numbers.js";
 import { RESET_COUNTER, RESET_COUNTER_OF_PREFIX } from "./calls/reset-counter.js";
 import { SET_CLOCK_BACK } from "./calls/set-clock-back.js";
@@ -42,7 +43,7 @@ const CALLS = [
   ...[MAKE_KEY, ROTATE_KEY, END_KEY, LIST_KEYS],
   ...[ADD_MEMBER, PROMOTE_MEMBER, REMOVE_MEMBER, TRANSFER_LEADERSHIP],
   ...[GET_STATUS, PREVIEW_NUMBERS, FIND_NUMBERS, LIST_SEQUENCES, LIST_ACTIVITY, LIST_RECORDS, LIST_ALL_RECORDS],
-  ...[LIST_GAPS, VALIDATE_NUMBERS, LIST_CLOSINGS, LIST_CHECKPOINTS, SUMMARISE_NUMBERS],
+  ...[LIST_GAPS, VALIDATE_NUMBERS, LIST_CLOSINGS, LIST_CHECKPOINTS, SUMMARISE_NUMBERS, REPORT_PERIOD],
 ];
 
 /** Every call that is described in calls/, and nothing else. */

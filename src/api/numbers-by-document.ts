@@ -1,22 +1,31 @@
 import { daysFromCivil, parseCivilDate } from "../sequence/definition/civil-date.js";
 import type { Definition } from "../sequence/definition/definition.js";
+import { NOWHERE } from "../sequence/definition/template.js";
 import { localDate } from "../sequence/definition/zone.js";
-import { replaceSlots, type SlotRange, sizeOf } from "../sequence/state/slot-ranges.js";
+import type { NumberRange } from "../sequence/state/series.js";
+import { placeFrom, replaceSlots, type SlotRange, sizeOf } from "../sequence/state/slot-ranges.js";
+import type { Backend, ProposeOptions } from "./port.js";
+import { answerOf } from "./wire/results.js";
 
 /** A line of an export. */
-type ExportedRecord = Readonly<Record<string, unknown>>;
+export type ExportedRecord = Readonly<Record<string, unknown>>;
 
-interface DatedNumbers extends SlotRange {
+export interface DatedNumbers extends SlotRange {
   readonly group: string;
   readonly isCancelled: boolean;
   /** Of reserved ones: when they are free again, ms since the epoch. */
   readonly freeAt: number | undefined;
+  /** With `keepsCauses`: the record that reserved, released or voided them. */
+  readonly cause: ExportedRecord | undefined;
 }
 
-interface Series {
+export interface SeriesName {
   readonly period: string;
   readonly scopeKey: string;
   readonly epoch: number;
+}
+
+interface Series extends SeriesName {
   readonly numbers: DatedNumbers[];
   /** Texts by counter, of the least and the greatest that were drawn for a group. */
   readonly texts: Map<string, Ends>;
@@ -33,7 +42,7 @@ interface WrittenCounter {
 }
 
 /** Numbers of one series whose documents belong together. */
-export interface DocumentCount extends Pick<Series, "period" | "scopeKey" | "epoch"> {
+export interface DocumentCount extends SeriesName {
   readonly group: string;
   readonly first: WrittenCounter;
   readonly last: WrittenCounter;
@@ -47,11 +56,27 @@ export class NumbersByDocument {
   readonly #series = new Map<string, Series>();
   readonly #definition: Definition;
   readonly #groupOf: (day: number) => string | undefined;
+  readonly #keepsCauses: boolean;
 
   /** @param groupOf of a day, in days since 1970-01-01; undefined: it is not asked for */
-  constructor(definition: Definition, groupOf: (day: number) => string | undefined) {
+  constructor(definition: Definition, groupOf: (day: number) => string | undefined, { keepsCauses = false } = {}) {
     this.#definition = definition;
     this.#groupOf = groupOf;
+    this.#keepsCauses = keepsCauses;
+  }
+
+  /** By `seriesKeyOf`. */
+  get series(): ReadonlyMap<string, Series> {
+    return this.#series;
+  }
+
+  /** Whether any of these numbers is asked for. */
+  has(seriesKey: string, ranges: readonly NumberRange[]): boolean {
+    const numbers = this.#series.get(seriesKey)?.numbers ?? [];
+    return ranges.some(
+      ({ first, last }) =>
+        first <= last && (numbers[placeFrom(numbers, first)]?.first ?? Number.POSITIVE_INFINITY) <= last,
+    );
   }
 
   /** @returns whether it is about a number that is asked for */
@@ -67,10 +92,14 @@ export class NumbersByDocument {
       case "confirmed":
         return record["drawn"] === true
           ? this.#draw(series, record, ranges)
-          : change(series, ranges, { isCancelled: false, freeAt: undefined });
+          : change(series, ranges, { isCancelled: false, freeAt: undefined, cause: undefined });
       case "released":
       case "voided":
-        return change(series, ranges, { isCancelled: true, freeAt: undefined });
+        return change(series, ranges, {
+          isCancelled: true,
+          freeAt: undefined,
+          cause: this.#keepsCauses ? record : undefined,
+        });
       default:
         return false;
     }
@@ -88,8 +117,9 @@ export class NumbersByDocument {
     const group = this.#groupOf(daysFromCivil(date));
     const limitMs = record["kind"] === "reserved" ? Number(record["limit_ms"] ?? 0) : undefined;
     const freeAt = limitMs === undefined ? undefined : time + limitMs;
+    const cause = this.#keepsCauses && freeAt !== undefined ? record : undefined;
     for (const range of ranges) {
-      const drawn = group === undefined ? undefined : { ...range, group, isCancelled: false, freeAt };
+      const drawn = group === undefined ? undefined : { ...range, group, isCancelled: false, freeAt, cause };
       replaceSlots(series.numbers, range, drawn, areAlike);
     }
     if (group !== undefined) noteTexts(series, group, record, ranges);
@@ -97,19 +127,35 @@ export class NumbersByDocument {
   }
 
   #seriesOf(record: ExportedRecord): Series {
-    const [period, scopeKey] = [String(record["period"] ?? ""), String(record["scope_key"] ?? "")];
-    const epoch = Number(record["epoch"] ?? 0);
-    const key = JSON.stringify([period, scopeKey, epoch]);
+    const key = seriesKeyOf(record);
     let series = this.#series.get(key);
     if (series === undefined) {
-      series = { period, scopeKey, epoch, numbers: [], texts: new Map() };
+      series = { ...seriesNameOf(record), numbers: [], texts: new Map() };
       this.#series.set(key, series);
     }
     return series;
   }
 }
 
-type Standing = Pick<DatedNumbers, "isCancelled" | "freeAt">;
+export function seriesNameOf({ period = "", scope_key: scopeKey = "", epoch = 0 }: ExportedRecord): SeriesName {
+  return { period: String(period), scopeKey: String(scopeKey), epoch: Number(epoch) };
+}
+
+export function seriesKeyOf(record: ExportedRecord): string {
+  const { period, scopeKey, epoch } = seriesNameOf(record);
+  return `${period}/${epoch}/${scopeKey}`;
+}
+
+/** Looks up the latest draw of a counter, for what its records don't say. */
+export function numberFinder(backend: Backend, prefix: string, options: ProposeOptions) {
+  return async ({ period, scopeKey, epoch }: SeriesName, counter: number) => {
+    const query = { kind: "counter", prefix, counter, period, scope: NOWHERE, scopeKey } as const;
+    const { numbers } = answerOf((await backend.query(query, "local", options)).answer, "number", prefix);
+    return numbers.findLast(({ draw }) => (draw.epoch ?? 0) === epoch);
+  };
+}
+
+type Standing = Pick<DatedNumbers, "isCancelled" | "freeAt" | "cause">;
 
 /** They stay with their documents' dates. @returns whether there are any */
 function change({ numbers }: Series, ranges: readonly SlotRange[], standing: Standing): boolean {
@@ -119,7 +165,12 @@ function change({ numbers }: Series, ranges: readonly SlotRange[], standing: Sta
 }
 
 function areAlike(one: DatedNumbers, other: DatedNumbers): boolean {
-  return one.group === other.group && one.isCancelled === other.isCancelled && one.freeAt === other.freeAt;
+  return (
+    one.group === other.group &&
+    one.isCancelled === other.isCancelled &&
+    one.freeAt === other.freeAt &&
+    one.cause === other.cause
+  );
 }
 
 function noteTexts({ texts }: Series, group: string, record: ExportedRecord, ranges: readonly SlotRange[]): void {
@@ -156,7 +207,7 @@ function countsOf({ numbers, texts, ...series }: Series, now: number): readonly 
   });
 }
 
-function rangesOf(value: unknown, step: number): readonly SlotRange[] {
+export function rangesOf(value: unknown, step: number): readonly SlotRange[] {
   const listed: readonly unknown[] = Array.isArray(value) ? value : [];
   return listed.flatMap((range) => {
     const { first_counter: first, last_counter: last } = Object(range);

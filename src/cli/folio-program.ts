@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { stockCommand } from "../shop/cli/stock-command.js";
 import { auditCommand } from "./audit-command.js";
 import { clockCommand } from "./clock-command.js";
+import { closeCommand, reportCommand } from "./close-command.js";
 import { completionCommand } from "./completion-command.js";
 import { configCommand } from "./config-command.js";
 import { demoCommand } from "./demo-command.js";
@@ -40,6 +41,8 @@ export async function folioProgram(version: string, parameters: readonly string[
     findCommand(),
     configCommand(),
     resetCommand(),
+    reportCommand(),
+    closeCommand(),
     periodsCommand(),
     auditCommand(),
     eventsCommand(),

@@ -1,4 +1,3 @@
-import { createInterface } from "node:readline/promises";
 import { Command, Option } from "commander";
 import { planKeeperIn } from "../data-directory/directory-marks.js";
 import { openToRecover, runOn } from "../data-directory/node-stores.js";
@@ -13,6 +12,7 @@ import { asCommandFailure } from "./file-failures.js";
 import { clusterReport, eventsNotice, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
 import { nodeId, safetyDistance } from "./option-values.js";
 import { choosesOutput, type OutputFormat, writeJson, writeLine } from "./output.js";
+import { ask } from "./question.js";
 import { writeProperties } from "./tables.js";
 
 interface RecoverOptions {
@@ -106,13 +106,7 @@ async function confirm(): Promise<void> {
   if (!process.stdin.isTTY) {
     throw new CommandFailure(exitCode.usage, "nothing was changed: confirm with --yes, since nobody can be asked here");
   }
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    const answer = await terminal.question('Go on alone with what this node knows? Type "yes": ');
-    if (answer.trim() === "yes") return;
-  } finally {
-    terminal.close();
-  }
+  if ((await ask('Go on alone with what this node knows? Type "yes": ')) === "yes") return;
   throw new CommandFailure(exitCode.usage, "nothing was changed: that was not a yes");
 }
 

@@ -38,7 +38,7 @@ export function withHint(message: string): string {
 const HARMLESS: ReadonlySet<string> = new Set([
   ...["next", "batch", "preview", "status", "find", "gaps", "validate", "audit", "events", "export", "checkpoints"],
   ...["verify", "reconcile", "config", "members", "periods", "node", "cluster", "backup", "list", "get", "set"],
-  "completion",
+  ...["completion", "report"],
 ]);
 const DANGEROUS_OPTIONS: ReadonlySet<string> = new Set([
   ...["--force", "--hard", "--write", "--yes", "--allow-overlap", "--skip-others", "--no-documents", "--no-active"],

@@ -64,7 +64,7 @@ export interface CounterQuery {
   readonly kind: "counter";
   readonly prefix: string;
   readonly counter: number;
-  /** "": the current one. */
+  /** "": the current one, unless `scopeKey` names the series. */
   readonly period: string;
   readonly scope: ScopeValues;
   /** Instead of the scope: the series as records name it. */

@@ -1,14 +1,14 @@
 import { type Static, Type } from "typebox";
 import { type Checkpoint, checkpointText } from "../../sequence/checkpoint-text.js";
-import type { ChainHead } from "../../sequence/query.js";
-import { plainCall } from "../plain-call.js";
+import type { ChainHead, CheckpointsQuery } from "../../sequence/query.js";
+import { type CallPort, plainCall } from "../plain-call.js";
 import type { CheckpointSigner } from "../port.js";
 import { instant, nextPage } from "../wire/answer-schemas.js";
 import { checkpointsExample } from "../wire/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../wire/request-fields.js";
 import { answerOf } from "../wire/results.js";
 
-const checkpointSchema = Type.Object({
+export const checkpointSchema = Type.Object({
   cluster_id: Type.String(),
   prefix: Type.String(),
   record: Type.Integer({ description: "The number of the newest record" }),
@@ -46,20 +46,26 @@ export const LIST_CHECKPOINTS = plainCall({
     next: nextPage,
   }),
   example: { answer: checkpointsExample },
-  carryOut: async ({ prefix, after = "", limit = PAGE_LIMIT_DEFAULT }, { port: { backend, signer } }) => {
-    const { answer } = await backend.query({ kind: "checkpoints", prefix, after, limit }, "linearizable");
-    const { heads, earlier, next, journal } = answerOf(answer, "checkpoints", prefix ?? "");
-    const { clusterId } = backend.cluster();
-    const time = new Date().toISOString();
-    const sign = (head: ChainHead) => signed({ clusterId, time, ...head }, signer);
-    return {
-      checkpoints: await Promise.all(heads.map(sign)),
-      journal: journal === undefined ? null : await sign(journal),
-      ...(earlier.length === 0 ? {} : { earlier: await Promise.all(earlier.map(sign)) }),
-      next: next ?? null,
-    };
-  },
+  carryOut: ({ prefix, after = "", limit = PAGE_LIMIT_DEFAULT }, { port }) =>
+    signedCheckpoints(port, { prefix, after, limit }),
 });
+
+export async function signedCheckpoints(
+  { backend, signer }: CallPort,
+  { prefix, after, limit }: Omit<CheckpointsQuery, "kind">,
+) {
+  const { answer } = await backend.query({ kind: "checkpoints", prefix, after, limit }, "linearizable");
+  const { heads, earlier, next, journal } = answerOf(answer, "checkpoints", prefix ?? "");
+  const { clusterId } = backend.cluster();
+  const time = new Date().toISOString();
+  const sign = (head: ChainHead) => signed({ clusterId, time, ...head }, signer);
+  return {
+    checkpoints: await Promise.all(heads.map(sign)),
+    journal: journal === undefined ? null : await sign(journal),
+    ...(earlier.length === 0 ? {} : { earlier: await Promise.all(earlier.map(sign)) }),
+    next: next ?? null,
+  };
+}
 
 async function signed(checkpoint: Checkpoint, signer: CheckpointSigner): Promise<Static<typeof checkpointSchema>> {
   const { clusterId, prefix, record, link, time } = checkpoint;

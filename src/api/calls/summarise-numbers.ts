@@ -1,12 +1,11 @@
 import { type Static, Type } from "typebox";
 import { civilFromDays, padded } from "../../sequence/definition/civil-date.js";
-import { type DocumentCount, NumbersByDocument } from "../numbers-by-document.js";
+import { type DocumentCount, NumbersByDocument, numberFinder } from "../numbers-by-document.js";
 import { plainCall } from "../plain-call.js";
 import type { Backend, ProposeOptions } from "../port.js";
 import { daysChosen } from "../record-pages.js";
 import { summaryExample } from "../wire/examples.js";
 import { closedPeriodField, prefixField } from "../wire/request-fields.js";
-import { answerOf } from "../wire/results.js";
 
 const countSchema = Type.Object({
   month: Type.String({ description: "Of the documents" }),
@@ -64,10 +63,7 @@ async function written(
   /** Of a reservation, or of one between two others, no record has the text. */
   const textOf = async ({ counter, text }: DocumentCount["first"]): Promise<string> => {
     if (text !== "") return text;
-    const scope = { site: "", partition: "", documentType: "" };
-    const query = { kind: "counter", prefix, counter, period, scope, scopeKey } as const;
-    const found = answerOf((await backend.query(query, "local", options)).answer, "number", prefix).numbers;
-    return found.findLast(({ draw }) => (draw.epoch ?? 0) === epoch)?.fullNumber ?? "";
+    return (await numberFinder(backend, prefix, options)({ period, scopeKey, epoch }, counter))?.fullNumber ?? "";
   };
   return {
     month: group,

@@ -196,7 +196,8 @@ export class SequenceQueries {
     { now, level, pause }: { readonly now: number; readonly level: number; readonly pause: Pause },
   ): Promise<QueryAnswer> {
     const { counter, scope } = query;
-    const period = query.period || periodOf(localDate(now, definition.zoneTransitions), definition);
+    const isCurrent = query.period === "" && query.scopeKey === undefined;
+    const period = isCurrent ? periodOf(localDate(now, definition.zoneTransitions), definition) : query.period;
     const scopeKey =
       query.scopeKey ?? scopeKeyOf(definition.scope, equalScope({ scope, ...normalForms(scope, "") }, level));
     const slot = { period, scopeKey, counter };
