@@ -19,7 +19,7 @@ import { LineOutput, lineDescriptor } from "../telemetry/line-output.js";
 import { exitCode } from "./exit-code.js";
 import { stopSignals } from "./hang-up.js";
 import { property } from "./json-body.js";
-import { ownCall, quotedWord } from "./own-call.js";
+import { OWN_CALL, quotedWord } from "./own-call.js";
 
 /** Of `folio cluster`. */
 export interface ClusterOptions {
@@ -80,8 +80,8 @@ function besideOthers({ portOffset, stores }: ClusterOptions): string {
   const { rest } = localPorts(1, stores > 0 ? portOffset + NODES_MOVE_BY : portOffset);
   const other = `--port-offset ${portOffset + 100} --data-dir ./data/other`;
   return `.
-If a Folio cluster runs there already, use it: ${ownCall()} members --server 127.0.0.1:${rest}
-To start another one beside it: ${ownCall()} cluster ${other}`;
+If a Folio cluster runs there already, use it: ${OWN_CALL} members --server 127.0.0.1:${rest}
+To start another one beside it: ${OWN_CALL} cluster ${other}`;
 }
 
 interface Certified {
@@ -268,8 +268,8 @@ class ClusterRun {
     const place = `--data-dir ${this.#options.dataDir}`;
     return `
 If its data is damaged or lost, replace the node. Its folder is kept:
-  ${ownCall()} cluster remove ${id} ${place}
-  ${ownCall()} cluster add ${place}
+  ${OWN_CALL} cluster remove ${id} ${place}
+  ${OWN_CALL} cluster add ${place}
 `;
   }
 
@@ -315,7 +315,7 @@ function counted(nodes: number): string {
 function leftOut(id: number, dataDir: string): string {
   return (
     `Node ${id} is no longer a member of the cluster (after folio recover or folio members remove). It is not started any more, and ` +
-    `its folder is kept. To add another node, run: ${ownCall()} cluster add --data-dir ${dataDir}`
+    `its folder is kept. To add another node, run: ${OWN_CALL} cluster add --data-dir ${dataDir}`
   );
 }
 
@@ -367,7 +367,7 @@ function stockRows({ stores, stockOffset }: PlacedOptions): string {
   });
   return `
   Stock               ${at(stock)}/v1/inventory   metrics ${at(metrics)}/metrics
-${rows.join("")}  Sample products     ${ownCall()} stock import --samples --server ${at(stock)} --api-key ${adminKey}
+${rows.join("")}  Sample products     ${OWN_CALL} stock import --samples --server ${at(stock)} --api-key ${adminKey}
 `;
 }
 
@@ -382,6 +382,8 @@ function banner(
   const members = cluster.ids.length;
   const [curl, trust] = certs === undefined ? ["curl", ""] : [`curl --cacert ${certs}/ca.crt`, ` --ca ${certs}/ca.crt`];
   const json = `-H ${quotedWord("Content-Type: application/json")} -d`;
+  const canFailOver = serving.length >= 3 && !/false|0/i.test(process.env["DEMO_ENABLED"] ?? "");
+  const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/demos?key=${adminKey}\n`;
   return `
 Folio is up: ${serving.length < members ? `${serving.length} of ` : ""}${counted(members)}, one cluster. Ctrl-C stops it. Your data is kept in ${dataDir}.
 
@@ -397,7 +399,7 @@ ${stockRows(options)}
 Try:
   ${curl} -X POST ${first}/api/v1/next ${json} ${quotedWord('{"prefix":"INV","document_ref":"invoice-4711"}')}
   ${curl} -X POST ${second}/api/v1/batch ${json} ${quotedWord('{"prefix":"INV","count":3}')}
-  ${ownCall()} members --server ${first}${trust}
-  ${ownCall()} cluster add --data-dir ${dataDir}
-`;
+  ${OWN_CALL} members --server ${first}${trust}
+  ${OWN_CALL} cluster add --data-dir ${dataDir}
+${canFailOver ? demo : ""}`;
 }

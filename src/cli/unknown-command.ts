@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ownCall } from "./own-call.js";
+import { OWN_CALL } from "./own-call.js";
 
 /** Commander takes it for a parameter of the command that runs where none is named, and speaks of too many. */
 export function refuseUnknown(group: Command): void {
@@ -31,7 +31,7 @@ export function withHint(message: string): string {
   const [, name = ""] = /^error: unknown command '(.*?)'/.exec(message) ?? [];
   if (!Object.hasOwn(TRIED, name)) return message;
   const [purpose, command] = TRIED[name] ?? [];
-  return `error: there is no command '${name}'; ${purpose}: ${ownCall()} ${command}\n`;
+  return `error: there is no command '${name}'; ${purpose}: ${OWN_CALL} ${command}\n`;
 }
 
 /** Of all commands those that may be run by mistake; a new one is left out until somebody has thought of it. */

@@ -1,10 +1,9 @@
+import { readFileSync } from "node:fs";
 import t from "tap";
-import { ownCall } from "../../src/cli/own-call.js";
+import { OWN_CALL } from "../../src/cli/own-call.js";
 
-t.test("advice to call folio again never fetches the npm package of that name", async (t) => {
-  t.equal(ownCall("/home/ann/shop/node_modules/folio-numbers/dist/bin/folio/main.js"), "npx folio");
-  t.equal(ownCall("C:\\shop\\node_modules\\folio-numbers\\dist\\bin\\folio\\main.js"), "npx folio");
-  const fetched = "npx --package folio-numbers folio";
-  t.equal(ownCall("/home/ann/.npm/_npx/8b377f63/node_modules/folio-numbers/dist/bin/folio/main.js"), fetched);
-  t.equal(ownCall("C:\\npm-cache\\_npx\\8b377f63\\node_modules\\folio-numbers\\dist\\bin\\main.js"), fetched);
+t.test("advice to run folio again finds this package, whether it is installed or not", async (t) => {
+  const { name, bin } = JSON.parse(readFileSync(new URL("../../../package.json", import.meta.url), "utf8"));
+  t.equal(OWN_CALL, `npx ${name}`);
+  t.equal(bin[name], bin.folio, "in a checkout, npx looks for a command of that name");
 });

@@ -40,7 +40,7 @@ t.test("what people try first leads to the command that does it", async (t) => {
   for (const [typed, command] of Object.entries(hints)) {
     const { code, stderr } = await folio(typed);
     t.equal(code, 2, typed);
-    t.match(stderr, `: npx folio ${command}\n`, typed);
+    t.match(stderr, `: npx folio-numbers ${command}\n`, typed);
     t.notMatch(stderr, /Did you mean/, typed);
   }
   t.match((await folio("constructor")).stderr, /unknown command 'constructor'/);

@@ -20,7 +20,7 @@ t.test("`folio cluster` serves the samples on all nodes, stops on Ctrl-C, and go
   const first = folioCluster(t, ...parameters);
   await first.shows("Try:");
   t.match(first.output(), `curl -X POST ${one}/api/v1/next `);
-  t.match(first.output(), "admin-demo");
+  t.ok(first.output().trimEnd().endsWith(`${one}/console/#/demos?key=admin-demo`), "the demonstration comes last");
   t.equal(await next(one, "SG"), "SG000001");
   t.equal(await next(two, "SG"), "SG000002", "one sequence across all nodes");
   t.match(await next(three, "INV"), /^INV2\d{3}-0001$/);

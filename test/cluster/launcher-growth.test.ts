@@ -76,7 +76,7 @@ t.test(
     damageLog(join(dataDir, "node-2"));
     const second = folioCluster(t, ...place, "--tls", "--port-offset", String(offset));
     const secure = (id: number) => origin(id).replace("http:", "https:");
-    await second.shows(`npx folio cluster remove 2 --data-dir ${dataDir}\n  npx folio cluster add`);
+    await second.shows(`npx folio-numbers cluster remove 2 --data-dir ${dataDir}\n  npx folio-numbers cluster add`);
     t.match(second.output(), "Folio is up: 2 of 3 nodes");
     t.match(second.output(), `node 4   REST ${secure(4)}`);
     const ca = readFileSync(join(dataDir, "certs", "ca.crt"), "utf8");
