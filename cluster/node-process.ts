@@ -128,9 +128,15 @@ export function send(child: Pick<ChildProcess, "kill">, signal: NodeJS.Signals):
   }
 }
 
+/**
+ * In an idle process, V8's memory reducer drops the hidden classes of short-lived objects, and with them all optimised code that
+ * uses them. The flag only works on the command line (docs/performance.md).
+ */
+const STAY_WARM = "--no-memory-reducer";
+
 /** What runs a node: `folio node`, as the build has made it. */
 export function nodeCommand(): readonly string[] {
-  return [fileURLToPath(import.meta.resolve("#folio")), "node"];
+  return [STAY_WARM, fileURLToPath(import.meta.resolve("#folio")), "node"];
 }
 
 /** What this process has in its environment and Folio does not read: a test's own settings must not leak into nodes. */
