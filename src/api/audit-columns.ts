@@ -7,5 +7,5 @@ const told = Object.keys(AUDIT_FIELDS).map(snakeCase);
 
 /** What a spreadsheet shows of the audit trail's records. */
 export const AUDIT_COLUMNS: readonly string[] = [...new Set([...FIRST, ...AUTHORS, ...told])].filter(
-  (name) => name !== "remaining",
+  (name) => name !== "remaining" && name !== "filled",
 );

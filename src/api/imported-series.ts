@@ -3,6 +3,7 @@ import { invariant } from "../assert.js";
 import { numberRenderer } from "../sequence/format/number-renderer.js";
 import type { CommandResult, NumberRange } from "../sequence/result.js";
 import { scopeKeyOf } from "../sequence/state/series-identity.js";
+import { sizeOf } from "../sequence/state/slot-ranges.js";
 
 export type Taken = Extract<CommandResult, { readonly kind: "takenOver" }>;
 
@@ -32,13 +33,19 @@ export function importedSeriesOf(taken: readonly Taken[]): Static<typeof importe
       scope_key: scopeKeyOf(first.definition.scope, first.scope),
       first_full_number: written(first, rangeOf(first).first),
       last_full_number: written(last, rangeOf(last).last),
-      count: all.reduce((sum, { count }) => sum + count, 0),
+      count: all.reduce((sum, one) => sum + listedCount(one), 0),
       missing: all.reduce((sum, one) => sum + missingBefore(one), 0),
     };
   });
 }
 
-function rangeOf({ ranges: [range] }: Taken): NumberRange {
+/** New or not. */
+export function listedCount(taken: Taken): number {
+  return sizeOf({ ...rangeOf(taken), step: taken.definition.step });
+}
+
+function rangeOf({ ranges, listed }: Taken): NumberRange {
+  const range = listed ?? ranges[0];
   invariant(range !== undefined, "numbers that were taken over follow each other");
   return range;
 }

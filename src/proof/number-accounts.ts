@@ -43,6 +43,8 @@ export class NumberAccounts {
       const last = rangesOf([record["skipped"]])[0]?.last;
       if (last !== undefined) this.#passOver(this.#seriesOf(record), record, last);
     }
+    // A fill doesn't show where the counter stands, which matters if a partial export begins with one.
+    if (record["filled"] === true && this.#seriesOf(record).reached === undefined) return;
     if (
       kind === "drawn" ||
       kind === "takenOver" ||

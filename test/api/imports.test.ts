@@ -31,7 +31,12 @@ t.test("old numbers are taken over by REST, and a dry run tells the same and wri
   t.same((await send({ numbers, reason: "old" })).body, rehearsed.body);
   const again = await send({ numbers, reason: "old", dry_run: true });
   t.match(again.body, { taken_over: 0, repeated: 3, series: [{ count: 3, missing: 0 }] });
-  const late = { numbers: [{ full_number: "INV2025-0001" }], reason: "old" };
+  const older = { numbers: [{ full_number: "INV2025-0002", count: 4 }], reason: "old" };
+  const filled = { taken_over: 2, repeated: 2, series: [{ count: 4, last_full_number: "INV2025-0005" }] };
+  t.match((await send({ ...older, dry_run: true })).body, filled);
+  t.match((await send(older)).body, filled);
+  world.number("INV", { documentDate: "2025-12-31" });
+  const late = { numbers: [{ full_number: "INV2025-0009" }], reason: "old" };
   const refused = await send({ ...late, dry_run: true });
   t.match(refused, { status: 409, body: { errors: [{ field: "numbers/0/full_number" }] } });
   t.same((await send(late)).body["detail"], refused.body["detail"]);

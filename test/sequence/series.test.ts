@@ -104,7 +104,7 @@ class Run {
 function stateIn({ series, sealed }: Run, counter: number): string {
   if (counter > series.current) return "unreached";
   const sealedSegment = (_: Series, ordinal: number) => sealed[ordinal] as Segment;
-  return runOf({ sealedSegment }, series, counter) === undefined ? "skipped" : "issued";
+  return runOf({ sealedSegment, fills: { of: () => [] } }, series, counter) === undefined ? "skipped" : "issued";
 }
 
 t.test("a reset forward skips what lies between, and says so", (t) => {

@@ -12,6 +12,6 @@ t.test("docs/documents.md has the table of transitions that the code goes by", (
   );
   // The page leaves out numbers that haven't been reached yet.
   const { unreached: _, ...states } = SLOT_STATES;
-  t.same(documented, { ...states, skipped: [] });
+  t.same(documented, { ...states, skipped: ["issued"] });
   t.end();
 });

@@ -6,7 +6,7 @@ import type { CommandResult, NumberRange } from "../../src/sequence/result.js";
 import { poolCounts } from "../../src/sequence/slots/pool.js";
 import { slotState } from "../../src/sequence/slots/slots.js";
 import { NaiveSlots } from "../simulation/checkers/naive-slots.js";
-import { configure, confirm, draw, release, reserve, voided, World } from "./world.js";
+import { configure, confirm, draw, release, reserve, takeOver, voided, World } from "./world.js";
 
 const count = fc.constantFrom(1, 1, 1, 2, 3, 7);
 const document = fc.constantFrom("", "", "", "SO-1", "SO-2", "SO-3");
@@ -42,7 +42,8 @@ const step = fc.oneof(
   },
   { weight: 3, arbitrary: fc.record({ does: fc.constant("wait" as const), ms: fc.constantFrom(1, 100, 900) }) },
   { weight: 1, arbitrary: fc.record({ does: fc.constant("gap policy" as const), reuses: fc.boolean() }) },
-  { weight: 1, arbitrary: fc.record({ does: fc.constant("skip" as const), by: fc.integer({ min: 1, max: 3 }) }) },
+  { weight: 2, arbitrary: fc.record({ does: fc.constant("skip" as const), by: fc.integer({ min: 1, max: 5 }) }) },
+  { weight: 3, arbitrary: fc.record({ does: fc.constant("fill" as const), place, count, document }) },
   { weight: 1, arbitrary: fc.record({ does: fc.constant("restart" as const) }) },
 );
 type Step = typeof step extends fc.Arbitrary<infer One> ? One : never;
@@ -77,6 +78,8 @@ class Pair {
         model.current += one.by;
         world.reset("P", model.current);
         return;
+      case "fill":
+        return this.#fill(id, one);
       case "draw": {
         const { count: wanted, contiguous, document: documentRef } = one;
         this.#same(draw("P", { count: wanted, contiguous, documentRef }), model.draw(id, one));
@@ -94,6 +97,20 @@ class Pair {
       default:
         this.#settleTicket(id, one);
     }
+  }
+
+  #fill(id: string, one: Step & { readonly does: "fill" }): void {
+    const { model, world } = this;
+    const all = Array.from({ length: model.current }, (_, at) => at + 1);
+    const skipped = all.filter((counter) => model.standing(counter) === "skipped");
+    const first = skipped[one.place % skipped.length];
+    if (first === undefined) return;
+    const numbers = skipped
+      .filter((counter) => counter >= first)
+      .filter((counter, at) => at < one.count && counter === first + at);
+    const expectedVersion = world.machine.tables.sequence("P")?.definition.version ?? 0;
+    const command = takeOver("P", first, { count: numbers.length, documentRef: one.document, expectedVersion });
+    this.#same(command, model.fill(id, numbers, one.document));
   }
 
   #settleTicket(id: string, one: Step & { readonly does: "settle ticket" | "settle one" }): void {
@@ -158,8 +175,8 @@ t.test("numbers are drawn, reserved, confirmed, released and declared void as th
     }
   });
   // The counts below hold for this seed.
-  await fc.assert(property, { numRuns: 300, seed: 20_261_219 });
-  for (const kind of ["draw", "reserve", "confirm", "release", "void"]) {
+  await fc.assert(property, { numRuns: 320, seed: 20_261_219 });
+  for (const kind of ["draw", "reserve", "confirm", "release", "void", "takeOver"]) {
     t.ok((outcomes.get(`${kind}: done`) ?? 0) > 100, `${kind}: ${outcomes.get(`${kind}: done`)} times`);
   }
   for (const kind of ["draw", "confirm", "release"]) {

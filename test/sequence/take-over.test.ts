@@ -43,9 +43,10 @@ t.test("what was taken over before changes nothing when it is sent again", (t) =
     field: "documentRef",
     detail: /INV2025-0004 was taken over before, and not for the document order-5/,
   });
-  t.match(world.refused(takeOver("INV", 5, LAST_YEAR)), { code: "CONFLICT", field: "first" });
   t.match(world.refused(takeOver("INV", 8, LAST_YEAR)), { detail: /drawn INV2025-0008 by itself/ });
   t.match(world.refused(takeOver("INV", 9, LAST_YEAR)), { detail: /drawn INV2025-0008 by itself/ });
+  world.level = 5;
+  t.match(world.refused(takeOver("INV", 5, LAST_YEAR)), { code: "CONFLICT", field: "first" });
   t.end();
 });
 
@@ -62,6 +63,7 @@ t.test("no number is taken over that would leave a gap, be there twice or be of 
     detail: /the document A has INV2025-0001 already/,
   });
   world.reset("INV", 10, { period: "2025" });
+  world.level = 5;
   t.match(world.refused(takeOver("INV", 9, LAST_YEAR)), { detail: /the counter stands at 10 already/ });
   t.end();
 });

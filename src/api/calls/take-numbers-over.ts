@@ -2,7 +2,7 @@ import { type Static, Type } from "typebox";
 import { OperatingFailure } from "../../failure.js";
 import type { TakeOver } from "../../sequence/command.js";
 import type { CommandResult } from "../../sequence/result.js";
-import { importedSeriesOf, importedSeriesSchema, type Taken } from "../imported-series.js";
+import { importedSeriesOf, importedSeriesSchema, listedCount, type Taken } from "../imported-series.js";
 import { oldNumbers } from "../old-numbers.js";
 import { plainCall } from "../plain-call.js";
 import type { Backend, ProposeOptions } from "../port.js";
@@ -37,7 +37,7 @@ const listed = Type.Object(
 const answer = Type.Object({
   prefix: Type.String(),
   taken_over: Type.Integer({ description: "How many numbers are new here" }),
-  repeated: Type.Integer({ description: "How many had been taken over before" }),
+  repeated: Type.Integer({ description: "How many the sequence had already" }),
   series: Type.Array(importedSeriesSchema),
 });
 
@@ -176,7 +176,11 @@ async function rehearse(
 
 function answerTo(prefix: string, taken: readonly Taken[]): Static<typeof answer> {
   const counts = { taken_over: 0, repeated: 0 };
-  for (const { count, repeated } of taken) counts[repeated ? "repeated" : "taken_over"] += count;
+  for (const one of taken) {
+    const added = one.repeated ? 0 : one.count;
+    counts.taken_over += added;
+    counts.repeated += listedCount(one) - added;
+  }
   return { prefix, ...counts, series: importedSeriesOf(taken) };
 }
 

@@ -9,20 +9,20 @@ import { NOWHERE, presentScope, type ScopeValues } from "../definition/template.
 import { localDate } from "../definition/zone.js";
 import { versionProblem } from "../definition-checks/definition-rules.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
-import { type DrawPlace, dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/draw-place.js";
-import { type Taking, takeNumbers } from "../draws/number-taking.js";
-import { numbersOf } from "../draws/repeated-draw.js";
+import { dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/draw-place.js";
+import { hasDrawn, importParts, type OldNumbers, orderProblem } from "../draws/import-rules.js";
+import { enterAudit, type Taking, takeNumbers } from "../draws/number-taking.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
-import { numberRenderer } from "../format/number-renderer.js";
 import { invalid, type Refused, refused } from "../refusal.js";
-import { runOf } from "../slots/slots.js";
+import { enterFill, type Parts } from "../slots/fills.js";
 import { documentFingerprint, messageIdOf } from "../state/draw-memo.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { equalDocument, equalScope, type NormalForms, normalForms } from "../state/equal-text.js";
-import { floorFor, type Sequence } from "../state/ledger.js";
+import { enterDraw, floorFor } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
-import { NO_FLOOR, type NumberRange, nextCounter, type Series, stepTold } from "../state/series.js";
+import { type NumberRange, nextCounter, type Series, stepTold } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
+import { sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Numbers that another system issued, one after the other for one document or for none: the series counts on behind them. */
@@ -52,6 +52,10 @@ export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused"> {
   readonly repeated: boolean;
   /** Slots before them that the other system has no number for. */
   readonly skipped: NumberRange | undefined;
+  /** All numbers of the command, if only some of them are new: `ranges` and `count` are the new ones. */
+  readonly listed?: NumberRange;
+  /** Some of them had been skipped. */
+  readonly filled?: true;
 }
 
 const AUDIT_FIELDS = {
@@ -65,6 +69,7 @@ const AUDIT_FIELDS = {
   documentRef: "text",
   documentDate: "text",
   skipped: "range",
+  filled: "flag",
   step: "integer",
   reason: "text",
 } as const;
@@ -87,17 +92,19 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
   apply: applyTakeOver,
-  toRecord: ({ period, epoch, ranges: [range], definition, scope, repeated, skipped }) => ({
+  toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped }) => ({
     period,
     epoch,
-    range,
+    range: listed ?? ranges[0],
+    added: listed === undefined ? [] : [...ranges],
+    filled: filled === true,
     definitionVersion: definition.version,
     scopeKey: scopeKeyOf(definition.scope, scope),
     repeated,
     skipped,
     scope: presentScope(scope),
   }),
-  fromRecord: (record, { prefix, count, documentDate }, place, history) => {
+  fromRecord: (record, { prefix, documentDate }, place, history) => {
     const { period, epoch, range, definitionVersion, repeated, skipped, scope = NOWHERE } = record;
     const definition = history.definitionVersion(prefix, definitionVersion);
     const date = dateOf(definition, documentDate, place.time);
@@ -109,8 +116,7 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
       epoch,
       date,
       scope,
-      ranges: [range],
-      count,
+      ...newNumbers(range, record, definition),
       time,
       messageId: messageIdOf(place),
     };
@@ -118,25 +124,24 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
   },
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (record, { prefix, count, documentRef, documentDate, reason }, place, history) => {
+    tell: (record, { prefix, documentRef, documentDate, reason }, place, history) => {
       const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = NOWHERE } = record;
       if (repeated) return undefined;
       const definition = history.definitionVersion(prefix, definitionVersion);
       const date = dateOf(definition, documentDate, place.time);
       invariant(date !== undefined && range !== undefined, "numbers that were taken over have a date");
       const render = history.renderers.renderer(definition, date, scope);
-      const [firstFullNumber, lastFullNumber] = [render(range.first), render(range.last)];
-      const numbers = { ranges: [range], firstFullNumber, lastFullNumber, count };
+      const { ranges, count, filled } = newNumbers(range, record, definition);
+      const firstFullNumber = render((ranges[0] ?? range).first);
+      const lastFullNumber = render((ranges.at(-1) ?? range).last);
+      const numbers = { ranges, firstFullNumber, lastFullNumber, count, filled };
       const step = stepTold(definition);
       return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason };
     },
   },
 };
 
-/**
- * Old numbers come before those that a series draws itself. So whatever was drawn up to the last one that was taken over was taken over, and to
- * send it again changes nothing.
- */
+/** Numbers that the series has already are left alone, so sending a command again changes nothing. */
 function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandContext): TakenOver | Refused {
   const { prefix, first, count, documentDate } = given;
   const problem = drawProblem(given);
@@ -156,9 +161,11 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   if ("kind" in place) return place;
   const found = state.series(prefix, place.period, place.scopeKey);
   const documentRef = equalDocument(given, context.level);
-  const old: OldNumbers = { given, sequence, place, scope, documentRef, range, found };
-  const before = earlierNumbers(state, old, context);
-  if (before !== undefined) return before;
+  const old: Import = { given, sequence, place, scope, documentRef, range, found };
+  const parts = importParts(state, old, context);
+  if ("kind" in parts) return parts;
+  const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
+  if (found !== undefined && isRepeat) return repeatOf(old, found, context);
   const floor = Math.max(
     floorFor(ledger, found, periodStartDays(place.date, definition)),
     reachedElsewhere(state, { definition, place, scope, found }, given, context.level),
@@ -167,49 +174,27 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
     futureProblem(definition, documentDate, place.day, context.time) ??
     closedProblem(definition, closings, place.day, given.provenance.isAdministrator === true) ??
     validityProblem(definition, place.date) ??
-    orderProblem(old, floor) ??
+    orderProblem(state, old, parts, floor, context.level) ??
     profiledDrawProblem(definition, range, { ...place, scope }, context.level);
-  return unfit ?? enterNumbers(state, old, floor, context);
+  return unfit ?? enterNumbers(state, old, parts, floor, context);
 }
 
-interface OldNumbers {
+interface Import extends OldNumbers {
   readonly given: TakeOver;
-  readonly sequence: Sequence;
-  readonly place: DrawPlace;
-  /** It and the document with texts that look equal made equal. */
-  readonly scope: ScopeValues;
-  readonly documentRef: string;
-  readonly range: NumberRange;
-  readonly found: Series | undefined;
 }
 
-/** What to answer where the numbers were taken over before, or their document has others; undefined: neither. */
-function earlierNumbers(
-  state: SequenceState,
-  old: OldNumbers,
+/** The result if the series has all of the numbers already. */
+function repeatOf(
+  { given, sequence, place, scope, range }: Import,
+  series: Series,
   context: CommandContext,
-): TakenOver | Refused | undefined {
-  const { given, sequence, place, scope, documentRef, range, found } = old;
-  const { definition } = sequence;
-  // Only refusals name it: to write a number is half the work of taking one over.
-  const number = () => numberRenderer(definition, place.date, scope)(range.first);
-  const document = documentRef === "" ? undefined : numbersOf(state, { ...given, scope: NOWHERE }, context.level);
-  if (found === undefined || !wereTaken(state, found, range)) {
-    if (document === undefined) return undefined;
-    const other = numberRenderer(document.definition, document.date, document.scope)(document.ranges[0]?.first ?? 0);
-    const detail = `the document ${documentRef} has ${other} already, and cannot have ${number()}, too`;
-    return refused("CONFLICT", "documentRef", detail);
-  }
-  if (documentRef !== "" && !hasNumbers(document, place, range)) {
-    const detail = `${number()} was taken over before, and not for the document ${documentRef}`;
-    return refused("CONFLICT", "documentRef", detail);
-  }
+): TakenOver {
   return {
     kind: "takenOver",
     prefix: given.prefix,
-    definition,
+    definition: sequence.definition,
     period: place.period,
-    epoch: found.epoch,
+    epoch: series.epoch,
     date: place.date,
     scope,
     ranges: [range],
@@ -222,42 +207,62 @@ function earlierNumbers(
   };
 }
 
-function hasNumbers(
-  document: Drawn | undefined,
-  { period, scopeKey }: DrawPlace,
-  { first, last }: NumberRange,
-): boolean {
-  if (document === undefined || document.period !== period) return false;
-  const { definition, scope, ranges } = document;
-  return scopeKeyOf(definition.scope, scope) === scopeKey && ranges[0]?.first === first && ranges[0].last === last;
-}
-
-function enterNumbers(state: SequenceState, old: OldNumbers, floor: number, context: CommandContext): TakenOver {
+function enterNumbers(
+  state: SequenceState,
+  old: Import,
+  parts: Parts,
+  floor: number,
+  context: CommandContext,
+): TakenOver {
   const { given, sequence, place, scope, documentRef, range, found } = old;
   const { definition } = sequence;
   const { prefix, count, documentDate } = given;
+  const { index, ordinal, time } = context;
+  const { unreached } = parts;
   const skipped = skippedBefore(range.first, definition.step, nextCounter(definition, found?.current, floor));
   const lastDay = lastDayBehind(old, context.level);
-  const taking: Taking = { sequence, created: false, place, found, floor, reuse: undefined, fresh: range };
-  const wanted = { prefix, count, contiguous: true, scope, documentDate };
-  const { kind: _, replayed: __, ...taken } = takeNumbers(state, taking, wanted, context);
+  const added = unreached === undefined ? parts.skipped : [...parts.skipped, unreached];
+  // After Folio's own draws all imports are fills, so `takenUntil` never covers a number that was drawn.
+  const fresh = found !== undefined && hasDrawn(found) ? undefined : unreached;
+  if (fresh !== undefined) {
+    const taking: Taking = { sequence, created: false, place, found, floor, reuse: undefined, fresh };
+    takeNumbers(state, taking, { prefix, count: sizeOf(fresh), contiguous: true, scope, documentDate }, context);
+  }
   const series = state.series(prefix, place.period, place.scopeKey);
   invariant(series !== undefined, "a series exists from its first number on");
-  series.takenUntil = range.last;
+  for (const fill of fresh === undefined ? added : parts.skipped) {
+    enterFill(state, series, fill, index);
+    enterDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
+    enterAudit(state, sequence, index);
+  }
+  if (fresh !== undefined) series.takenUntil = fresh.last;
+  series.lastGenerated = time;
   series.lastDay = lastDay;
-  if (skipped !== undefined) state.indexSlot(series, skipped.first, context.index);
+  if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
   state.putSeries(series);
   if (documentRef !== "") {
     state.putDocumentDraw(prefix, documentRef, {
       fingerprint: documentFingerprint({ count, scope, documentDate }),
       expiresAt: undefined,
-      place: { index: context.index, ordinal: context.ordinal, time: context.time },
+      place: { index, ordinal, time },
       definitionVersion: definition.version,
       epoch: series.epoch,
-      ranges: taken.ranges,
+      ranges: [range],
     });
   }
-  return { kind: "takenOver", ...taken, repeated: false, skipped };
+  const record = { added: parts.known.length === 0 ? [] : added, filled: parts.skipped.length > 0 };
+  return { ...repeatOf(old, series, context), ...newNumbers(range, record, definition), repeated: false, skipped };
+}
+
+/** @param added empty: the whole range is new */
+function newNumbers(
+  range: NumberRange,
+  { added, filled }: { readonly added: readonly NumberRange[]; readonly filled: boolean },
+  { step }: Definition,
+): Pick<TakenOver, "ranges" | "count" | "listed" | "filled"> {
+  const ranges = added.length === 0 ? [range] : added.map(({ first, last }) => ({ first, last }));
+  const count = ranges.reduce((sum, { first, last }) => sum + sizeOf({ first, last, step }), 0);
+  return { ranges, count, ...(added.length > 0 && { listed: range }), ...(filled && { filled }) };
 }
 
 /** From this level on the day of an import is no document's date. */
@@ -266,7 +271,7 @@ const KNOWN_DATES_LEVEL = 4;
 const FIRST_DAY = daysFromCivil({ year: 1, month: 1, day: 1 });
 
 /** The latest date of a document in the series, these included; the first day that they can be of where none is known. */
-function lastDayBehind({ given, sequence, place, found }: OldNumbers, level: number): number {
+function lastDayBehind({ given, sequence, place, found }: Import, level: number): number {
   const isKnown = !given.isDateAssumed || level < KNOWN_DATES_LEVEL;
   if (isKnown) return Math.max(found?.lastDay ?? place.day, place.day);
   return found?.lastDay ?? Math.max(periodStartDays(place.date, sequence.definition), FIRST_DAY);
@@ -276,32 +281,6 @@ function lastDayBehind({ given, sequence, place, found }: OldNumbers, level: num
 function futureProblem(definition: Definition, documentDate: string, day: number, time: number): Refused | undefined {
   const isAhead = day > daysFromCivil(localDate(time, definition.zoneTransitions));
   return isAhead ? farDateProblem(definition, documentDate, day, time) : undefined;
-}
-
-function wereTaken(state: SequenceState, series: Series, { first, last }: NumberRange): boolean {
-  if (series.takenUntil === undefined || last > series.takenUntil) return false;
-  const run = runOf(state, series, first);
-  return run !== undefined && last <= run.last;
-}
-
-/** Why the numbers cannot come next in their series. */
-function orderProblem(
-  { given, sequence, place, scope, found: series }: OldNumbers,
-  floor: number,
-): Refused | undefined {
-  const { prefix, first, behind } = given;
-  const numberOf = (counter: number) => numberRenderer(sequence.definition, place.date, scope)(counter);
-  if (series?.segment !== undefined && series.segment.last !== series.takenUntil) {
-    const detail = `${prefix} has drawn ${numberOf(series.segment.last)} by itself: old numbers are taken over before`;
-    return refused("CONFLICT", "first", detail);
-  }
-  const reached = Math.max(series?.current ?? NO_FLOOR, series?.guard ?? NO_FLOOR, floor);
-  if (first <= reached) {
-    const detail = `${numberOf(first)} comes too late: the counter stands at ${reached} already`;
-    return refused("CONFLICT", "first", detail);
-  }
-  if (behind === undefined || series?.current === behind) return undefined;
-  return refused("CONFLICT", "behind", `${numberOf(behind)} is to be taken over before ${numberOf(first)}`);
 }
 
 /** @param next what the series would have drawn */

@@ -27,6 +27,8 @@ import type { Series } from "../state/series.js";
  * | m1/h/prefix | StoredAuditHead |
  * | m1/n/prefix/entry | the entry explains something about a document; empty |
  * | m1/i/prefix/period/scope/epoch/first | StoredSlotIndex: the entry whose first new number that is, or that passed over it |
+ * | m1/f/prefix/period/scope/epoch | StoredFills: runs that imports added between the others |
+ * | m1/j/prefix/period/scope/epoch/first | StoredSlotIndex: the entry that filled slots from that one on |
  * | m1/e/prefix/period/scope/epoch/first | StoredMarks: what became of slots from that one on |
  * | m1/p/prefix/period/scope/epoch | StoredPool: numbers that may be drawn again |
  * | m1/o/entry-ordinal | StoredReservation, for ever |
@@ -126,6 +128,29 @@ export function slotRangeUpTo(series: SeriesPlace, epoch: number, counter?: numb
 /** The epoch that the row of a slot or of a run is of. */
 export function epochOfRow(key: string): number {
   return Number(key.slice(-2 * WIDTH - 1, -WIDTH - 1));
+}
+
+export function fillsKey(series: Series): string {
+  return `m1/f/${seriesPath(series)}/${fixed(series.epoch)}`;
+}
+
+/** The fills of all epochs of a series, oldest first. */
+export function fillsRange(series: SeriesPlace): RowRange {
+  return { gte: `m1/f/${seriesPath(series)}/`, lt: `m1/f/${seriesPath(series)}0` };
+}
+
+export function epochOfFills(key: string): number {
+  return Number(key.slice(-WIDTH));
+}
+
+export function filledSlotKey(series: Series, first: number): string {
+  return `m1/j/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}`;
+}
+
+/** Rows of filled slots of one epoch that begin no later than the counter. */
+export function filledSlotRangeUpTo(series: SeriesPlace, epoch: number, counter: number): RowRange {
+  const gte = `m1/j/${seriesPath(series)}/${fixed(epoch)}/`;
+  return { gte, lt: `${gte}${fixed(counter)}!` };
 }
 
 export function marksKey(series: Series, first: number): string {

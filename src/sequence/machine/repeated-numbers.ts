@@ -1,9 +1,9 @@
-import { Segment as StoredSegment } from "../../generated/folio/sequence/v1/sequence.js";
+import { StoredFills, Segment as StoredSegment } from "../../generated/folio/sequence/v1/sequence.js";
 import { eachRow } from "../../machine/row-scan.js";
 import type { StateStore } from "../../storage/state-store.js";
 import type { RepeatedNumber } from "../slot-query.js";
 import type { NumberRange, Series } from "../state/series.js";
-import { epochOfRow, runsRange } from "./keys.js";
+import { epochOfFills, epochOfRow, fillsRange, runsRange } from "./keys.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
 
 /** As many slots of a series are looked at one by one. */
@@ -65,6 +65,9 @@ export class RepeatedNumberSearch {
       this.#reading.pause,
     )) {
       runs.push({ ...StoredSegment.decode(value), epoch: epochOfRow(key) });
+    }
+    for await (const { key, value } of eachRow(this.#state, { ...fillsRange(series), limit: 1 }, this.#reading.pause)) {
+      for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key) });
     }
     if (series.segment !== undefined) runs.push({ ...series.segment, epoch: series.epoch });
     runs.sort((one, other) => one.first - other.first);

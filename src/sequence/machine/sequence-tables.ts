@@ -25,6 +25,8 @@ import type { Reservation } from "../state/reservation.js";
 import { newSeries, type Segment, type Series } from "../state/series.js";
 import type { Settings } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
+import { FillTable } from "./fill-table.js";
+import { storedUnderKey } from "./keyed-table.js";
 import {
   auditKey,
   BACKUP_KEY,
@@ -88,6 +90,7 @@ export interface DefinitionListener {
  */
 export class SequenceTables implements SequenceState {
   readonly lanes: LaneTable;
+  readonly fills: FillTable;
   readonly #state: Rows;
   readonly #listener: DefinitionListener | undefined;
   readonly #sequences: Table<Sequence>;
@@ -110,6 +113,7 @@ export class SequenceTables implements SequenceState {
   constructor(state: Rows, listener?: DefinitionListener, sequencesKept = SEQUENCES_KEPT) {
     this.#state = state;
     this.#listener = listener;
+    this.fills = new FillTable(state);
     this.#sequences = new Table({
       capacity: sequencesKept,
       load: (prefix) => this.#loadSequence(prefix),
@@ -134,6 +138,7 @@ export class SequenceTables implements SequenceState {
     this.#marks.clear();
     this.#pools.clear();
     this.lanes.clear();
+    this.fills.clear();
     this.#loadWhole();
   }
 
@@ -153,6 +158,7 @@ export class SequenceTables implements SequenceState {
     this.#marks.flush();
     this.#pools.flush();
     this.lanes.flush();
+    this.fills.flush();
     if (!this.#keyUsageIsDirty) return;
     this.#keyUsageIsDirty = false;
     this.#state.put(KEY_USAGE_KEY, encodeKeyUsage(this.#keyUsage));
@@ -382,18 +388,4 @@ export class SequenceTables implements SequenceState {
     const ledger = decodeLedger(prefix, ledgerBytes);
     return { definition, template: templateOf(definition), ledger, closings, series: undefined };
   }
-}
-
-/** A table whose keys are those of the state. */
-function storedUnderKey<Row extends object>(
-  state: Rows,
-  capacity: number,
-  decode: (bytes: Uint8Array) => Row,
-  encode: (row: Row) => Uint8Array,
-): Table<Row> {
-  const load = (key: string) => {
-    const bytes = state.get(key);
-    return bytes && decode(bytes);
-  };
-  return new Table({ capacity, load, store: (key, row) => state.put(key, encode(row)) });
 }

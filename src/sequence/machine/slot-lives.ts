@@ -1,5 +1,5 @@
 import { StoredSlotIndex } from "../../generated/folio/sequence/v1/sequence.js";
-import { scanRows } from "../../machine/row-scan.js";
+import { eachRow, scanRows } from "../../machine/row-scan.js";
 import type { StateRange, StateRow, StateStore } from "../../storage/state-store.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
@@ -10,9 +10,17 @@ import type { NumberRange } from "../result.js";
 import { type ChangePlace, markOf } from "../slots/slots.js";
 import type { Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
-import { replaceSlots, type SlotRange } from "../state/slot-ranges.js";
+import { replaceSlots, type SlotRange, within } from "../state/slot-ranges.js";
 import type { Pause } from "./audit.js";
-import { auditRange, epochOfRow, marksRangeUpTo, slotKey, slotRange, slotRangeUpTo } from "./keys.js";
+import {
+  auditRange,
+  epochOfRow,
+  filledSlotRangeUpTo,
+  marksRangeUpTo,
+  slotKey,
+  slotRange,
+  slotRangeUpTo,
+} from "./keys.js";
 import type { SequenceMachine } from "./sequence-machine.js";
 import { decodeMarks } from "./slot-rows.js";
 import { type Taking, type ToldCommand, ToldEntries } from "./told-entries.js";
@@ -40,8 +48,7 @@ const EPOCHS_MAX = 100;
 /** A number that went through more hands than that shows the newest. */
 const CHANGES_MAX = 200;
 const BEFORE_ALL: ChangePlace = { index: 0, ordinal: 0 };
-/** Resets that passed over the same slots, one after the other. */
-const PASSES_MAX = 100;
+const ROWS_PER_SCAN = 100;
 
 /**
  * Tells all lives of a slot: the series' slot rows name the log entry that drew it first, its mark the command that changed it last,
@@ -50,6 +57,7 @@ const PASSES_MAX = 100;
 export class SlotLives {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
+  readonly #pause: Pause;
   readonly #entries: ToldEntries;
   /** Rows of slots between two keys: whoever asks for some goes on with those behind them. */
   #ahead: { readonly gte: string; readonly lt: string; readonly rows: readonly StateRow[] } = {
@@ -61,6 +69,7 @@ export class SlotLives {
   constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
     this.#state = state;
     this.#machine = machine;
+    this.#pause = pause;
     this.#entries = new ToldEntries(state, machine, pause);
   }
 
@@ -99,11 +108,15 @@ export class SlotLives {
     const [gte, lt] = [slotKey(series, first), `${slotKey(series, last)}!`];
     if (gte < this.#ahead.gte || lt > this.#ahead.lt) {
       const end = slotKey(series, Number.MAX_SAFE_INTEGER);
-      const rows = await scanRows(this.#state, { gte, lt: end, limit: PASSES_MAX });
-      const next = rows.length < PASSES_MAX ? undefined : rows.at(-1);
+      const rows = await scanRows(this.#state, { gte, lt: end, limit: ROWS_PER_SCAN });
+      const next = rows.length < ROWS_PER_SCAN ? undefined : rows.at(-1);
       this.#ahead = { gte, lt: next === undefined ? end : `${next.key}!`, rows };
     }
-    return this.#ahead.rows.filter(({ key }) => key >= gte && key < lt);
+    const rows = this.#ahead.rows.filter(({ key }) => key >= gte && key < lt);
+    if (lt <= this.#ahead.lt) return rows;
+    const rest = { gte: this.#ahead.lt, lt, limit: ROWS_PER_SCAN };
+    for await (const row of eachRow(this.#state, rest, this.#pause)) rows.push(row);
+    return rows;
   }
 
   /** Its records of before level 3 tell of resets that no row names by their slots. */
@@ -119,17 +132,25 @@ export class SlotLives {
    */
   async #entriesOf(prefix: string, { period, scopeKey, counter }: NumberSlot): Promise<readonly number[]> {
     const series = { prefix, period, scopeKey };
-    if (this.#machine.tables.series(prefix, period, scopeKey)?.epoch === 0) {
+    const found = this.#machine.tables.series(prefix, period, scopeKey);
+    if (found?.epoch === 0 && !found.hasFills) {
       const row = await this.#lastRow(slotRangeUpTo(series, 0, counter));
       return row === undefined ? [] : [StoredSlotIndex.decode(row.value).index];
     }
     const entries = new Set<number>();
+    // Only the first epoch can have fills without a slot row.
+    const seen = new Set([0]);
     let newest = await this.#lastRow(slotRange(series));
     for (let epochs = 0; newest !== undefined && epochs < EPOCHS_MAX; epochs++) {
       const epoch = epochOfRow(newest.key);
+      seen.add(epoch);
       const nearest = await this.#lastRow(slotRangeUpTo(series, epoch, counter));
       for (const row of [newest, nearest]) if (row !== undefined) entries.add(StoredSlotIndex.decode(row.value).index);
       newest = await this.#lastRow(slotRangeUpTo(series, epoch));
+    }
+    for (const epoch of seen) {
+      const filled = await this.#lastRow(filledSlotRangeUpTo(series, epoch, counter));
+      if (filled !== undefined) entries.add(StoredSlotIndex.decode(filled.value).index);
     }
     return [...entries].sort((one, other) => one - other);
   }
@@ -183,13 +204,6 @@ export class SlotLives {
     const [row] = await scanRows(this.#state, { ...range, limit: 1, reverse: true });
     return row;
   }
-}
-
-/** The slots of a range that lie within another one. */
-function within({ first, last, step }: SlotRange, bounds: NumberRange): SlotRange | undefined {
-  const from = first >= bounds.first ? first : first + Math.ceil((bounds.first - first) / step) * step;
-  const to = Math.min(last, bounds.last);
-  return from > to ? undefined : { first: from, last: to - ((to - from) % step), step };
 }
 
 function holds({ ranges, definition }: Taking, counter: number): boolean {

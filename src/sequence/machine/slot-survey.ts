@@ -11,8 +11,8 @@ import type {
   ValidationQuery,
 } from "../slot-query.js";
 import { marksOfShortRun, type SlotMark, stateOf } from "../slots/slots.js";
-import type { Segment, Series } from "../state/series.js";
-import { type SlotRange, sizeOf } from "../state/slot-ranges.js";
+import type { NumberRange, Segment, Series } from "../state/series.js";
+import { placeFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SlotState } from "../state/slot-states.js";
 import type { Pause } from "./audit.js";
 import { eachPrefix } from "./each-prefix.js";
@@ -35,6 +35,14 @@ interface Stretch extends SlotRange {
   readonly mark: SlotMark | undefined;
   /** Of skipped ones: what passed over them, where that is known. */
   readonly passing?: AuditRecord | undefined;
+}
+
+interface Walk {
+  readonly series: Series;
+  readonly from: number;
+  readonly steadyTime: number;
+  readonly withSkipped: boolean;
+  readonly fills: readonly Segment[];
 }
 
 /**
@@ -144,19 +152,38 @@ export class SlotSurvey {
 
   /** @param withSkipped false: they are left out, which saves looking for what passed over them */
   async *#stretchesOf(series: Series, from: number, steadyTime: number, withSkipped = true): AsyncGenerator<Stretch> {
-    let before: Segment | undefined;
-    for (let ordinal = this.#runBefore(series, from); ordinal <= series.sealedSegments; ordinal++) {
+    // A copy, since apply changes them meanwhile.
+    const walk = { series, from, steadyTime, withSkipped, fills: [...this.#machine.tables.fills.of(series)] };
+    const begin = this.#runBefore(series, from);
+    let before = this.#runAt(series, begin - 1);
+    for (let ordinal = begin; ordinal <= series.sealedSegments; ordinal++) {
       const run = this.#run(series, ordinal);
       if (run === undefined) break;
       if (ordinal % RUNS_PER_SLICE === 0) await this.#pause();
-      if (withSkipped) yield* this.#skipped(series, run, before ?? this.#runAt(series, ordinal - 1), from);
+      yield* this.#between(walk, before, run);
       if (run.last >= from) yield* this.#inRun(series, run, from, steadyTime);
       before = run;
     }
-    if (!withSkipped) return;
     const { step = 1 } = this.#machine.tables.sequence(series.prefix)?.definition ?? {};
     const end = series.current + step;
-    yield* this.#skipped(series, { first: end, last: end, step }, before, from);
+    yield* this.#between(walk, before, { first: end, last: end, step });
+  }
+
+  /** The slots between two runs: those that imports filled, and those that are still skipped. */
+  async *#between(walk: Walk, before: Segment | undefined, next: Segment): AsyncGenerator<Stretch> {
+    const { series, from, steadyTime, withSkipped, fills } = walk;
+    const skipped: Stretch[] = [];
+    if (withSkipped) for await (const stretch of this.#skipped(series, next, before, from)) skipped.push(stretch);
+    let first = Math.max(from, (before?.last ?? -1) + 1);
+    for (let place = placeFrom(fills, first); ; place++) {
+      const fill = fills[place];
+      if (fill === undefined || fill.first >= next.first) break;
+      if (place % RUNS_PER_SLICE === 0) await this.#pause();
+      yield* partsWithin(skipped, { first, last: fill.first - 1 });
+      yield* this.#inRun(series, fill, from, steadyTime);
+      first = fill.last + 1;
+    }
+    yield* partsWithin(skipped, { first, last: next.first - 1 });
   }
 
   /** What was passed over between two runs, from a counter on. */
@@ -252,4 +279,13 @@ function skippedBefore({ first, step }: Segment, before: Segment | undefined): S
 function* skippedFrom({ first, last, step }: SlotRange, from: number, passing?: AuditRecord): Generator<Stretch> {
   const begin = first >= from ? first : first + Math.ceil((from - first) / step) * step;
   if (begin <= last) yield { first: begin, last, step, state: "skipped", mark: undefined, passing };
+}
+
+function* partsWithin(stretches: readonly Stretch[], bounds: NumberRange): Generator<Stretch> {
+  for (let place = placeFrom(stretches, bounds.first); ; place++) {
+    const stretch = stretches[place];
+    if (stretch === undefined || stretch.first > bounds.last) return;
+    const part = within(stretch, bounds);
+    if (part !== undefined) yield { ...stretch, ...part };
+  }
 }

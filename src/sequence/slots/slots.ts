@@ -3,7 +3,7 @@ import type { Segment, Series } from "../state/series.js";
 import type { ChangePlace, SlotMark } from "../state/slot-mark.js";
 import { placeFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";
 import type { MarkedState, SlotState } from "../state/slot-states.js";
-import type { SequenceState } from "../state/state.js";
+import type { Fills, SequenceState } from "../state/state.js";
 
 export type { ChangePlace, LastChange, SlotMark } from "../state/slot-mark.js";
 
@@ -17,27 +17,41 @@ export const FIRST_DRAW: ChangePlace = { index: 0, ordinal: 0 };
 /** Marks stand together for as many slots of a run. */
 const SLOTS_PER_ROW = 1024;
 
-type Runs = Pick<SequenceState, "sealedSegment">;
+type Runs = Pick<SequenceState, "sealedSegment"> & { readonly fills: Pick<Fills, "of"> };
 
-/** The run of this epoch that the number was drawn in; undefined: it was not drawn. */
+/** The run of this epoch that the number was drawn or imported in; undefined: neither happened. */
 export function runOf(state: Runs, series: Series, counter: number): Segment | undefined {
   const run = runFrom(state, series, counter);
-  if (run === undefined || counter > run.last || (counter - run.first) % run.step !== 0) return undefined;
+  if (run === undefined || counter < run.first || (counter - run.first) % run.step !== 0) return undefined;
   return run;
 }
 
-/** The last run that begins at the counter or before it. */
-function runFrom(state: Runs, series: Series, counter: number): Segment | undefined {
+/** The first run that ends at the counter or later, fills included. */
+export function runFrom(state: Runs, series: Series, counter: number): Segment | undefined {
+  const run = countedRunFrom(state, series, counter);
+  if (!series.hasFills) return run;
+  const fill = fillFrom(state, series, counter);
+  return fill === undefined || (run !== undefined && run.first < fill.first) ? run : fill;
+}
+
+/** The first fill that ends at the counter or later. */
+export function fillFrom(state: Runs, series: Series, counter: number): Segment | undefined {
+  const fills = state.fills.of(series);
+  return fills[placeFrom(fills, counter)];
+}
+
+function countedRunFrom(state: Runs, series: Series, counter: number): Segment | undefined {
   const { segment } = series;
-  if (segment === undefined || counter >= segment.first) return segment;
+  if (segment === undefined || counter > segment.last) return undefined;
+  if (counter >= segment.first) return segment;
   let low = 0;
   let high = series.sealedSegments;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (state.sealedSegment(series, middle).first <= counter) low = middle + 1;
+    if (state.sealedSegment(series, middle).last < counter) low = middle + 1;
     else high = middle;
   }
-  return low === 0 ? undefined : state.sealedSegment(series, low - 1);
+  return low === series.sealedSegments ? segment : state.sealedSegment(series, low);
 }
 
 /** @param steadyTime decides whether a reservation has run out */

@@ -49,6 +49,8 @@ export interface Series {
   endedIndex: number;
   /** The last number that was taken over from another system; undefined: this epoch has none. */
   takenUntil: number | undefined;
+  /** Imports have filled skipped slots of this epoch (slots/fills.ts). */
+  hasFills: boolean;
 }
 
 /** Numbers drawn without a hole: first, first + step, …, last. */
@@ -91,6 +93,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     gaps: 0,
     endedIndex: 0,
     takenUntil: undefined,
+    hasFills: false,
   };
 }
 
@@ -193,6 +196,7 @@ export function enterReset(
   series.pooled = 0;
   series.gaps = 0;
   series.takenUntil = undefined;
+  series.hasFills = false;
 }
 
 /** Everything up to where the series stands may be issued, drawn here or not: no reset goes back without force. */

@@ -9,6 +9,13 @@ export function sizeOf({ first, last, step }: SlotRange): number {
   return (last - first) / step + 1;
 }
 
+/** The slots of a range that lie within another one. */
+export function within({ first, last, step }: SlotRange, bounds: NumberRange): SlotRange | undefined {
+  const from = first >= bounds.first ? first : first + Math.ceil((bounds.first - first) / step) * step;
+  const to = Math.min(last, bounds.last);
+  return from > to ? undefined : { first: from, last: to - ((to - from) % step), step };
+}
+
 /** The place of the first range that ends at `counter` or later. Ranges are in order and have no slot in common. */
 export function placeFrom(ranges: readonly NumberRange[], counter: number): number {
   let low = 0;

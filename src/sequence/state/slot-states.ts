@@ -13,8 +13,8 @@ export const SLOT_STATES = {
   confirmed: ["void"],
   /** Nobody's: drawn again under the gap policy `reuse`, an explained gap under `keep`. */
   released: ["issued", "reserved", "void"],
-  /** Passed over; a reset back may bring the series before it again. */
-  skipped: ["unreached"],
+  /** Passed over; a reset back may bring the series before it again, and an import may fill it. */
+  skipped: ["unreached", "issued"],
   /** A gap for good, with a reason. */
   void: [],
 } as const satisfies Readonly<Record<string, readonly string[]>>;

@@ -47,6 +47,7 @@ export interface SequenceState {
   sealSegment(series: Series, segment: Segment): void;
   /** One of those, by its number; their counters ascend. */
   sealedSegment(series: Series, ordinal: number): Segment;
+  readonly fills: Fills;
 
   /** Of slots of the series' epoch that stand together (slots.ts), the first of them being `first`; to be put once it is changed. */
   slotMarks(series: Series, first: number): SlotMark[];
@@ -79,4 +80,15 @@ export interface SequenceState {
   indexExplanation(prefix: string, index: number): void;
   /** The entry's first draw from this epoch of the series began with that slot. */
   indexSlot(series: Series, first: number, index: number): void;
+}
+
+/** The runs that imports added between the runs of a series' epoch. */
+export interface Fills {
+  /** Ascending. To be put once it is changed. */
+  of(series: Series): Segment[];
+  put(series: Series, runs: Segment[]): void;
+  /** The entry filled slots, starting with that one. */
+  index(series: Series, first: number, index: number): void;
+  /** Whether an entry of this epoch drew or skipped slots, starting with that one. */
+  isSlotIndexed(series: Series, first: number): boolean;
 }

@@ -6,8 +6,9 @@ import { numbersOf } from "./slot-model.js";
 import type { ReportViolation } from "./violation.js";
 
 const TAKE_OVER_LEVEL = 3;
+const FILL_LEVEL = 6;
 
-/** Numbers of an old system are taken over once and in order, and the series counts on behind them: told again as plainly as can be. */
+/** Numbers of an old system are taken over once (in order before level 6), and the series counts on behind them: told again as plainly as can be. */
 export class ImportModel {
   readonly #report: ReportViolation;
   readonly #series = new Map<string, OldSeries>();
@@ -26,7 +27,7 @@ export class ImportModel {
     const { prefix } = command;
     const series = this.#series.get(prefix) ?? new OldSeries();
     this.#series.set(prefix, series);
-    const expected = command.kind === "draw" ? series.draw(command.count) : series.takeOver(command);
+    const expected = command.kind === "draw" ? series.draw(command.count) : series.takeOver(command, level);
     const numbers = numbersOf(result);
     if (isDeepStrictEqual(numbers, expected)) return;
     const said = result.kind === "refused" ? `, and was told: ${result.detail}` : "";
@@ -36,30 +37,37 @@ export class ImportModel {
 
 class OldSeries {
   #current = 0;
-  #hasDrawn = false;
+  #firstDrawn = Number.POSITIVE_INFINITY;
   readonly #taken = new Set<number>();
   readonly #documents = new Map<string, readonly number[]>();
 
   draw(count: number): readonly number[] {
-    this.#hasDrawn = true;
+    this.#firstDrawn = Math.min(this.#firstDrawn, this.#current + 1);
     const numbers = rowOf(this.#current + 1, count);
     this.#current += count;
     return numbers;
   }
 
   /** undefined: refused. */
-  takeOver({ first, count, documentRef, behind }: TakeOver): readonly number[] | undefined {
+  takeOver({ first, count, documentRef, behind }: TakeOver, level: number): readonly number[] | undefined {
     const numbers = rowOf(first, count);
     const ofDocument = this.#documents.get(documentRef);
     if (numbers.every((number) => this.#taken.has(number))) {
       return documentRef === "" || isDeepStrictEqual(ofDocument, numbers) ? numbers : undefined;
     }
-    const isLate = this.#hasDrawn || first <= this.#current;
-    if (ofDocument !== undefined || isLate || (behind !== undefined && behind !== this.#current)) return undefined;
-    for (const number of numbers) this.#taken.add(number);
+    const added = numbers.filter((number) => !this.#taken.has(number));
+    if (ofDocument !== undefined || (documentRef !== "" && added.length < count)) return undefined;
+    if (!this.#fits(first, first + count - 1, behind, level)) return undefined;
+    for (const number of added) this.#taken.add(number);
     if (documentRef !== "") this.#documents.set(documentRef, numbers);
-    this.#current = first + count - 1;
-    return numbers;
+    this.#current = Math.max(this.#current, first + count - 1);
+    return added;
+  }
+
+  #fits(first: number, last: number, behind: number | undefined, level: number): boolean {
+    if (last >= this.#firstDrawn) return false;
+    if (level < FILL_LEVEL) return first > this.#current && (behind === undefined || behind === this.#current);
+    return behind === undefined || (behind < first && this.#taken.has(behind));
   }
 }
 

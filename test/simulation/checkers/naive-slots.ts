@@ -99,6 +99,14 @@ export class NaiveSlots {
     return waiting;
   }
 
+  /** Imports numbers that were all skipped. */
+  fill(owner: string, numbers: number[], document: string): Numbers {
+    if (this.#hasNumbers(document)) return undefined;
+    for (const counter of numbers) this.slots.set(counter, { standing: "issued", owner, until: 0, comesBack: false });
+    if (document !== "") this.#papers.set(document, { owner, numbers });
+    return numbers;
+  }
+
   /** Any number, whoever drew it. */
   settle(counter: number, to: "confirmed" | "released" | "void"): Numbers {
     const standing = this.standing(counter);

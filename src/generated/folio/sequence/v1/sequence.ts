@@ -378,7 +378,13 @@ export interface TakenOver {
   repeated: boolean;
   /** Slots that the other system has no number for. */
   skipped: Range | undefined;
-  scope: Scope | undefined;
+  scope:
+    | Scope
+    | undefined;
+  /** Level 6: the new numbers of the range, if the series had the others already. */
+  added: Range[];
+  /** Level 6: the counter had passed some of the new numbers. */
+  filled: boolean;
 }
 
 export interface Reserved {
@@ -597,7 +603,16 @@ export interface StoredSeries {
     | number
     | undefined;
   /** The last number that was taken over from another system. */
-  takenUntil?: number | undefined;
+  takenUntil?:
+    | number
+    | undefined;
+  /** Level 6: this epoch has a row of StoredFills. */
+  hasFills: boolean;
+}
+
+/** Runs that imports added between the runs of a series, ascending. */
+export interface StoredFills {
+  runs: Segment[];
 }
 
 /** Numbers of a series that may be drawn again, now or once a reservation runs out. */
@@ -4101,6 +4116,8 @@ function createBaseTakenOver(): TakenOver {
     repeated: false,
     skipped: undefined,
     scope: undefined,
+    added: [],
+    filled: false,
   };
 }
 
@@ -4129,6 +4146,12 @@ export const TakenOver: MessageFns<TakenOver> = {
     }
     if (message.scope !== undefined) {
       Scope.encode(message.scope, writer.uint32(66).fork()).join();
+    }
+    for (const v of message.added) {
+      Range.encode(v!, writer.uint32(74).fork()).join();
+    }
+    if (message.filled !== false) {
+      writer.uint32(80).bool(message.filled);
     }
     return writer;
   },
@@ -4208,6 +4231,22 @@ export const TakenOver: MessageFns<TakenOver> = {
             }
 
             message.scope = Scope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.added.push(Range.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.filled = reader.bool();
             continue;
           }
         }
@@ -6119,6 +6158,7 @@ function createBaseStoredSeries(): StoredSeries {
     endedIndex: 0,
     lastDay: undefined,
     takenUntil: undefined,
+    hasFills: false,
   };
 }
 
@@ -6171,6 +6211,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     if (message.takenUntil !== undefined) {
       writer.uint32(800).uint64(message.takenUntil);
+    }
+    if (message.hasFills !== false) {
+      writer.uint32(808).bool(message.hasFills);
     }
     return writer;
   },
@@ -6314,6 +6357,60 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.takenUntil = longToNumber(reader.uint64());
+            continue;
+          }
+          case 101: {
+            if (tag !== 808) {
+              break;
+            }
+
+            message.hasFills = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredFills(): StoredFills {
+  return { runs: [] };
+}
+
+export const StoredFills: MessageFns<StoredFills> = {
+  encode(message: StoredFills, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.runs) {
+      Segment.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredFills {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredFills();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.runs.push(Segment.decode(reader, reader.uint32()));
             continue;
           }
         }

@@ -1,0 +1,207 @@
+import type { CommandContext } from "../apply-context.js";
+import { periodStartDays } from "../definition/period.js";
+import { NOWHERE, type ScopeValues } from "../definition/template.js";
+import { numberRenderer } from "../format/number-renderer.js";
+import { invalid, type Refused, refused } from "../refusal.js";
+import { FILL_LEVEL, FILLS_MAX, isOfEpoch, PARTS_MAX, type Parts, partsOf } from "../slots/fills.js";
+import { fillFrom, markOf, runOf, stateOf, stretchesOf } from "../slots/slots.js";
+import type { Drawn } from "../state/draw-request.js";
+import { reuseFloor, type Sequence } from "../state/ledger.js";
+import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import type { SlotRange } from "../state/slot-ranges.js";
+import type { SequenceState } from "../state/state.js";
+import type { DrawPlace } from "./draw-place.js";
+import type { Named } from "./earlier-draw.js";
+import { numbersOf } from "./repeated-draw.js";
+import { reachedElsewhere } from "./series-spellings.js";
+
+/** The numbers of one import command, and the series they belong to. */
+export interface OldNumbers {
+  readonly given: Named & { readonly behind?: number };
+  readonly sequence: Sequence;
+  readonly place: DrawPlace;
+  /** It and the document with texts that look equal made equal. */
+  readonly scope: ScopeValues;
+  readonly documentRef: string;
+  readonly range: NumberRange;
+  readonly found: Series | undefined;
+}
+
+/** Which of the numbers are new, or how the list contradicts what the series knows. */
+export function importParts(state: SequenceState, old: OldNumbers, context: CommandContext): Parts | Refused {
+  const { given, sequence, place, documentRef, range, found } = old;
+  const slots = { ...range, step: sequence.definition.step };
+  const document = documentRef === "" ? undefined : numbersOf(state, { ...given, scope: NOWHERE }, context.level);
+  const isAgreed = hasNumbers(document, place, range);
+  if (found === undefined || context.level < FILL_LEVEL) {
+    if (found === undefined || !wereTaken(state, found, range)) {
+      return secondNumberProblem(old, document) ?? { known: [], skipped: [], unreached: slots };
+    }
+    return documentRef === "" || isAgreed ? { known: [slots], skipped: [], unreached: undefined } : takenForOther(old);
+  }
+  const parts = partsOf(state, found, slots);
+  if (parts.known.length + parts.skipped.length > PARTS_MAX) {
+    return invalid("count", `these numbers span more than ${PARTS_MAX} runs and gaps: import fewer at a time`);
+  }
+  if (parts.known.length === 0) return secondNumberProblem(old, document) ?? parts;
+  if (isAgreed) return parts;
+  for (const known of parts.known) {
+    const problem = knownProblem(state, old, found, known, context);
+    if (problem !== undefined) return problem;
+  }
+  return parts;
+}
+
+/** Why numbers that the series has don't count as the listed ones. No document confirms that they are. */
+function knownProblem(
+  state: SequenceState,
+  old: OldNumbers,
+  series: Series,
+  known: SlotRange,
+  { steadyTime }: CommandContext,
+): Refused | undefined {
+  const { first, last } = known;
+  if (runOf(state, series, first) === undefined) {
+    return refused("CONFLICT", "first", `${written(old, first)} lies between two steps of the sequence`);
+  }
+  const fill = fillFrom(state, series, first);
+  const isImported = last <= (series.takenUntil ?? NO_FLOOR) || (fill !== undefined && fill.first <= first);
+  // After a restore or a reset, a full list has Folio's own numbers, too. Otherwise two systems issued the same number.
+  if (!isImported && !wasMoved(series, old.sequence.definition.start)) return drawnHere(old, series);
+  const unused = isImported ? undefined : unusedProblem(state, old, series, known, steadyTime);
+  if (unused !== undefined) return unused;
+  // A void number no longer has a document to compare.
+  const isVoid = old.range.first === old.range.last && markOf(state, series, first)?.state === "void";
+  if (old.documentRef === "" || isVoid) return undefined;
+  if (isImported) return takenForOther(old, first);
+  return refused(
+    "CONFLICT",
+    "documentRef",
+    `${written(old, first)} was drawn, but not for the document ${old.documentRef}`,
+  );
+}
+
+/** A number that is released or reserved may still go to another document. */
+function unusedProblem(state: SequenceState, old: OldNumbers, series: Series, known: SlotRange, steadyTime: number): Refused | undefined {
+  if (series.pooled + series.gaps === 0) return undefined;
+  for (const { first, mark } of stretchesOf(state, series, known)) {
+    const standing = stateOf(mark, steadyTime);
+    if (standing !== "released" && standing !== "reserved") continue;
+    const remedy = standing === "reserved" ? "confirm it" : "void it so that it is never drawn again";
+    return refused("CONFLICT", "first", `${written(old, first)} is ${standing}, but the list has it: ${remedy}`);
+  }
+  return undefined;
+}
+
+/** Whether the counter has jumped since the last import, or since the series began. */
+function wasMoved({ segment, current, takenUntil }: Series, start: number): boolean {
+  return segment === undefined || current > segment.last || segment.first > (takenUntil ?? start);
+}
+
+/** Whether Folio itself drew the numbers at the end of the last run. */
+export function hasDrawn(series: Series): boolean {
+  return series.segment !== undefined && series.segment.last !== series.takenUntil;
+}
+
+/** Why the new numbers cannot join their series. */
+export function orderProblem(
+  state: SequenceState,
+  old: OldNumbers,
+  { skipped, unreached }: Parts,
+  floor: number,
+  level: number,
+): Refused | undefined {
+  const { found: series } = old;
+  const fills = [...skipped];
+  if (unreached !== undefined) {
+    if (series !== undefined && hasDrawn(series)) {
+      // A list may go beyond a safety distance, as long as nothing was drawn since.
+      if (level < FILL_LEVEL || series.current === series.segment?.last) return drawnHere(old, series);
+      fills.push(unreached);
+    }
+    const reached = Math.max(series?.current ?? NO_FLOOR, series?.guard ?? NO_FLOOR, floor);
+    if (unreached.first <= reached) {
+      const detail = `${written(old, unreached.first)} comes too late: the counter stands at ${reached} already`;
+      return refused("CONFLICT", "first", detail);
+    }
+  }
+  return fillProblem(state, old, fills, level) ?? behindProblem(state, old, level);
+}
+
+function fillProblem(
+  state: SequenceState,
+  old: OldNumbers,
+  fills: readonly SlotRange[],
+  level: number,
+): Refused | undefined {
+  const { given, sequence, place, scope, found } = old;
+  const { definition, ledger } = sequence;
+  const first = fills[0]?.first;
+  if (first === undefined || found === undefined) return undefined;
+  // A floor also leaves slots without a run, but other series have written their numbers.
+  const floor = Math.max(
+    reuseFloor(ledger, periodStartDays(place.date, definition)),
+    reachedElsewhere(state, { definition, place, scope, found: undefined }, given, level),
+  );
+  if (first <= floor || !isOfEpoch(state, found, first, definition.start)) {
+    const detail = `${written(old, first)} may have been issued before ${given.prefix} was redefined or reset by force`;
+    return refused("CONFLICT", "first", detail);
+  }
+  if (state.fills.of(found).length + fills.length <= FILLS_MAX) return undefined;
+  return refused("CONFLICT", "first", `imports can fill at most ${FILLS_MAX} separate ranges of one series`);
+}
+
+function behindProblem(state: SequenceState, old: OldNumbers, level: number): Refused | undefined {
+  const {
+    given: { behind },
+    range: { first },
+    found,
+  } = old;
+  if (behind === undefined) return undefined;
+  if (level >= FILL_LEVEL && behind >= first) {
+    return refused("CONFLICT", "first", `${written(old, first)} follows ${written(old, behind)}: numbers must ascend`);
+  }
+  const isThere =
+    level < FILL_LEVEL ? found?.current === behind : found !== undefined && runOf(state, found, behind) !== undefined;
+  if (isThere) return undefined;
+  return refused("CONFLICT", "behind", `${written(old, behind)} is to be taken over before ${written(old, first)}`);
+}
+
+function wereTaken(state: SequenceState, series: Series, { first, last }: NumberRange): boolean {
+  if (series.takenUntil === undefined || last > series.takenUntil) return false;
+  const run = runOf(state, series, first);
+  return run !== undefined && last <= run.last;
+}
+
+function hasNumbers(
+  document: Drawn | undefined,
+  { period, scopeKey }: DrawPlace,
+  { first, last }: NumberRange,
+): boolean {
+  if (document === undefined || document.period !== period) return false;
+  const { definition, scope, ranges } = document;
+  return scopeKeyOf(definition.scope, scope) === scopeKey && ranges[0]?.first === first && ranges[0].last === last;
+}
+
+function secondNumberProblem(old: OldNumbers, document: Drawn | undefined): Refused | undefined {
+  if (document === undefined) return undefined;
+  const other = numberRenderer(document.definition, document.date, document.scope)(document.ranges[0]?.first ?? 0);
+  const detail = `the document ${old.documentRef} has ${other} already, and cannot have ${written(old, old.range.first)}, too`;
+  return refused("CONFLICT", "documentRef", detail);
+}
+
+function takenForOther(old: OldNumbers, counter = old.range.first): Refused {
+  const detail = `${written(old, counter)} was taken over before, and not for the document ${old.documentRef}`;
+  return refused("CONFLICT", "documentRef", detail);
+}
+
+function drawnHere(old: OldNumbers, { segment }: Series): Refused {
+  const detail = `${old.given.prefix} has drawn ${written(old, segment?.last ?? 0)} by itself: old numbers are taken over before`;
+  return refused("CONFLICT", "first", detail);
+}
+
+/** Only for refusals: writing a number is half the work of importing one. */
+function written({ sequence, place, scope }: OldNumbers, counter: number): string {
+  return numberRenderer(sequence.definition, place.date, scope)(counter);
+}

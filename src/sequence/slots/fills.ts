@@ -1,0 +1,61 @@
+import type { Series } from "../state/series.js";
+import { placeFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
+import type { SequenceState } from "../state/state.js";
+import { runFrom } from "./slots.js";
+
+/** From this level on an import may fill skipped slots. */
+export const FILL_LEVEL = 6;
+/** The fills of a series are one row, which is written whole. */
+export const FILLS_MAX = 20_000;
+/** How often one command's numbers may alternate between known and skipped. */
+export const PARTS_MAX = 1000;
+
+/** A range of numbers, split by what the series knows of them. */
+export interface Parts {
+  /** Each lies within one run. */
+  readonly known: readonly SlotRange[];
+  /** The counter has passed them, and no run has them. */
+  readonly skipped: readonly SlotRange[];
+  readonly unreached: SlotRange | undefined;
+}
+
+/** Stops after more than PARTS_MAX parts. */
+export function partsOf(state: SequenceState, series: Series, range: SlotRange): Parts {
+  const { step } = range;
+  const known: SlotRange[] = [];
+  const skipped: SlotRange[] = [];
+  const end = Math.min(range.last, series.current);
+  for (let first = range.first; first <= end && known.length + skipped.length <= PARTS_MAX; ) {
+    const run = runFrom(state, series, first);
+    const isKnown = run !== undefined && run.first <= first;
+    let until = run === undefined ? end : run.first - 1;
+    if (isKnown) until = run.step === step ? run.last : first;
+    const last = within(range, { first, last: Math.min(end, until) })?.last ?? first;
+    (isKnown ? known : skipped).push({ first, last, step });
+    first = last + step;
+  }
+  return { known, skipped, unreached: within(range, { first: series.current + 1, last: range.last }) };
+}
+
+/** Whether the slot belongs to this epoch: below a forced reset, the numbers of the epoch before stay valid. */
+export function isOfEpoch(state: SequenceState, series: Series, counter: number, start: number): boolean {
+  if (series.epoch === 0 || counter > (runFrom(state, series, 0)?.first ?? series.guard)) return true;
+  return counter >= start && state.fills.isSlotIndexed(series, start);
+}
+
+/** Issues slots that no run has. The caller puts the series. */
+export function enterFill(state: SequenceState, series: Series, fill: SlotRange, entry: number): void {
+  const { first, last, step } = fill;
+  const fills = state.fills.of(series);
+  const place = placeFrom(fills, first);
+  const before = fills[place - 1];
+  // A run only grows at its end: its marks are stored by their distance from its first slot.
+  if (before?.step === step && before.last + step === first) fills[place - 1] = { ...before, last };
+  else fills.splice(place, 0, { first, last, step });
+  series.hasFills = true;
+  series.current = Math.max(series.current, last);
+  series.guard = Math.max(series.guard, last);
+  series.issued += sizeOf(fill);
+  state.fills.put(series, fills);
+  state.fills.index(series, first, entry);
+}
