@@ -7,12 +7,13 @@ import { reservedPrefix } from "./held-callers.js";
 import { type NamingFields, namedNumber } from "./named-number.js";
 import type { ProposeOptions } from "./port.js";
 import { withoutBody } from "./rest/request-validator.js";
+import { importUnused } from "./unused-number.js";
 import { nullableInteger, nullableText, problemResponses } from "./wire/answer-schemas.js";
 import type { DrawAnswers } from "./wire/answers.js";
 import { type Caller, provenance } from "./wire/authors.js";
 import { authorFieldsOf, callerOf, proposeOptionsOf } from "./wire/callers.js";
 import { type FieldCheck, fieldCheck } from "./wire/field-check.js";
-import { invalidFields, snakeCase } from "./wire/problem.js";
+import { invalidFields, Problem, snakeCase } from "./wire/problem.js";
 import {
   counterField,
   fullNumberField,
@@ -91,7 +92,12 @@ export function settlingCommand<Name extends Rpcs, Fields extends TProperties>(
   const carryOut = async (given: NamingFields, asked: Asked): Promise<SettledAnswer> => {
     const { port, caller, options } = asked;
     const author = provenance(authorFieldsOf(given), caller);
-    const named = await namedNumber(given, port.backend, settling.state === "released" ? author : undefined);
+    const find = () => namedNumber(given, port.backend, settling.state === "released" ? author : undefined);
+    const named = await find().catch(async (error: unknown) => {
+      const mayBeGap = settling.state !== "confirmed" && error instanceof Problem && error.code === "NOT_FOUND";
+      if (mayBeGap && (await importUnused(given, port.backend, author, options))) return find();
+      throw error;
+    });
     const command = settling.command(given as Partial<Static<TObject<Fields>>>, { ...named, provenance: author });
     const result = resultOf(await port.backend.propose(command, options), settling.result, wireName);
     return settledAnswer(settling.state, result, named.fullNumber, port.answers);

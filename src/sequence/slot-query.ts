@@ -1,4 +1,5 @@
 import type { AuditRecord } from "./audit-trail.js";
+import type { CivilDate } from "./definition/civil-date.js";
 import type { SlotState } from "./state/slot-states.js";
 
 /** Slots of a sequence that no document carries, in the order of their series and counters. */
@@ -51,6 +52,8 @@ export interface Gap {
   readonly draw: AuditRecord | undefined;
   /** What happened to them since, oldest first; the last one made them a gap, unless their reservation ran out. */
   readonly changes: readonly AuditRecord[];
+  /** If the profile declares unused numbers and these are from an imported list: their date by that list. */
+  readonly listedOn?: CivilDate;
 }
 
 export interface GapsAnswer {

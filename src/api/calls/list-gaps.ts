@@ -113,12 +113,17 @@ function gapOf({ numbers, draw, changes, ...gap }: Gap, definition: Definition |
     client_id: record?.clientId ?? "",
     generated_by: record?.generatedBy ?? "",
     document_ref: documents.at(-1) ?? "",
-    declare_by: declaredBy(state, time, definition),
+    declare_by: declaredBy(gap, time, definition),
   };
 }
 
-/** What is void or was passed over may have been somebody's document: only released numbers were surely not used. */
-function declaredBy(state: SlotState, since: number | undefined, definition: Definition | undefined): string {
-  if (state !== "released" || since === undefined || definition === undefined) return "";
-  return declareUnusedBy(definition, since);
+/** Void numbers were used, and skipped ones may have been, unless they are missing inside an imported list. */
+function declaredBy(
+  { state, listedOn }: Pick<Gap, "state" | "listedOn">,
+  time: number | undefined,
+  definition: Definition | undefined,
+): string {
+  const isUnused = state === "released" || (state === "skipped" && listedOn !== undefined);
+  const since = listedOn ?? time;
+  return isUnused && since !== undefined && definition !== undefined ? declareUnusedBy(definition, since) : "";
 }

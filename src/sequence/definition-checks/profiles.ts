@@ -242,13 +242,17 @@ interface ProfiledReset {
 /** The day of the next month until which Brazil's authorities want to hear of numbers that were not used. */
 const BRAZILIAN_DAY = 10;
 
+export function declaresUnused({ profile }: Definition): boolean {
+  return profile === "brazil";
+}
+
 /**
  * Until when an authority has to hear that a number was not used, YYYY-MM-DD; "": it need not.
- * @param time since when it is nobody's, ms
+ * @param since when it became unused: a day, or a time in ms
  */
-export function declareUnusedBy(definition: Definition, time: number): string {
-  if (definition.profile !== "brazil") return "";
-  const { year, month } = localDate(time, definition.zoneTransitions);
+export function declareUnusedBy(definition: Definition, since: number | CivilDate): string {
+  if (!declaresUnused(definition)) return "";
+  const { year, month } = typeof since === "number" ? localDate(since, definition.zoneTransitions) : since;
   const next = month === 12 ? { year: year + 1, month: 1 } : { year, month: month + 1 };
   return formatCivilDate({ ...next, day: BRAZILIAN_DAY });
 }

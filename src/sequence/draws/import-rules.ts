@@ -83,7 +83,13 @@ function knownProblem(
 }
 
 /** A number that is released or reserved may still go to another document. */
-function unusedProblem(state: SequenceState, old: OldNumbers, series: Series, known: SlotRange, steadyTime: number): Refused | undefined {
+function unusedProblem(
+  state: SequenceState,
+  old: OldNumbers,
+  series: Series,
+  known: SlotRange,
+  steadyTime: number,
+): Refused | undefined {
   if (series.pooled + series.gaps === 0) return undefined;
   for (const { first, mark } of stretchesOf(state, series, known)) {
     const standing = stateOf(mark, steadyTime);

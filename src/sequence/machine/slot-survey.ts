@@ -1,6 +1,7 @@
 import { eachRow, scanRows } from "../../machine/row-scan.js";
 import type { StateStore } from "../../storage/state-store.js";
 import type { AuditRecord } from "../audit-trail.js";
+import { declaresUnused } from "../definition-checks/profiles.js";
 import type {
   Gap,
   GapPlace,
@@ -10,7 +11,7 @@ import type {
   ValidationAnswer,
   ValidationQuery,
 } from "../slot-query.js";
-import { marksOfShortRun, type SlotMark, stateOf } from "../slots/slots.js";
+import { marksOfShortRun, runFrom, type SlotMark, stateOf } from "../slots/slots.js";
 import type { NumberRange, Segment, Series } from "../state/series.js";
 import { placeFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SlotState } from "../state/slot-states.js";
@@ -21,7 +22,7 @@ import type { NumberSearch, SlotReading } from "./number-search.js";
 import { RepeatedNumberSearch, type RepeatedNumbers } from "./repeated-numbers.js";
 import { seriesOfRow } from "./rows.js";
 import type { SequenceMachine } from "./sequence-machine.js";
-import type { SlotLives } from "./slot-lives.js";
+import type { SlotLife, SlotLives } from "./slot-lives.js";
 import { decodeMarks } from "./slot-rows.js";
 
 const ROWS_PER_SCAN = 100;
@@ -67,15 +68,19 @@ export class SlotSurvey {
   /** Numbers that no document carries, with who made them so, when and why. */
   async gaps({ prefix, after, limit, states }: GapsQuery, steadyTime: number): Promise<GapsAnswer> {
     const gaps: Gap[] = [];
+    // The released numbers are the list that gets declared, so the gaps of an imported list belong on it.
+    const listsUnused = states.includes("released") && this.#declaresUnused(prefix);
+    const wanted = listsUnused ? [...states, "skipped"] : states;
     let seen = 0;
     for await (const series of this.#seriesOf(prefix, after)) {
-      const isFirst = after?.period === series.period && after.scopeKey === series.scopeKey;
-      const from = isFirst && after.epoch === series.epoch ? after.counter + 1 : 0;
-      for await (const stretch of this.#stretchesOf(series, from, steadyTime, states.includes("skipped"))) {
+      const from = counterAfter(after, series);
+      for await (const stretch of this.#stretchesOf(series, from, steadyTime, wanted.includes("skipped"))) {
         const { period, scopeKey, epoch } = series;
         const place = { period, scopeKey, epoch, counter: stretch.first - 1 };
         if (gaps.length === limit || ++seen > STRETCHES_PER_PAGE) return { kind: "gaps", gaps, next: place };
-        if (states.includes(stretch.state)) gaps.push(await this.#gapOf(series, stretch));
+        if (!wanted.includes(stretch.state)) continue;
+        const gap = await this.#gapOf(series, stretch);
+        if (states.includes(gap.state) || gap.listedOn !== undefined) gaps.push(gap);
       }
     }
     return { kind: "gaps", gaps, next: undefined };
@@ -84,15 +89,39 @@ export class SlotSurvey {
   async #gapOf(series: Series, { first, last, step, state, mark, passing }: Stretch): Promise<Gap> {
     const { prefix, period, scopeKey, epoch } = series;
     const slots = { period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
-    const slot = { period, scopeKey, counter: first };
-    if (mark === undefined) {
-      return { ...slots, numbers: undefined, draw: undefined, changes: passing === undefined ? [] : [passing] };
-    }
-    const life = (await this.#lives.of(prefix, slot)).findLast((one) => one.epoch === epoch);
-    if (life === undefined) return { ...slots, numbers: undefined, draw: undefined, changes: [] };
+    const isDeclared = this.#declaresUnused(prefix);
+    const unwritten = {
+      ...slots,
+      numbers: undefined,
+      draw: undefined,
+      changes: passing === undefined ? [] : [passing],
+    };
+    if (mark === undefined && !isDeclared) return unwritten;
+    const life = await (mark === undefined ? this.#importAfter(series, first) : this.#lifeOf(series, first));
+    if (life === undefined) return unwritten;
     const render = this.#machine.history.renderers.renderer(life.definition, life.date, life.scope);
-    const numbers = { first: render(first), last: render(last) };
-    return { ...slots, numbers, draw: life.draw, changes: life.changes };
+    return {
+      ...unwritten,
+      numbers: { first: render(first), last: render(last) },
+      ...(mark !== undefined && { draw: life.draw, changes: life.changes }),
+      ...(isDeclared && life.draw.kind === "takenOver" && { listedOn: life.date }),
+    };
+  }
+
+  #declaresUnused(prefix: string): boolean {
+    const sequence = this.#machine.tables.sequence(prefix);
+    return sequence !== undefined && declaresUnused(sequence.definition);
+  }
+
+  async #lifeOf({ prefix, period, scopeKey, epoch }: Series, counter: number): Promise<SlotLife | undefined> {
+    return (await this.#lives.of(prefix, { period, scopeKey, counter })).findLast((one) => one.epoch === epoch);
+  }
+
+  /** The imported number that ends a gap. Slots before the series' first number are no gap of a list. */
+  async #importAfter(series: Series, skipped: number): Promise<SlotLife | undefined> {
+    const [first, next] = [0, skipped].map((counter) => runFrom(this.#machine.tables, series, counter)?.first);
+    const life = next === undefined || next === first ? undefined : await this.#lifeOf(series, next);
+    return life?.draw.kind === "takenOver" ? life : undefined;
   }
 
   /** How many slots are in which state, series by series, and whether each is in one. */
@@ -267,6 +296,11 @@ function toldOfRepeated({ numbers, mayBeMore }: RepeatedNumbers): string {
   const verb = numbers.length === 1 ? "was" : "were";
   const doubt = mayBeMore ? "; there may be others" : "";
   return `${told.join(", ")}${more} ${verb} issued twice without a release in between${doubt}`;
+}
+
+/** Where a page begins in the series. */
+function counterAfter(after: GapPlace | undefined, { period, scopeKey, epoch }: Series): number {
+  return after?.period === period && after.scopeKey === scopeKey && after.epoch === epoch ? after.counter + 1 : 0;
 }
 
 /** Slots between two runs; undefined if there are none. */
