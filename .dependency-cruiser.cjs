@@ -30,6 +30,17 @@ const snapshotFormat = "^src/storage/snapshot-(stream|header|damaged)\\.ts$";
 
 const consoleBorrows = "^src/console/(findings|lists)\\.ts$";
 
+/** Where the shop is mounted, and the one file of it that each place may import. */
+const mountPoints = Object.entries({
+  "node/guests": "guest",
+  "mounted-machines": "machines",
+  "config/config": "settings/settings",
+  "cli/folio-program": "cli/stock-command",
+  "console/app": "console/pages",
+  "client/index": "client/folio-orders",
+}).map(([host, entry]) => ({ host: `^src/${host}\\.tsx?$`, entry: `^src/shop/${entry}\\.tsx?$` }));
+const shop = "^src/(shop|generated/(stock|folio/(inventory|orders)))/";
+
 module.exports = {
   forbidden: [
     only(
@@ -61,42 +72,19 @@ module.exports = {
       "The mountable adapter sees the domain, what a machine is, the state store's port and its own messages.",
     ),
     only(
-      "inventory-is-pure",
-      "^src/shop/domain/inventory/",
-      ["^src/shop/domain/inventory/(?!machine/)", "^src/assert\\.ts$", "^src/generated/folio/inventory/"],
-      "The domain imports nothing but itself, its messages and the assertions; its adapter to the log is src/shop/domain/inventory/machine/.",
-      "^src/shop/domain/inventory/machine/",
+      "shop-domain-is-pure",
+      "^src/shop/domain/([^/]+)/(?!machine/)",
+      ["^src/shop/domain/$1/(?!machine/)", "^src/assert\\.ts$", "^src/generated/folio/$1/"],
+      "Inventory and orders each import nothing but themselves, their messages and the assertions.",
     ),
     only(
-      "inventory-adapter",
-      "^src/shop/domain/inventory/machine/",
+      "shop-adapter",
+      "^src/shop/domain/([^/]+)/machine/",
       [
-        "^src/shop/domain/inventory/",
+        "^src/(shop/domain|generated/folio)/$1/",
         "^src/machine/",
         "^src/assert\\.ts$",
         stateStorePort,
-        "^src/generated/folio/inventory/",
-        pureBuiltIns,
-        wire,
-      ],
-      "The mountable adapter sees the domain, what a machine is, the state store's port and its own messages.",
-    ),
-    only(
-      "orders-is-pure",
-      "^src/shop/domain/orders/",
-      ["^src/shop/domain/orders/(?!machine/)", "^src/assert\\.ts$", "^src/generated/folio/orders/"],
-      "The domain imports nothing but itself, its messages and the assertions; its adapter to the log is src/shop/domain/orders/machine/.",
-      "^src/shop/domain/orders/machine/",
-    ),
-    only(
-      "orders-adapter",
-      "^src/shop/domain/orders/machine/",
-      [
-        "^src/shop/domain/orders/",
-        "^src/machine/",
-        "^src/assert\\.ts$",
-        stateStorePort,
-        "^src/generated/folio/orders/",
         pureBuiltIns,
         wire,
       ],
@@ -244,7 +232,6 @@ module.exports = {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
           "^src/(access|telemetry)/",
-          "^src/shop/api/inventory/stock-metrics\\.ts$",
           "^src/failure\\.ts$",
           "^src/assert\\.ts$",
           "^src/raft/types\\.ts$",
@@ -282,8 +269,31 @@ module.exports = {
       comment:
         "node/, the command line and embedded/ see everything; joining/ reads the configuration; nothing else sees any of them.",
       severity: "error",
-      from: { path: "^src/", pathNot: ["^src/(shop/)?(node|joining|config|cli|embedded)/", consoleBorrows] },
+      from: {
+        path: "^src/",
+        pathNot: ["^src/(shop/)?(node|joining|config|cli|embedded)/", "^src/shop/guest\\.ts$", consoleBorrows],
+      },
       to: { path: ["^src/(node|joining|cli)/", "^src/config/config\\.ts$", "^cluster/", "^bench/"] },
+    },
+    {
+      name: "shop-is-a-guest",
+      comment: "Only the mount points import the shop or its messages.",
+      severity: "error",
+      from: { path: "^(src|cluster|bench)/", pathNot: [shop, ...mountPoints.map(({ host }) => host)] },
+      to: { path: shop },
+    },
+    ...mountPoints.map(({ host, entry }) => ({
+      name: "mount-point-sees-one-entry",
+      severity: "error",
+      from: { path: host },
+      to: { path: shop, pathNot: entry },
+    })),
+    {
+      name: "guest-sees-one-interface",
+      comment: "A guest knows the node by src/node/guest.ts alone.",
+      severity: "error",
+      from: { path: shop },
+      to: { path: "^src/(node|joining|front|embedded)/", pathNot: "^src/node/guest\\.ts$" },
     },
     only(
       "shop-sees-machines-and-ports",

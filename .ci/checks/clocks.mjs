@@ -19,7 +19,7 @@ const environment = ["process", "Intl", "localeCompare", "toLocaleString", "toLo
 const rules = [
   { folders: ["src/raft/", "src/replica/"], banned: [...timers, ...randomness, ...environment, "Date"] },
   {
-    folders: ["src/machine/", "src/sequence/"],
+    folders: ["src/machine/", "src/sequence/", "src/shop/domain/"],
     banned: [...timers, ...randomness, ...environment, "Date.now", "Date()"],
   },
 ];

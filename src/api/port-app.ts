@@ -12,7 +12,7 @@ import { listenEverywhere } from "./rest/listening.js";
 import { speakTls } from "./rest/speak-tls.js";
 import { addressOf } from "./wire/callers.js";
 
-/** What the ports for callers of older systems have in common: stock, stores, users and orders. */
+/** What the ports of guests have in common. */
 
 const BODY_LIMIT_BYTES = 1024 * 1024;
 const ARRIVAL_TIMEOUT_MS = 30_000;

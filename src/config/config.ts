@@ -3,14 +3,7 @@ import { type Static, type TSchema, Type } from "typebox";
 import { Check } from "typebox/schema";
 import type { NamedKey } from "../access/caller-name.js";
 import type { TokenSettings } from "../access/tokens.js";
-import { type OrdersConfig, ordersConfig, orderVariables } from "../shop/settings/order-variables.js";
-import {
-  type StockConfig,
-  type StoreConfig,
-  stockConfig,
-  stockVariables,
-  storeConfig,
-} from "../shop/settings/stock-variables.js";
+import { type ShopConfig, shopSettings } from "../shop/settings/settings.js";
 import {
   ConfigError,
   type Founder,
@@ -32,7 +25,7 @@ import { tokenConfig, tokenVariables } from "./token-variables.js";
 import { type Described, described, flag, integer, optional, port } from "./variable-schemas.js";
 
 /** Configuration of one node, by environment variables (docs/configuration.md). */
-export interface Config {
+export interface Config extends ShopConfig {
   /** "auto": the leader of the cluster that this node joins assigns it. */
   readonly nodeId: number | "auto";
   readonly host: string;
@@ -100,12 +93,6 @@ export interface Config {
   readonly timeZone: string;
   readonly idempotencyRetentionHours: number;
   readonly idempotencyKeysMax: number;
-  /** Stock on a port of its own; undefined: this node has none. */
-  readonly stock: StockConfig | undefined;
-  /** undefined: this node is no store. */
-  readonly store: StoreConfig | undefined;
-  /** Users and orders on ports of their own. */
-  readonly orders: OrdersConfig;
 }
 
 /** Of a node whose id is known: given, or assigned by the cluster that it joined. */
@@ -179,8 +166,7 @@ const environmentSchema = Type.Object({
   ),
   IDEMPOTENCY_RETENTION_HOURS: integer(1, 100 * 366 * 24, 24),
   IDEMPOTENCY_KEYS_MAX: integer(1, 1_000_000_000, 5_000_000),
-  ...stockVariables,
-  ...orderVariables,
+  ...shopSettings.variables,
   ...tokenVariables,
 });
 
@@ -197,8 +183,11 @@ export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 
 /** Variables that are probably misspelt: what a node does not read is otherwise passed over in silence. */
 export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
-  return misspeltAmong(env, variableNames);
+  return misspeltAmong(env, variableNames, shopSettings.formerNames);
 }
+
+/** The ports that guests open, by variable. */
+export const guestPorts = shopSettings.ports;
 
 function refused(name: VariableName, env: NodeJS.ProcessEnv): ConfigError {
   const schema: Described = environmentSchema.properties[name];
@@ -358,13 +347,11 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     timeZone: variables.TIME_ZONE,
     idempotencyRetentionHours: variables.IDEMPOTENCY_RETENTION_HOURS,
     idempotencyKeysMax: variables.IDEMPOTENCY_KEYS_MAX,
-    stock: stockConfig(variables),
-    store: storeConfig(variables),
-    orders: ordersConfig(variables),
+    ...shopSettings.read(variables),
     ...{ tokens: tokenConfig(variables), tokenSecret: variables.TOKEN_SECRET },
   };
   if (config.join.length > 0) checkJoiner(config, variables);
   else checkFounder(config, variables, env);
-  requireTogether(config);
+  requireTogether(config, guestPorts(config));
   return config;
 }

@@ -8,12 +8,6 @@ export interface Misspelt {
 
 /** What the Compose file calls its own variables by; a node is not told by these. */
 const PREFIX = "FOLIO_";
-/** What the older services called theirs by. Kubernetes sets such for a service named user, together with its host. */
-const FORMER_NAMES: Readonly<Record<string, string>> = {
-  USER_SERVICE_PORT: "USERS_PORT",
-  ORDER_SERVICE_PORT: "ORDERS_PORT",
-  AUDIT_LOG_SERVICE_PORT: "AUDIT_LOGS_PORT",
-};
 /** One letter from NODE_ID, and common where a container is told about its machine. */
 const OF_OTHERS: readonly string[] = ["NODE_IP"];
 /** Kubernetes sets such for every service: one that is named folio gives FOLIO_PORT. */
@@ -23,12 +17,17 @@ const ADDRESS_OF_A_SERVICE = /^[a-z]+:\/\//;
  * What is nearly the name of a variable that is not set: by a letter too many, too few, changed or swapped, by case, or by
  * the prefix.
  */
-export function misspeltAmong(env: NodeJS.ProcessEnv, known: readonly string[]): readonly Misspelt[] {
+export function misspeltAmong(
+  env: NodeJS.ProcessEnv,
+  known: readonly string[],
+  formerNames: Readonly<Record<string, string>>,
+): readonly Misspelt[] {
   const missing = known.filter((name) => (env[name] ?? "") === "");
   return Object.entries(env).flatMap(([given, value = ""]) => {
     if (value === "" || ADDRESS_OF_A_SERVICE.test(value) || known.includes(given) || OF_OTHERS.includes(given))
       return [];
-    const former = env[given.replace(/PORT$/, "HOST")] === undefined ? FORMER_NAMES[given] : undefined;
+    // Kubernetes sets X_SERVICE_PORT for a service named x, together with its host.
+    const former = env[given.replace(/PORT$/, "HOST")] === undefined ? formerNames[given] : undefined;
     const meant = missing.find((name) => name === former || isMeant(given.toUpperCase(), name));
     return meant === undefined ? [] : [{ given, meant }];
   });

@@ -1,5 +1,3 @@
-import type { OrdersConfig } from "../shop/settings/order-variables.js";
-import type { StockConfig, StoreConfig } from "../shop/settings/stock-variables.js";
 import { ConfigError } from "./config-values.js";
 
 /** Of a node's configuration: what may contradict each other. */
@@ -12,16 +10,13 @@ interface Related {
   readonly port: number;
   readonly grpcPort: number;
   readonly peerPort: number;
-  readonly stock: StockConfig | undefined;
-  readonly store: StoreConfig | undefined;
-  readonly orders: OrdersConfig;
 }
 
 /** What a listener binds to in order to be reached by any address is none of them. */
 export const wildcards: readonly string[] = ["0.0.0.0", "::"];
 
 /** Variables that are right by themselves may contradict each other. @throws ConfigError */
-export function requireTogether(config: Related): void {
+export function requireTogether(config: Related, guestPorts: Readonly<Record<string, number | undefined>>): void {
   if (wildcards.includes(config.advertiseAddress)) {
     throw new ConfigError(
       "ADVERTISE_ADDRESS",
@@ -46,16 +41,10 @@ export function requireTogether(config: Related): void {
     PORT: config.port,
     GRPC_PORT: config.grpcPort,
     PEER_PORT: config.peerPort,
-    INVENTORY_PORT: config.stock?.port ?? 0,
-    INVENTORY_METRICS_PORT: config.stock?.metricsPort ?? 0,
-    STORE_PORT: config.store?.port ?? 0,
-    STORE_PAGE_PORT: config.store?.pagePort ?? 0,
-    USERS_PORT: config.orders.users?.port ?? 0,
-    ORDERS_PORT: config.orders.orders?.port ?? 0,
-    AUDIT_LOGS_PORT: config.orders.auditLogs?.port ?? 0,
+    ...guestPorts,
   };
   const taken = new Map<number, string>();
-  for (const [name, value] of Object.entries(ports)) {
+  for (const [name, value = 0] of Object.entries(ports)) {
     const other = taken.get(value);
     if (value !== 0 && other !== undefined) {
       throw new ConfigError(name, `${name} is ${value}, like ${other}; expected a different port.`);

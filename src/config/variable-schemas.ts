@@ -1,4 +1,4 @@
-import { type TSchema, Type } from "typebox";
+import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
 
 export interface Described {
   /** What a reader should have written; ends the sentence of a ConfigError. */
@@ -29,4 +29,19 @@ export function flag(preset: boolean) {
 
 export function optional(pattern: string, description: string) {
   return described(Type.Optional(Type.String({ pattern })), description);
+}
+
+export function optionalPort() {
+  return described(Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })), port(0).description);
+}
+
+/** A guest's environment variables (node/guest.ts). They are checked like the node's own. */
+export interface GuestSettings<Variables extends TProperties, Settings> {
+  readonly variables: Variables;
+  /** Today's names by those that older systems used, for a hint at startup. */
+  readonly formerNames: Readonly<Record<string, string>>;
+  /** @throws ConfigError */
+  read(values: Static<TObject<Variables>>): Settings;
+  /** By variable; undefined: that port stays closed. */
+  ports(settings: Settings): Readonly<Record<string, number | undefined>>;
 }

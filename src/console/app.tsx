@@ -1,12 +1,9 @@
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { CartPage } from "../shop/console/pages/cart.js";
-import { OrderPage } from "../shop/console/pages/order.js";
-import { OrdersPage } from "../shop/console/pages/orders.js";
-import { StockPage } from "../shop/console/pages/stock.js";
-import { UsersPage } from "../shop/console/pages/users.js";
+import { SHOP_PAGES } from "../shop/console/pages.js";
 import { type Address, linkTo, useAddress } from "./address.js";
 import type { Cluster } from "./answers.js";
 import { CallFailure, type Connection } from "./connection.js";
+import type { Page } from "./page.js";
 import { ClusterPage } from "./pages/cluster.js";
 import { DemosPage } from "./pages/demos.js";
 import { LivePage } from "./pages/live.js";
@@ -19,44 +16,22 @@ import { type Shared, SharedContext, useLoaded } from "./state.js";
 const CLUSTER_EVERY_MS = 1000;
 const TOLD_MS = 6000;
 
-interface Page {
-  readonly name: string;
-  readonly title: string;
-  /** Only some nodes serve them. */
-  readonly isOfOrders?: true;
-}
-
-function isServed({ name, isOfOrders }: Page, cluster: Cluster | undefined): boolean {
-  if (isOfOrders !== true) return true;
-  return cluster?.serves_orders === true && !(name === "users" && cluster.users_elsewhere);
-}
-
 const PAGES: readonly Page[] = [
-  { name: "sequences", title: "Sequences" },
-  { name: "numbers", title: "Numbers" },
-  { name: "orders", title: "Orders", isOfOrders: true },
-  { name: "stock", title: "Stock", isOfOrders: true },
-  { name: "users", title: "Users", isOfOrders: true },
-  { name: "live", title: "Live" },
-  { name: "cluster", title: "Cluster" },
-  { name: "demos", title: "Demonstrations" },
+  {
+    name: "sequences",
+    title: "Sequences",
+    view: ({ path: [, prefix], query }) =>
+      prefix === undefined ? <SequencesPage query={query} /> : <SequencePage key={prefix} prefix={prefix} />,
+  },
+  { name: "numbers", title: "Numbers", view: ({ query }) => <NumbersPage query={query} /> },
+  ...SHOP_PAGES,
+  { name: "live", title: "Live", view: () => <LivePage /> },
+  { name: "cluster", title: "Cluster", view: () => <ClusterPage /> },
+  { name: "demos", title: "Demonstrations", view: () => <DemosPage /> },
 ];
 
-function pageOf({ path, query }: Address) {
-  const [name, item] = path;
-  if (name === "cluster") return <ClusterPage />;
-  if (name === "demos") return <DemosPage />;
-  if (name === "live") return <LivePage />;
-  if (name === "numbers") return <NumbersPage query={query} />;
-  if (name === "stock") return <StockPage query={query} />;
-  if (name === "users") return <UsersPage query={query} />;
-  if (name === "orders") return item === undefined ? <OrdersPage query={query} /> : orderPage(item);
-  if (name === "sequences" && item !== undefined) return <SequencePage key={item} prefix={item} />;
-  return <SequencesPage query={query} />;
-}
-
-function orderPage(item: string) {
-  return item === "new" ? <CartPage /> : <OrderPage key={item} id={item} />;
+function pageOf(address: Address) {
+  return PAGES.find(({ name }) => name === address.path[0])?.view(address) ?? <SequencesPage query={address.query} />;
 }
 
 interface KeyQuestion {
@@ -116,10 +91,11 @@ export function App({ connection }: { readonly connection: Connection }) {
     const title = PAGES.find(({ name }) => name === current)?.title;
     document.title = [item, title, "Folio"].filter((part) => part !== undefined).join(" · ");
   }, [current, item]);
+  const served = PAGES.filter(({ isServed }) => isServed === undefined || (cluster !== undefined && isServed(cluster)));
   // On a phone the row of pages is longer than the screen, and longer still once it is known which ones are served.
   useEffect(() => {
     document.querySelector("nav [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
-  }, [current, cluster?.serves_orders]);
+  }, [current, served.length]);
   return (
     <SharedContext.Provider value={shared}>
       <header>
@@ -127,7 +103,7 @@ export function App({ connection }: { readonly connection: Connection }) {
           Folio
         </a>
         <nav aria-label="Pages">
-          {PAGES.filter((page) => isServed(page, cluster)).map(({ name, title }) => (
+          {served.map(({ name, title }) => (
             <a key={name} href={linkTo([name])} aria-current={name === current ? "page" : undefined}>
               {title}
             </a>

@@ -1,13 +1,13 @@
-import { render } from "preact";
-import { App } from "./app.js";
-import { Connection } from "./connection.js";
-import { showHiddenCharacters } from "./visible-vnodes.js";
+// First, so that a guest's styles override them.
 import "./style/base.css";
 import "./style/frame.css";
 import "./style/content.css";
 import "./style/forms.css";
 import "./style/table.css";
-import "../shop/console/orders.css";
+import { render } from "preact";
+import { App } from "./app.js";
+import { Connection } from "./connection.js";
+import { showHiddenCharacters } from "./visible-vnodes.js";
 
 showHiddenCharacters();
 // The page stands at …/console/: the API is beside it, below whatever path a proxy has put the node.

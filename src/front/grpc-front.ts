@@ -2,7 +2,7 @@ import { Server, type UntypedHandleCall } from "@grpc/grpc-js";
 import { service as healthService } from "grpc-health-check";
 import type { CallerAccess } from "../access/api-keys.js";
 import { DRAW } from "../api/commands/draw.js";
-import { olderDefinition, sequentialIdDefinition, stockDefinition } from "../api/grpc/definition.js";
+import { type GuestProtocol, olderDefinition, sequentialIdDefinition } from "../api/grpc/definition.js";
 import { drawStream } from "../api/grpc/draw-stream.js";
 import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "../api/grpc/grpc-port.js";
 import { addReflection } from "../api/grpc/reflection.js";
@@ -20,6 +20,7 @@ export interface GrpcFrontOptions
     Omit<GrpcPortOptions, "begins" | "leaves" | "ends"> {
   readonly access: CallerAccess;
   readonly draws: DrawBackend;
+  readonly guests: readonly GuestProtocol[];
   /** Of the socket at which the node answers all that is no draw. */
   readonly innerPath: string;
 }
@@ -40,7 +41,8 @@ export function buildGrpcFront(options: GrpcFrontOptions): GrpcServer {
       edge,
     ) as UntypedHandleCall,
   });
-  for (const definition of [olderDefinition, stockDefinition, healthService]) relay.addService(server, definition);
-  addReflection(server);
+  const ofGuests = options.guests.map(({ definition }) => definition);
+  for (const definition of [olderDefinition, ...ofGuests, healthService]) relay.addService(server, definition);
+  addReflection(server, options.guests);
   return openGrpcPort(server, { ...options, leaves: () => leaving.abort(), ends: () => closing.abort() });
 }

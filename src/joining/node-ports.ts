@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import { bindEverywhere } from "../api/bindings.js";
-import type { Config } from "../config/config.js";
+import { type Config, guestPorts } from "../config/config.js";
 import { addressAt } from "../config/config-values.js";
 import { listenFailure } from "../failure.js";
 
@@ -12,12 +12,13 @@ import { listenFailure } from "../failure.js";
  *
  * @throws ListenFailure for gRPC and the peer port, the system's own error for REST; each names the address
  */
-export async function requirePorts({ host, port, grpcPort, peerPort, stock, store }: Config): Promise<void> {
+export async function requirePorts(config: Config): Promise<void> {
+  const { host, port, grpcPort, peerPort } = config;
   await tryPort(host, peerPort).catch((error: Error) => {
     throw listenFailure("the peer port", addressAt(host, peerPort), error);
   });
   await tryPort(host, port);
-  for (const other of [stock?.port, stock?.metricsPort, store?.port, store?.pagePort]) {
+  for (const other of Object.values(guestPorts(config))) {
     if (other !== undefined) await tryPort(host, other);
   }
   await tryPort(host, grpcPort).catch((error: Error) => {

@@ -65,7 +65,7 @@ export interface RowRange {
 }
 
 /**
- * A replicated state machine that can be mounted: a folder, a .proto and a line in node.ts.
+ * A replicated state machine: that of sequences, or one of a guest (node/guest.ts).
  *
  * `apply` is deterministic and synchronous: the same commands in the same order give the same
  * state and the same records on every node. No clock, randomness, locale, time-zone data,

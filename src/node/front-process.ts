@@ -11,6 +11,7 @@ import type { ToFront, ToNode } from "../front/messages.js";
 import { buildRestFront } from "../front/rest-front.js";
 import { openSecurity } from "../joining/node-security.js";
 import { createLogger } from "../telemetry/logger.js";
+import { GUESTS } from "./guests.js";
 
 /** One of a node's front processes (front-processes.ts), from its first message until it is told to close. */
 export async function runFrontProcess(config: Config): Promise<void> {
@@ -49,7 +50,8 @@ export async function runFrontProcess(config: Config): Promise<void> {
   const { requestDeadlineMs, keepAliveTimeoutMs, host, port, grpcPort } = config;
   const times = { requestDeadlineMs, keepAliveTimeoutMs };
   const rest = await buildRestFront({ ...shared, ...times, connectionsMax: most.rest, innerPath: begin.inner.rest });
-  const grpc = buildGrpcFront({ ...shared, connectionsMax: most.grpc, innerPath: begin.inner.grpc });
+  const guests = GUESTS.flatMap(({ protocols }) => protocols);
+  const grpc = buildGrpcFront({ ...shared, guests, connectionsMax: most.grpc, innerPath: begin.inner.grpc });
   process.on("message", (message: ToFront) => {
     if (message.kind === "answers") draws.take(message.answers);
     if (message.kind === "sendAway") {

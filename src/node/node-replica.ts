@@ -16,6 +16,7 @@ import { GrpcTransport } from "../transport/grpc-transport.js";
 import type { PeerSecurity } from "../transport/peer-security.js";
 import type { PeerAddress } from "../transport/transport.js";
 import type { FrontDesk, FrontProcesses } from "./front-processes.js";
+import type { Guest } from "./guest.js";
 
 const UINT32_RANGE = 0x1_0000_0000;
 
@@ -29,6 +30,8 @@ export interface NodeOptions {
   readonly logLines?: LineCounts;
   /** Which of its ports it opens; default: all. Whoever has none is alone, and called by the program that it runs in. */
   readonly opens?: { readonly rest: boolean; readonly grpc: boolean; readonly peers: boolean };
+  /** Default: those of guests.ts. */
+  readonly guests?: readonly Guest[];
   /** Its front processes, which run the program that this process runs. Default: none. */
   readonly fronts?: ((desk: FrontDesk) => FrontProcesses) | undefined;
   /** How long a founder that is alone listens before it founds, and a lone voter before it serves, ms; for tests. */

@@ -3,6 +3,7 @@ import type { ApiKeys } from "../access/api-keys.js";
 import type { ClusterView, SafetyNote } from "../api/port.js";
 import type { Config } from "../config/config.js";
 import { isLoopback, plainPeersDoubt } from "../joining/node-security.js";
+import type { Exposure, Guest, Risk } from "./guest.js";
 
 /** Local clusters and the documentation use it. */
 const KNOWN_ADMIN_KEY = "admin-demo";
@@ -10,22 +11,23 @@ const KNOWN_ADMIN_KEY = "admin-demo";
 interface Facts {
   readonly config: Config;
   readonly access: Pick<ApiKeys, "authorise">;
+  readonly guests: readonly Guest[];
   readonly lastBackup: ClusterView["lastBackup"];
 }
-
-type Told = readonly [about: SafetyNote["about"], problem: string, remedy: string];
 
 /**
  * Who may do what at this node without a secret of their own, and what else is missing before others rely on it. `folio doctor`, the
  * console and the log at the start all show this list.
  */
-export function safetyNotes({ config, access, lastBackup }: Facts): readonly SafetyNote[] {
+export function safetyNotes({ config, access, guests, lastBackup }: Facts): readonly SafetyNote[] {
   const { host } = config;
   const isLocal = isLoopback(host);
   const anyone = isLocal ? "anyone on this machine" : "anyone who can reach this node over the network";
   const plainPeers = plainPeersDoubt(config);
-  const told: readonly (Told | undefined)[] = [
-    ...withoutKey(config, access, anyone),
+  const exposure = { anyone, isOpen: access.authorise(undefined, "drawer").ok };
+  const risks: readonly (Risk | undefined)[] = [
+    ...withoutKey(config, exposure),
+    ...guests.flatMap((guest) => guest.risks(config, exposure)),
     config.demoEnabled
       ? ["demonstrations", "demo mode is on: callers can reset the demo sequence", "set DEMO_ENABLED=false"]
       : undefined,
@@ -37,18 +39,14 @@ export function safetyNotes({ config, access, lastBackup }: Facts): readonly Saf
       ? ["backups", "no backup was ever made", "run folio backup FOLDER --every 24h --keep 7"]
       : undefined,
   ];
-  return told.flatMap((one) => {
+  return risks.flatMap((one) => {
     if (one === undefined) return [];
     const [about, problem, remedy] = one;
     return [{ about, problem, remedy, isExposed: !isLocal && about !== "backups" }];
   });
 }
 
-function withoutKey(config: Config, access: Facts["access"], anyone: string): readonly (Told | undefined)[] {
-  const { stock, store, orders, adminApiKeys } = config;
-  const isOpen = access.authorise(undefined, "drawer").ok;
-  const hasStockPort = stock !== undefined || store !== undefined;
-  const hasServices = orders.users !== undefined || orders.orders !== undefined;
+function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): readonly (Risk | undefined)[] {
   const isAdminKnown = adminApiKeys.some((one) => (typeof one === "string" ? one : one.key) === KNOWN_ADMIN_KEY);
   const knownKey = `${anyone} can change everything with the well-known key ${KNOWN_ADMIN_KEY}`;
   return [
@@ -59,17 +57,7 @@ function withoutKey(config: Config, access: Facts["access"], anyone: string): re
           "set API_KEYS, or run folio keys make",
         ]
       : undefined,
-    isOpen && hasStockPort
-      ? ["stock", `${anyone} can change stock with the built-in key demo`, "set API_KEYS"]
-      : undefined,
     isAdminKnown ? ["administration", knownKey, "set ADMIN_API_KEYS to a key of your own"] : undefined,
-    hasServices && orders.login === undefined
-      ? [
-          "orders",
-          `${anyone} can change users and orders at USERS_PORT and ORDERS_PORT without logging in`,
-          "set AUTH_JWT_SECRET and AUTH_CLIENT_SECRET",
-        ]
-      : undefined,
   ];
 }
 

@@ -1,5 +1,4 @@
 import { collectDefaultMetrics, Registry } from "prom-client";
-import { StockMetrics } from "../shop/api/inventory/stock-metrics.js";
 import { DrawMetrics } from "./draw-metrics.js";
 import { DrawOrigins } from "./draw-origins.js";
 import { measureEventLoopLag } from "./event-loop-lag.js";
@@ -17,7 +16,6 @@ export interface NodeMetrics {
   readonly requests: RequestMetrics;
   readonly replica: ReplicaMetrics;
   readonly storage: StorageMetrics;
-  readonly stock: StockMetrics;
 }
 
 /** As seldom as a timer can be asked for: prom-client's own gauges of the event loop are replaced. */
@@ -36,6 +34,5 @@ export function createMetrics(): NodeMetrics {
     requests: new RequestMetrics(registry),
     replica: new ReplicaMetrics(registry),
     storage: new StorageMetrics(registry),
-    stock: new StockMetrics(registry),
   };
 }

@@ -9,6 +9,7 @@ import type { InvariantViolation } from "../../src/assert.js";
 import { readStatusDetails, type StatusDetails } from "../../src/client/status-details.js";
 import { SequentialIDServiceClient } from "../../src/generated/sequentialid/sequential_id.js";
 import { NEWEST_LEVEL } from "../../src/machine/levels.js";
+import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
 import { ownSigner } from "../api/own-signer.js";
 import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { ScriptedBackend } from "./scripted-backend.js";
@@ -39,7 +40,7 @@ export async function startEdge(t: Test, options: Partial<GrpcServerOptions> = {
   });
   const server = buildGrpcServer({
     backend,
-    stock: stockOf(new LoneReplica(NEWEST_LEVEL)),
+    guests: [stockService(stockOf(new LoneReplica(NEWEST_LEVEL)))],
     signer: ownSigner(),
     access: new ApiKeys({ clients: [], admins: ["admin-key"] }),
     limiter: undefined,

@@ -2,6 +2,7 @@ import { Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-j
 import t, { type Test } from "tap";
 import { EventFeed } from "../../src/api/event-feed.js";
 import { services } from "../../src/api/grpc/grpc-server.js";
+import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
 import { keyedEdge } from "../api/keyed-edge.js";
 import { ownSigner } from "../api/own-signer.js";
 import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
@@ -39,11 +40,12 @@ async function heldCaller(t: Test) {
   const products = [{ productId: "MUG", name: "Mug", available: 5, price: 1, version: 0 }];
   const author = { principal: "boss", requestId: "", storeId: "" };
   await stock.change({ author, body: { $case: "create", value: { products } } });
-  const { raw } = await startEdge(t, { backend, access, stock });
+  const guests = [stockService(stock)];
+  const { raw } = await startEdge(t, { backend, access, guests });
   const metadata = new Metadata();
   metadata.set("x-api-key", await make("shop", "operator", { prefixes: ["INV"] }));
   const { signal } = new AbortController();
-  const parts = { backend, feed: new EventFeed(backend), stock, signer: ownSigner() };
+  const parts = { backend, feed: new EventFeed(backend), guests, signer: ownSigner() };
   const methods = services({ ...parts, version: "1", leaving: signal }, signal).flatMap(([definition]) =>
     Object.values(definition),
   ) as readonly MethodDefinition<unknown, unknown>[];

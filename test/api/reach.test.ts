@@ -9,6 +9,8 @@ import { handlersOf, services } from "../../src/api/grpc/grpc-server.js";
 import { controlAccess } from "../../src/api/rest/access-control.js";
 import type { RestOptions } from "../../src/api/rest/edge.js";
 import { NEWEST_LEVEL } from "../../src/machine/levels.js";
+import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
+import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { ScriptedBackend } from "../api-grpc/scripted-backend.js";
 import { root } from "../docs/page.js";
 import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
@@ -26,7 +28,7 @@ interface Operation {
 async function restReach(t: Test): Promise<readonly Reach[]> {
   const { backend: orders, replica } = await startServices(t);
   const usual = await restCalls(t, {
-    orders: { orders, stock: stockOf(replica) },
+    guests: [shopRoutes({ orders, stock: stockOf(replica) })],
     keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },
   });
   const demo = await restCalls(t, { demo: { kill: () => undefined } });
@@ -35,7 +37,7 @@ async function restReach(t: Test): Promise<readonly Reach[]> {
 
 async function restCalls(
   t: Test,
-  options: Pick<RestOptions, "demo" | "orders" | "keyTokens">,
+  options: Pick<RestOptions, "demo" | "guests" | "keyTokens">,
 ): Promise<readonly Reach[]> {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
   const { app } = await startEdge(t, { access, ...options });
@@ -55,7 +57,7 @@ function grpcReach(): readonly Reach[] {
   const parts = {
     backend,
     feed: new EventFeed(backend),
-    stock: stockOf(new LoneReplica(NEWEST_LEVEL)),
+    guests: [stockService(stockOf(new LoneReplica(NEWEST_LEVEL)))],
     signer: ownSigner(),
   };
   const { signal } = new AbortController();

@@ -1,5 +1,6 @@
 import type { InjectOptions } from "fastify";
 import t, { type Test } from "tap";
+import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { keyedEdge } from "./keyed-edge.js";
@@ -41,7 +42,7 @@ function callsAbout(prefix: string, document: Answer["body"]): readonly InjectOp
 async function heldEdge(t: Test, prefixes = ["INV"]) {
   const { backend: orders, replica } = await startServices(t);
   const edge = await keyedEdge(t, {
-    orders: { orders, stock: stockOf(replica) },
+    guests: [shopRoutes({ orders, stock: stockOf(replica) })],
     demo: { kill: () => undefined },
     keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },
   });

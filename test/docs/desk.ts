@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { parse } from "yaml";
 import { localPorts } from "../../cluster/ports.js";
+import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { domainBackend } from "../api/domain-backend.js";
 import { ADMIN, call, startEdge } from "../api/rest-edge.js";
 import { folioCluster, freeOffset } from "../cluster/folio-cluster.js";
@@ -74,7 +75,7 @@ export async function olderServicesDesk(t: Test, typist: string): Promise<Desk> 
 /** A node with ORDERS_ENABLED. */
 export async function ordersDesk(t: Test, typist: string): Promise<Desk> {
   const { backend, replica } = await startServices(t);
-  const { app } = await startEdge(t, { orders: { orders: backend, stock: stockOf(replica) } });
+  const { app } = await startEdge(t, { guests: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
   const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   return {
     folder: mkdtempSync(join(typist, "page-")),

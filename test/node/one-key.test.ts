@@ -2,6 +2,7 @@ import { credentials } from "@grpc/grpc-js";
 import fc from "fast-check";
 import t, { type Test } from "tap";
 import { type ChangeStockResponse, StockServiceClient } from "../../src/generated/stock/stock.js";
+import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
 import { startEdge } from "../api-grpc/edge.js";
 import { until } from "../cluster/waiting.js";
 import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
@@ -23,7 +24,7 @@ async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly v
   const store = await openStore(test, replica, test.testdir());
   test.teardown(() => store.stop());
   await until(() => Promise.resolve(replica.inventory.tables.store("s1").journal !== ""));
-  const { address } = await startEdge(test, { stock: stockOf(replica) });
+  const { address } = await startEdge(test, { guests: [stockService(stockOf(replica))] });
   const client = new StockServiceClient(address, credentials.createInsecure());
   test.teardown(() => client.close());
   const judged = ({ newVersion, errorType }: Readonly<Record<string, unknown>>): number | undefined => {

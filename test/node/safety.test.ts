@@ -2,13 +2,19 @@ import { Registry } from "prom-client";
 import t from "tap";
 import { ApiKeys } from "../../src/access/api-keys.js";
 import { loadConfig } from "../../src/config/config.js";
+import { GUESTS } from "../../src/node/guests.js";
 import { safetyNotes } from "../../src/node/safety.js";
 import { registerSafetyGauge } from "../../src/telemetry/safety-gauge.js";
 
 function notesOf(env: NodeJS.ProcessEnv, hasBackup = true) {
   const config = loadConfig(env);
   const access = new ApiKeys({ clients: config.apiKeys, admins: config.adminApiKeys });
-  return safetyNotes({ config, access, lastBackup: hasBackup ? { time: 1, index: 1, bytes: 1 } : undefined });
+  return safetyNotes({
+    config,
+    access,
+    guests: GUESTS,
+    lastBackup: hasBackup ? { time: 1, index: 1, bytes: 1 } : undefined,
+  });
 }
 
 const beyond = { HOST: "10.0.0.1" };

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Test } from "tap";
 import type { RestApp } from "../../src/api/rest/edge.js";
+import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { startEdge } from "../api/rest-edge.js";
 import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
@@ -36,7 +37,7 @@ function pathOf(name: string): string {
 
 async function allPorts(t: Test): Promise<Surface> {
   const { apps, backend, replica } = await startServices(t);
-  const { app } = await startEdge(t, { orders: { orders: backend, stock: stockOf(replica) } });
+  const { app } = await startEdge(t, { guests: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
   const ports = { rest: app, stock: (await startStockEdge(t)).app, users: apps.users, orders: apps.orders };
   const documents = Object.entries(ports).map(async ([port, one]) => httpSurface(port, await documentOf(one)));
   return new Map((await Promise.all(documents)).flatMap((surface) => [...surface]));

@@ -2,7 +2,6 @@ import type { BinaryReader } from "@bufbuild/protobuf/wire";
 import type { ServiceDefinition } from "@grpc/grpc-js";
 import * as older from "../../generated/sequential_id/sequential_id.js";
 import * as wire from "../../generated/sequentialid/sequential_id.js";
-import * as stock from "../../generated/stock/stock.js";
 import { decodeRequest, type Malformed, type NestedMessages } from "./malformed.js";
 
 interface GeneratedRpc {
@@ -29,7 +28,7 @@ function guarded(rpc: GeneratedRpc, nested?: NestedMessages): GeneratedRpc {
 const STREAMED: NestedMessages = new Map([[1, new Map([[2, new Map()]])]]);
 
 /** Every RPC that the .proto file has. */
-function guardedService(rpcs: Readonly<Record<string, GeneratedRpc>>): ServiceDefinition {
+export function guardedService(rpcs: Readonly<Record<string, GeneratedRpc>>): ServiceDefinition {
   return Object.fromEntries(Object.entries(rpcs).map(([name, rpc]) => [name, guarded(rpc)]));
 }
 
@@ -40,5 +39,10 @@ export const sequentialIdDefinition: ServiceDefinition = {
 };
 /** service sequential_id.SequentialIDService. */
 export const olderDefinition = guardedService(older.SequentialIDServiceService);
-/** service stock.StockService. */
-export const stockDefinition = guardedService(stock.StockServiceService);
+
+/** A guest's gRPC service, as its .proto file describes it. */
+export interface GuestProtocol {
+  readonly definition: ServiceDefinition;
+  /** In base64, for reflection. */
+  readonly fileDescriptor: string;
+}

@@ -1,12 +1,10 @@
 import { Server, type ServiceDefinition, type UntypedServiceImplementation } from "@grpc/grpc-js";
-import { stockRpcs } from "../../shop/api/grpc/stock-rpcs.js";
-import type { StockPort } from "../../shop/api/inventory/port.js";
 import { EventFeed } from "../event-feed.js";
 import type { Backend, CheckpointSigner } from "../port.js";
 import { RequestLog, type RequestLogOptions } from "../request-log.js";
 import { DrawAnswers } from "../wire/answers.js";
 import type { DrawStreamRpc, Rpc, StreamingRpc } from "../wire/rpc.js";
-import { olderDefinition, sequentialIdDefinition, stockDefinition } from "./definition.js";
+import { type GuestProtocol, olderDefinition, sequentialIdDefinition } from "./definition.js";
 import { drawStream } from "./draw-stream.js";
 import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "./grpc-port.js";
 import { olderRpcs } from "./older-rpcs.js";
@@ -23,7 +21,7 @@ export interface GrpcServerOptions
     RequestLogOptions,
     Omit<GrpcPortOptions, "leaves" | "ends"> {
   readonly backend: Backend;
-  readonly stock: StockPort;
+  readonly guests: readonly GuestService[];
   readonly signer: CheckpointSigner;
   /** Of this software, for Health's details. */
   readonly version: string;
@@ -31,7 +29,7 @@ export interface GrpcServerOptions
   readonly isBehindFronts?: boolean;
 }
 
-/** SequentialIDService in both packages, StockService, grpc.health.v1.Health and server reflection. */
+/** SequentialIDService in both packages, those of guests, grpc.health.v1.Health and server reflection. */
 export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
   const { backend } = options;
   const server = new Server(options.isBehindFronts === true ? innerOptions : serverOptions);
@@ -43,7 +41,7 @@ export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
     server.addService(definition, handlersOf(Object.entries(rpcs), edge));
   }
   serving.addToServer(server);
-  addReflection(server);
+  addReflection(server, options.guests);
   return openGrpcPort(server, {
     ...options,
     leaves: () => leaving.abort(),
@@ -55,12 +53,17 @@ export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
   });
 }
 
+export interface GuestService extends GuestProtocol {
+  /** @param closing aborted when the node stops */
+  readonly rpcs: (closing: AbortSignal) => Readonly<Record<string, AnyRpc>>;
+}
+
 type AnyRpc = Rpc<unknown, unknown> | StreamingRpc<unknown, unknown> | DrawStreamRpc;
 type Service = readonly [definition: ServiceDefinition, rpcs: Readonly<Record<string, AnyRpc>>];
 
 /** All that callers are answered by this software. What grpc-js's libraries add, health and reflection, is open to everybody. */
 export function services(
-  options: Pick<GrpcServerOptions, "backend" | "stock" | "signer" | "version"> & {
+  options: Pick<GrpcServerOptions, "backend" | "guests" | "signer" | "version"> & {
     readonly feed: EventFeed;
     readonly leaving: AbortSignal;
   },
@@ -70,7 +73,7 @@ export function services(
   return [
     [sequentialIdDefinition, { ...sequenceRpcs({ backend, answers: new DrawAnswers() }, { ...options, closing }) }],
     [olderDefinition, { ...olderRpcs(backend, version) }],
-    [stockDefinition, { ...stockRpcs(options.stock, closing) }],
+    ...options.guests.map(({ definition, rpcs }): Service => [definition, rpcs(closing)]),
   ];
 }
 

@@ -1,6 +1,5 @@
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { EventTickets } from "../../access/event-tickets.js";
-import { ordersScope } from "../../shop/api/rest-scope.js";
 import { PLAIN_CALLS } from "../calls.js";
 import { EDGE_COMMANDS } from "../commands.js";
 import { DrawActivity } from "../draw-activity.js";
@@ -59,17 +58,12 @@ const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api,
   planRoutes(api, backend);
   eventRoutes(api, { backend, tickets, logger: options.logger });
   exportRoutes(api, backend, options.logger);
-  clusterRoutes(api, backend, {
-    servesOrders: options.orders !== undefined,
-    usersElsewhere: options.orders?.directory !== undefined,
-    safety: options.safety,
-  });
+  clusterRoutes(api, backend, options);
   backupRoutes(api, administration, options.logger);
   if (options.keyTokens !== undefined) tokenRoute(api, options.keyTokens);
   await siteRoutes(api, { ...port, isDemo: options.demo !== undefined, logger: options.logger });
-  if (options.orders !== undefined) {
-    await api.register(ordersScope, { ...options.orders, logger: options.logger, crash: options.crash });
-  }
+  for (const guest of options.guests ?? [])
+    await api.register(async (scope: RestApp) => guest.register(scope, options));
   if (options.demo !== undefined)
     demoRoutes(api, {
       backend,

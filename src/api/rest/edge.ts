@@ -16,7 +16,6 @@ import type { Role } from "../../access/roles.js";
 import type { Bearer } from "../../access/tokens.js";
 import type { TrustedProxies } from "../../access/trusted-proxies.js";
 import type { InvariantViolation } from "../../assert.js";
-import type { OrdersAtRest } from "../../shop/api/orders/port.js";
 import type { CallSpan } from "../../telemetry/tracing.js";
 import type { CallerSecurity } from "../../tls/secure-server.js";
 import type { Lookup } from "../bindings.js";
@@ -28,6 +27,16 @@ import type { Problem } from "../wire/problem.js";
 export interface DemoOptions {
   /** Ends the process at once. */
   readonly kill: () => void;
+}
+
+/** What a guest serves below /api/v1, behind the node's access control. */
+export interface GuestRoutes {
+  /** For OpenAPI. */
+  readonly tags: readonly { readonly name: string; readonly description: string }[];
+  /** Added to the answer of GET /cluster: the console chooses its pages by them. */
+  readonly features: Readonly<Record<string, boolean>>;
+  /** @param scope its hooks and handlers don't affect other routes */
+  register(scope: RestApp, reporting: Pick<RestOptions, "logger" | "crash">): void;
 }
 
 export interface RestOptions extends RequestLogOptions {
@@ -63,7 +72,7 @@ export interface RestOptions extends RequestLogOptions {
   /** Absent: there are no demonstrations. */
   readonly demo?: DemoOptions | undefined;
   /** Absent: numbers only. */
-  readonly orders?: OrdersAtRest | undefined;
+  readonly guests?: readonly GuestRoutes[];
   /** How many connections there may be at once; undefined: as many as the system has room for. */
   readonly connectionsMax?: number;
   /** Another process takes the connections, and hands them over. */

@@ -1,5 +1,4 @@
-import type { FastifyPluginAsync } from "fastify";
-import type { RestApp } from "../../api/rest/edge.js";
+import type { GuestRoutes, RestApp } from "../../api/rest/edge.js";
 import { Problem } from "../../api/wire/problem.js";
 import { auditRoutes } from "./orders/audit-routes.js";
 import { PLAIN } from "./orders/dialects.js";
@@ -12,7 +11,18 @@ import { speakEnvelopes } from "./wire/envelope.js";
 import type { Reporting } from "./wire/errors.js";
 
 /** The calls of the ports for users and orders once more, for callers who have a key of the node's; stock is beside them. */
-export const ordersScope: FastifyPluginAsync<OrdersAtRest & Reporting> = async (app: RestApp, options) => {
+export function shopRoutes(parts: OrdersAtRest): GuestRoutes {
+  return {
+    tags: [
+      { name: "users", description: "The customers who place orders" },
+      { name: "orders", description: "An order, its invoice's number and its pieces in one step" },
+    ],
+    features: { serves_orders: true, users_elsewhere: parts.directory !== undefined },
+    register: (scope, { logger, crash }) => register(scope, { ...parts, logger, crash }),
+  };
+}
+
+function register(app: RestApp, options: OrdersAtRest & Reporting): void {
   speakEnvelopes(app, options);
   askForUsers(app, options);
   // Every node that takes orders has this port.
@@ -31,4 +41,4 @@ export const ordersScope: FastifyPluginAsync<OrdersAtRest & Reporting> = async (
   orderRoutes(app, { ...options, dialect: PLAIN });
   auditRoutes(app, options.orders);
   stockRoutes(app, options.stock);
-};
+}

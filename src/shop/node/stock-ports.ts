@@ -1,121 +1,55 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { ApiKeys } from "../../access/api-keys.js";
-import type { RestApp } from "../../api/rest/edge.js";
-import { directoriesOf, type Stores } from "../../data-directory/node-stores.js";
-import { monitorsOf } from "../../node/monitors.js";
-import type { SecuredOptions } from "../../node/node-replica.js";
-import { doorOf } from "../../node/port-door.js";
-import type { Replica } from "../../replica/replica.js";
+import { directoriesOf } from "../../data-directory/node-stores.js";
+import type { GuestPort, Host, OpenGuest } from "../../node/guest.js";
 import { systemClock } from "../../system-ports.js";
-import type { NodeMetrics } from "../../telemetry/metrics.js";
+import { StockAccess } from "../api/inventory/access.js";
+import { buildStockApp } from "../api/inventory/app.js";
+import { CallLimit } from "../api/inventory/call-limit.js";
 import { buildMetricsApp } from "../api/inventory/metrics-app.js";
+import { KEY_RETENTION_MS } from "../api/inventory/port.js";
+import { StockMetrics } from "../api/inventory/stock-metrics.js";
 import { buildStoreApp } from "../api/store/app.js";
 import { SalesJournal } from "../backend/sales-journal.js";
 import type { StockBackend } from "../backend/stock-backend.js";
 import { StoreBackend } from "../backend/store-backend.js";
-import type { StoreConfig } from "../settings/stock-variables.js";
-import { buildStockEdge, knownCallers } from "./stock-edge.js";
 
 /** Beside the stores of log and state: neither a snapshot nor leaving the cluster touches it. */
 const SALES = "store-sales";
 
-interface StockParts {
-  readonly stock: StockBackend;
-  readonly replica: Replica;
-  readonly metrics: NodeMetrics;
-  readonly stores: Stores;
-  /** Who may call at the node's other ports. */
-  readonly access: ApiKeys;
+/** The older inventory system's central port, and that for its metrics, if this node's settings ask for them. */
+export async function inventoryPorts(host: Host, stock: StockBackend): Promise<readonly GuestPort[]> {
+  const metrics = new StockMetrics(host.metrics);
+  const { stock: settings, rateLimitEnabled } = host.config;
+  if (settings === undefined) return [];
+  const limit = rateLimitEnabled ? new CallLimit({ ...settings, now: systemClock.wall }) : undefined;
+  const options = { ...optionsOf(host, "stock"), stock, metrics, limit, keyRetentionMs: KEY_RETENTION_MS };
+  const centre = { name: "inventoryPort", port: settings.port, app: await buildStockApp(options) };
+  if (settings.metricsPort === undefined) return [centre];
+  const app = buildMetricsApp(host.metrics, host.portOptions("stock metrics"), options.monitors);
+  return [centre, { name: "inventoryMetricsPort", port: settings.metricsPort, app }];
 }
 
-interface Listener {
-  readonly app: RestApp;
-  readonly port: number;
-}
-
-/** Whatever this node has ports for: the centre, its metrics under their old names, a store and its page. */
-export class StockPorts {
-  readonly #listeners: readonly Listener[];
-  readonly #store: StoreBackend | undefined;
-  readonly #leaves: boolean;
-
-  private constructor(listeners: readonly Listener[], store: StoreBackend | undefined, leaves: boolean) {
-    this.#listeners = listeners;
-    this.#store = store;
-    this.#leaves = leaves;
-  }
-
-  /** @throws StorageFailure when what the store sold cannot be read */
-  static async open(options: SecuredOptions, parts: StockParts): Promise<StockPorts> {
-    const { stock: settings, store: storeSettings, leave } = options.config;
-    const { stock, metrics, access } = parts;
-    const listeners: Listener[] = [];
-    if (settings !== undefined) {
-      const app = await buildStockEdge(options, { settings, stock, metrics: metrics.stock, access });
-      listeners.push({ app, port: settings.port });
-      const { metricsPort } = settings;
-      if (metricsPort !== undefined)
-        listeners.push({
-          app: buildMetricsApp(metrics.registry, doorOf(options, "stock metrics"), monitorsOf(options.config)),
-          port: metricsPort,
-        });
-    }
-    if (storeSettings === undefined) return new StockPorts(listeners, undefined, leave);
-    const store = await openStore(options, storeSettings, parts);
-    const { port, pagePort } = storeSettings;
-    listeners.push({ app: await storeApp(options, access, store, false), port });
-    if (pagePort !== undefined) listeners.push({ app: await storeApp(options, access, store, true), port: pagePort });
-    return new StockPorts(listeners, store, leave);
-  }
-
-  /** @throws Error when a port is taken */
-  async listen(host: string): Promise<void> {
-    for (const { app, port } of this.#listeners) await app.listenAt(host, port);
-    this.#store?.start();
-  }
-
-  /** Calls under way are answered, and the last ones of their connections. @returns whether this node may leave its cluster */
-  async retire(): Promise<boolean> {
-    await Promise.all(this.#listeners.map(({ app }) => app.endKeepAlive()));
-    return !this.#leaves || this.#store === undefined || (await this.#store.retire());
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#listeners.map(({ app }) => app.close()));
-    await this.#store?.stop();
-  }
-}
-
-async function openStore(
-  { config, logger }: SecuredOptions,
-  { id: storeId }: StoreConfig,
-  { stock, replica, stores }: StockParts,
-): Promise<StoreBackend> {
+/** Nothing, unless this node is a store. @throws StorageFailure when what the store sold cannot be read */
+export async function openStore(host: Host, stock: StockBackend): Promise<Pick<OpenGuest, "ports" | "work">> {
+  const { config, replica, stores, logger } = host;
+  if (config.store === undefined) return { ports: [] };
+  const { id: storeId, port, pagePort } = config.store;
   const journal = await SalesJournal.open(join(config.dataDir, SALES));
-  return new StoreBackend({
-    storeId,
-    journal,
-    stock,
-    replica,
-    storedBytes: () => bytesIn(directoriesOf(stores, config.dataDir)),
-    clock: systemClock,
-    logger,
-  });
+  const storedBytes = () => bytesIn(directoriesOf(stores, config.dataDir));
+  const store = new StoreBackend({ storeId, journal, stock, replica, storedBytes, clock: systemClock, logger });
+  const app = await buildStoreApp({ ...optionsOf(host, "store"), store, hasPage: false });
+  const ports = [{ name: "storePort", port, app }];
+  if (pagePort !== undefined) {
+    const page = await buildStoreApp({ ...optionsOf(host, "store page"), store, hasPage: true });
+    ports.push({ name: "storePagePort", port: pagePort, app: page });
+  }
+  return { ports, work: store };
 }
 
-function storeApp(options: SecuredOptions, access: ApiKeys, store: StoreBackend, hasPage: boolean) {
-  const { config, version, logger, fatal } = options;
-  return buildStoreApp({
-    store,
-    ...knownCallers(config, access),
-    allowedOrigins: config.allowedOrigins,
-    version,
-    logger,
-    hasPage,
-    ...doorOf(options, hasPage ? "store page" : "store"),
-    crash: fatal,
-  });
+function optionsOf({ config, access, portOptions }: Host, name: string) {
+  const keys = { clients: config.apiKeys, admins: config.adminApiKeys };
+  return { ...portOptions(name), access: new StockAccess(keys, () => access.isClosed) };
 }
 
 /** LevelDB removes files at any time: one that is gone has no bytes. */

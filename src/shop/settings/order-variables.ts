@@ -1,13 +1,7 @@
 import { type Static, Type } from "typebox";
 import type { LoginSettings } from "../../access/own-tokens.js";
 import { ConfigError } from "../../config/config-values.js";
-import { described, flag, integer } from "../../config/variable-schemas.js";
-
-const optionalPort = () =>
-  described(
-    Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
-    "a port from 1 to 65535 (or 0 for any free one)",
-  );
+import { described, flag, integer, optionalPort } from "../../config/variable-schemas.js";
 
 const name = (preset: string) =>
   described(Type.String({ default: preset, minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
@@ -51,7 +45,7 @@ export const orderVariables = {
 };
 
 /** A port that one of the two services answers at. */
-export interface ServiceConfig {
+interface ServiceConfig {
   readonly port: number;
   /** Calls a second of one address; twice as many at once. */
   readonly rateLimit: number;

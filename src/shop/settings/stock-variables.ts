@@ -1,27 +1,18 @@
 import { type Static, Type } from "typebox";
-import { described, integer, port } from "../../config/variable-schemas.js";
+import { described, integer, optionalPort, port } from "../../config/variable-schemas.js";
 
 const LIMIT_TYPES = ["ip", "global", "both"] as const;
 
 /** Of the ports for callers of the old inventory system; but for the first, they have the names that they had there. */
 export const stockVariables = {
-  INVENTORY_PORT: described(
-    Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
-    "a port from 1 to 65535 (or 0 for any free one)",
-  ),
-  INVENTORY_METRICS_PORT: described(
-    Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
-    "a port from 1 to 65535 (or 0 for any free one)",
-  ),
+  INVENTORY_PORT: optionalPort(),
+  INVENTORY_METRICS_PORT: optionalPort(),
   STORE_ID: described(
     Type.String({ default: "", pattern: "^[A-Za-z0-9_-]{0,50}$" }),
     "at most 50 letters, digits, hyphens and underscores",
   ),
   STORE_PORT: port(8083),
-  STORE_PAGE_PORT: described(
-    Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
-    "a port from 1 to 65535 (or 0 for any free one)",
-  ),
+  STORE_PAGE_PORT: optionalPort(),
   RATE_LIMIT_TYPE: described(Type.Enum(LIMIT_TYPES, { default: "ip" }), `one of ${LIMIT_TYPES.join(", ")}`),
   RATE_LIMIT_REQUESTS_PER_MINUTE: integer(1, 1_000_000_000, 100),
   RATE_LIMIT_ADMIN_REQUESTS_PER_MINUTE: integer(1, 1_000_000_000, 50),

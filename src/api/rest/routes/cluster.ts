@@ -8,12 +8,11 @@ import type { RestApp, RestOptions } from "../edge.js";
 export function clusterRoutes(
   app: RestApp,
   backend: Backend,
-  {
-    servesOrders,
-    usersElsewhere,
-    safety,
-  }: Pick<RestOptions, "safety"> & { readonly servesOrders: boolean; readonly usersElsewhere: boolean },
+  { safety, guests = [] }: Pick<RestOptions, "safety" | "guests">,
 ): void {
+  // Callers expect these two fields, with or without the guest that sets them.
+  const features = { serves_orders: false, users_elsewhere: false };
+  for (const guest of guests) Object.assign(features, guest.features);
   app.get(
     "/cluster",
     {
@@ -27,10 +26,9 @@ export function clusterRoutes(
     },
     async (_request, reply) => {
       reply.header("cache-control", "no-store");
-      const own = { serves_orders: servesOrders, users_elsewhere: usersElsewhere };
       return {
         ...clusterOf(backend.cluster()),
-        ...own,
+        ...features,
         ...(safety === undefined ? {} : { safety: safety().map(noteOf) }),
       };
     },

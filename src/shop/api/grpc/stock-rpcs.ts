@@ -1,10 +1,13 @@
+import { guardedService } from "../../../api/grpc/definition.js";
+import type { GuestService } from "../../../api/grpc/grpc-server.js";
 import { Problem } from "../../../api/wire/problem.js";
 import type { CallContext, RpcsOf } from "../../../api/wire/rpc.js";
-import type { StockServiceService, Product as WireProduct } from "../../../generated/stock/stock.js";
+import { fileDescriptor } from "../../../generated/stock/stock.descriptor.js";
+import { StockServiceService, type Product as WireProduct } from "../../../generated/stock/stock.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
-import { offsetProblem, type StockPort } from "../inventory/port.js";
+import { KEY_RETENTION_MS, offsetProblem, type StockPort } from "../inventory/port.js";
 import { accepted } from "../wire/errors.js";
 import { timeText } from "../wire/field-schemas.js";
 import {
@@ -20,8 +23,6 @@ import {
   watchRequest,
 } from "./stock-fields.js";
 
-/** As long as the port for stock remembers them. */
-const KEY_RETENTION_MS = 120_000;
 const PAGE_PRESET = 50;
 const EVENTS_PER_RESPONSE = 100;
 /** An empty response tells the caller that the node lives. */
@@ -39,8 +40,13 @@ function requireFree({ principal, isHeld }: CallContext["caller"]): void {
   throw new Problem("FORBIDDEN", why);
 }
 
-/** The RPCs of stock.StockService. @param closing aborted when the node ends */
-export function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockServiceService> {
+export const stockProtocol = { definition: guardedService(StockServiceService), fileDescriptor };
+
+export function stockService(stock: StockPort): GuestService {
+  return { ...stockProtocol, rpcs: (closing) => stockRpcs(stock, closing) };
+}
+
+function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockServiceService> {
   const items = itemsBy(stock);
   return {
     getProduct: {

@@ -4,6 +4,9 @@ import type { HistoryFilter, HistoryPage } from "../../domain/inventory/history.
 import { type Outcome, refused } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 
+/** How long the older inventory system remembered the key of an update. */
+export const KEY_RETENTION_MS = 120_000;
+
 export interface ProductPage {
   readonly products: readonly Product[];
   /** Of all products. */

@@ -9,6 +9,7 @@ import {
 } from "../../../../src/generated/stock/stock.js";
 import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
 import { KeyRing } from "../../../../src/sequence/state/key-ring.js";
+import { stockService } from "../../../../src/shop/api/grpc/stock-rpcs.js";
 import { detailsOf, errorOf, responseOf, startEdge } from "../../../api-grpc/edge.js";
 import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
 
@@ -79,7 +80,7 @@ t.test("a key that is held to sequences changes stock together with a number onl
 
 t.test("after the first key nobody changes stock without one, also where a node does not know of it yet", async (t) => {
   const replica = new LoneReplica(NEWEST_LEVEL);
-  const { address } = await startEdge(t, { stock: stockOf(replica) });
+  const { address } = await startEdge(t, { guests: [stockService(stockOf(replica))] });
   const client = new StockServiceClient(address, credentials.createInsecure());
   t.teardown(() => client.close());
   await responseOf((done) =>

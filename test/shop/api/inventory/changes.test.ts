@@ -2,6 +2,7 @@ import t, { type Test } from "tap";
 import { ApiKeys } from "../../../../src/access/api-keys.js";
 import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
 import type { OrdersAtRest } from "../../../../src/shop/api/orders/port.js";
+import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { call, startEdge } from "../../../api/rest-edge.js";
 import { create, LoneReplica, startStockEdge, stockOf } from "./stock-edge.js";
 
@@ -17,7 +18,7 @@ interface Answer {
 async function start(t: Test, level = NEWEST_LEVEL): Promise<Call> {
   const access = new ApiKeys({ clients: [{ name: "till", key: "c" }], admins: [{ name: "boss", key: "a" }] });
   const orders = { stock: stockOf(new LoneReplica(level)), orders: {} as OrdersAtRest["orders"] };
-  const { app } = await startEdge(t, { access, orders });
+  const { app } = await startEdge(t, { access, guests: [shopRoutes(orders)] });
   return async (method, path, payload, headers = {}) => {
     const key = method === "PUT" || path === "products" ? "a" : "c";
     const request = { method, url: `/api/v1/${path}`, headers: { "x-api-key": key, ...headers } };

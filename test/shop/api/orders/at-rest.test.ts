@@ -4,6 +4,7 @@ import t, { type Test } from "tap";
 import { ApiKeys, type ClusterKeys } from "../../../../src/access/api-keys.js";
 import { KeyRing } from "../../../../src/sequence/state/key-ring.js";
 import type { OrdersAtRest } from "../../../../src/shop/api/orders/port.js";
+import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { FolioOrders } from "../../../../src/shop/client/folio-orders.js";
 import { call, startEdge } from "../../../api/rest-edge.js";
 import { stockOf } from "../inventory/stock-edge.js";
@@ -21,7 +22,7 @@ async function start(t: Test, more: Partial<OrdersAtRest> = {}) {
   const access = new ApiKeys({ clients: ["c"], admins: ["a"] }, HELD);
   const { app, log } = await startEdge(t, {
     access,
-    orders: { orders: services.backend, stock: stockOf(services.replica), ...more },
+    guests: [shopRoutes({ orders: services.backend, stock: stockOf(services.replica), ...more })],
   });
   const calls =
     (key: string | undefined) =>

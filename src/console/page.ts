@@ -1,0 +1,13 @@
+import type { ComponentChild } from "preact";
+import type { Address } from "./address.js";
+import type { Cluster } from "./answers.js";
+
+/** An entry of the navigation: the console's own, or a guest's. */
+export interface Page {
+  /** The first part of its address. */
+  readonly name: string;
+  readonly title: string;
+  /** Absent: every node serves it. */
+  readonly isServed?: (cluster: Cluster) => boolean;
+  readonly view: (address: Address) => ComponentChild;
+}

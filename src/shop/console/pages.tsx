@@ -1,0 +1,25 @@
+import type { Page } from "../../console/page.js";
+import { CartPage } from "./pages/cart.js";
+import { OrderPage } from "./pages/order.js";
+import { OrdersPage } from "./pages/orders.js";
+import { StockPage } from "./pages/stock.js";
+import { UsersPage } from "./pages/users.js";
+import "./orders.css";
+
+const isServed: Page["isServed"] = (cluster) => cluster.serves_orders;
+
+const orders: Page["view"] = ({ path: [, id], query }) => {
+  if (id === undefined) return <OrdersPage query={query} />;
+  return id === "new" ? <CartPage /> : <OrderPage key={id} id={id} />;
+};
+
+export const SHOP_PAGES: readonly Page[] = [
+  { name: "orders", title: "Orders", isServed, view: orders },
+  { name: "stock", title: "Stock", isServed, view: ({ query }) => <StockPage query={query} /> },
+  {
+    name: "users",
+    title: "Users",
+    isServed: (cluster) => isServed(cluster) && !cluster.users_elsewhere,
+    view: ({ query }) => <UsersPage query={query} />,
+  },
+];

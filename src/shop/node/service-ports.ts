@@ -1,0 +1,45 @@
+import type { OwnTokens } from "../../access/own-tokens.js";
+import type { GuestPort, Host } from "../../node/guest.js";
+import { systemClock } from "../../system-ports.js";
+import { buildServiceApp } from "../api/orders/app.js";
+import type { OrdersPort } from "../api/orders/port.js";
+import { RemoteUsers } from "../api/orders/remote-users.js";
+import { TokenBuckets } from "../api/orders/token-buckets.js";
+import type { UserDirectory } from "../api/orders/user-directory.js";
+import type { OrdersConfig } from "../settings/order-variables.js";
+
+const SERVICES = [
+  ["users", "user-service"],
+  ["orders", "order-service"],
+  ["auditLogs", "audit-log-service"],
+] as const;
+
+/** The ports for users, orders and their audit logs that this node's settings ask for. */
+export async function servicePorts({ config, portOptions }: Host, orders: OrdersPort): Promise<readonly GuestPort[]> {
+  const ports: GuestPort[] = [];
+  for (const [name, service] of SERVICES) {
+    const settings = config.orders[name];
+    if (settings === undefined) continue;
+    const app = await buildServiceApp({
+      ...portOptions(service),
+      service,
+      orders,
+      directory: name === "orders" ? await userDirectoryOf(config.orders) : undefined,
+      tokens: await tokensOf(config.orders),
+      limit: new TokenBuckets(settings.rateLimit, systemClock.monotonic),
+    });
+    ports.push({ name: `${name}Port`, port: settings.port, app });
+  }
+  return ports;
+}
+
+/** Undefined: users live here. The app that gets it closes it. */
+export async function userDirectoryOf(settings: OrdersConfig): Promise<UserDirectory | undefined> {
+  const { userService } = settings;
+  return userService && new RemoteUsers(userService.url, userService, await tokensOf(settings));
+}
+
+async function tokensOf({ login }: OrdersConfig): Promise<OwnTokens | undefined> {
+  // Few log in, and each start would load what only they need.
+  return login && new (await import("../../access/own-tokens.js")).OwnTokens(login, systemClock.wall);
+}

@@ -1,0 +1,33 @@
+import type { GuestSettings } from "../../config/variable-schemas.js";
+import { type OrdersConfig, ordersConfig, orderVariables } from "./order-variables.js";
+import { type StockConfig, type StoreConfig, stockConfig, stockVariables, storeConfig } from "./stock-variables.js";
+
+export interface ShopConfig {
+  /** Stock on a port of its own; undefined: this node has none. */
+  readonly stock: StockConfig | undefined;
+  /** undefined: this node is no store. */
+  readonly store: StoreConfig | undefined;
+  /** Users and orders on ports of their own. */
+  readonly orders: OrdersConfig;
+}
+
+const variables = { ...stockVariables, ...orderVariables };
+
+export const shopSettings: GuestSettings<typeof variables, ShopConfig> = {
+  variables,
+  formerNames: {
+    USER_SERVICE_PORT: "USERS_PORT",
+    ORDER_SERVICE_PORT: "ORDERS_PORT",
+    AUDIT_LOG_SERVICE_PORT: "AUDIT_LOGS_PORT",
+  },
+  read: (values) => ({ stock: stockConfig(values), store: storeConfig(values), orders: ordersConfig(values) }),
+  ports: ({ stock, store, orders }) => ({
+    INVENTORY_PORT: stock?.port,
+    INVENTORY_METRICS_PORT: stock?.metricsPort,
+    STORE_PORT: store?.port,
+    STORE_PAGE_PORT: store?.pagePort,
+    USERS_PORT: orders.users?.port,
+    ORDERS_PORT: orders.orders?.port,
+    AUDIT_LOGS_PORT: orders.auditLogs?.port,
+  }),
+};
