@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { type Asked, serves, toldBy } from "./readiness.js";
+import { clusterReportedBy, type NodeAccess, serves } from "./readiness.js";
 
 /** Whether a node that does not serve belongs to the cluster, by the word of the others that run. */
 export type Belonging = "member" | "out" | "not known yet";
@@ -13,20 +13,20 @@ const pollMs = 100;
  * Nodes that serve decide. As long as none does it is open, unless all that run count the node as a member: whatever
  * they come to, it is not without it. Where nobody has anything to say it stays what it was, a member.
  */
-export async function belongingOf(id: number, others: readonly Asked[]): Promise<Belonging> {
+export async function belongingOf(id: number, others: readonly NodeAccess[]): Promise<Belonging> {
   const words = await Promise.all(others.map((other) => wordOf(other, id)));
   if (words.includes("serves with it")) return "member";
   if (words.includes("serves without it")) return "out";
   return words.includes("may serve without it") ? "not known yet" : "member";
 }
 
-async function wordOf(other: Asked, id: number): Promise<Word> {
-  const told = await toldBy(other);
+async function wordOf(other: NodeAccess, id: number): Promise<Word> {
+  const report = await clusterReportedBy(other);
   // It serves and does not tell of its cluster: there is nothing to wait for.
-  if (told === undefined)
+  if (report === undefined)
     return (await serves(other.origin, other.ca)()) === undefined ? "nothing" : "may serve without it";
-  const counts = told.nodes.some((node) => node.id === id);
-  if (told.ready) return counts ? "serves with it" : "serves without it";
+  const counts = report.nodes.some((node) => node.id === id);
+  if (report.ready) return counts ? "serves with it" : "serves without it";
   return counts ? "nothing" : "may serve without it";
 }
 
@@ -38,7 +38,7 @@ async function wordOf(other: Asked, id: number): Promise<Word> {
  */
 export async function isOut(
   id: number,
-  { others, isOver }: { readonly others: () => readonly Asked[]; readonly isOver: () => boolean },
+  { others, isOver }: { readonly others: () => readonly NodeAccess[]; readonly isOver: () => boolean },
 ): Promise<boolean> {
   for (;;) {
     const belonging = await belongingOf(id, others());

@@ -115,7 +115,7 @@ function requestOf(text: string): ControlRequest | undefined {
  * @returns what it says it has done
  * @throws NoSuchNode, LaunchError if none runs, or it could not be done
  */
-export async function tellLauncher(dataDir: string, wanted: ControlRequest): Promise<string> {
+export async function askLauncher(dataDir: string, wanted: ControlRequest): Promise<string> {
   const { port, token } = readDoor(dataDir);
   const body = JSON.stringify(wanted);
   const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(body), "x-token": token };

@@ -12,7 +12,15 @@ import { host, nodeEnvironment, nodeFolder, peerAddress } from "./node-environme
 import { NodeProcess, type NodeRun, nodeCommand } from "./node-process.js";
 import type { LocalClusterOptions } from "./options.js";
 import { requireFreePorts } from "./ports.js";
-import { type Asked, clusterKnownTo, comesTo, isVoter, type KnownCluster, type Question, serves } from "./readiness.js";
+import {
+  clusterKnownTo,
+  comesTo,
+  isVoter,
+  type KnownCluster,
+  type NodeAccess,
+  type Question,
+  serves,
+} from "./readiness.js";
 import { type OtherMembers, removalOrder, removeMember, whyUndecided, withdraw } from "./removal.js";
 
 const readyMsDefault = 30_000;
@@ -372,7 +380,7 @@ export class LocalCluster {
   }
 
   /** Client calls may need a key; an administrator's opens them, too. */
-  #asked(id: number): Asked {
+  #asked(id: number): NodeAccess {
     const [apiKey = ""] = this.#environment(id)["ADMIN_API_KEYS"]?.split(",") ?? [];
     return { origin: this.rest(id), apiKey, ca: this.#options.ca };
   }

@@ -41,7 +41,7 @@ export interface KnownCluster {
 }
 
 /** A node's origin, and a key that its client calls are open to; "" where they need none. */
-export interface Asked {
+export interface NodeAccess {
   readonly origin: string;
   readonly apiKey: string;
   /** Of its certificate, in PEM; undefined: it speaks without TLS. */
@@ -49,7 +49,7 @@ export interface Asked {
 }
 
 /** Whether the node knows that it is a voter. */
-export function isVoter(asked: Asked, id: number): Question {
+export function isVoter(asked: NodeAccess, id: number): Question {
   return () =>
     getCluster(asked, ({ nodes }) => {
       const kind = nodes.find((node) => node.id === id)?.kind;
@@ -58,23 +58,23 @@ export function isVoter(asked: Asked, id: number): Question {
 }
 
 /** What the node tells of its cluster, whether it serves or not; undefined if it does not answer. */
-export async function toldBy(asked: Asked): Promise<KnownCluster | undefined> {
-  let told: KnownCluster | undefined;
+export async function clusterReportedBy(asked: NodeAccess): Promise<KnownCluster | undefined> {
+  let report: KnownCluster | undefined;
   await getCluster(asked, (cluster) => {
-    told = cluster;
+    report = cluster;
     return undefined;
   });
-  return told;
+  return report;
 }
 
 /** What the node knows of its cluster; undefined as long as it does not serve. */
-async function clusterAt(asked: Asked): Promise<KnownCluster | undefined> {
-  const told = await toldBy(asked);
-  return told?.ready === true ? told : undefined;
+async function clusterAt(asked: NodeAccess): Promise<KnownCluster | undefined> {
+  const report = await clusterReportedBy(asked);
+  return report?.ready === true ? report : undefined;
 }
 
 /** As one of these nodes knows it that serves, one in touch with a quorum if there is any; undefined if none serves. */
-export async function clusterKnownTo(asked: readonly Asked[]): Promise<KnownCluster | undefined> {
+export async function clusterKnownTo(asked: readonly NodeAccess[]): Promise<KnownCluster | undefined> {
   const endsAt = performance.now() + quorumMs;
   for (;;) {
     const answers = await Promise.all(asked.map((one) => clusterAt(one)));
@@ -85,7 +85,7 @@ export async function clusterKnownTo(asked: readonly Asked[]): Promise<KnownClus
   }
 }
 
-function getCluster({ origin, apiKey, ca }: Asked, judge: (told: KnownCluster) => string | undefined) {
+function getCluster({ origin, apiKey, ca }: NodeAccess, judge: (report: KnownCluster) => string | undefined) {
   return get(
     `${origin}/api/v1/cluster`,
     (response, text) => (response.ok ? judge(JSON.parse(text) as KnownCluster) : `${response.status} ${text}`),

@@ -41,7 +41,7 @@ export class ServicePorts {
   }
 
   /** For whoever looks for them. */
-  told(id: number): string {
+  description(id: number): string {
     return this.of(id)
       .map(([variable, port]) => `   ${variable} ${port}`)
       .join("");

@@ -80,16 +80,16 @@ function pick(message, names) {
 
 /** What calls answer, as `language` has it. */
 export function records(language) {
-  return Object.entries(table.records).map(([name, told]) => {
-    const { of, fields, presets, absent = "", always = "", later = "", else: others = {} } = told;
+  return Object.entries(table.records).map(([name, entry]) => {
+    const { of, fields, presets, absent = "", always = "", later = "", else: others = {} } = entry;
     const own = fields === undefined ? messages.get(of).fields : pick(of, namesIn(fields));
-    const inherited = told.extends && messages.get(table.records[told.extends].of).fields.map((field) => field.name);
+    const inherited = entry.extends && messages.get(table.records[entry.extends].of).fields.map((field) => field.name);
     return {
-      name: told[language] ?? name,
+      name: entry[language] ?? name,
       converter: `${camel(name)}Of`,
       message: of,
       comment: messages.get(of).comment,
-      base: inherited && { name: told.extends, fields: pick(of, inherited) },
+      base: inherited && { name: entry.extends, fields: pick(of, inherited) },
       fields: own.map((field) => ({
         ...field,
         record: field.type === "message" ? recordOf(field.message, language) : undefined,
@@ -115,19 +115,19 @@ function zeroOf({ type }) {
 
 /** What calls take, as `language` has it. */
 export function options(language) {
-  const there = Object.entries(table.options).filter(([, told]) => told.in?.includes(language) ?? true);
+  const there = Object.entries(table.options).filter(([, entry]) => entry.in?.includes(language) ?? true);
   const known = new Map();
-  for (const [name, told] of there) {
-    const fields = namesIn(told[language] ?? told.fields).map((marked) => {
+  for (const [name, entry] of there) {
+    const fields = namesIn(entry[language] ?? entry.fields).map((marked) => {
       const field = marked.replace("!", "");
       return {
-        ...optionField(told.of, field),
+        ...optionField(entry.of, field),
         isRequired: marked.endsWith("!"),
         words: table.words[field]?.split(" "),
       };
     });
-    const all = [...(known.get(told.extends)?.all ?? []), ...fields];
-    known.set(name, { name, base: told.extends, isPlain: told.plain === true, fields, all });
+    const all = [...(known.get(entry.extends)?.all ?? []), ...fields];
+    known.set(name, { name, base: entry.extends, isPlain: entry.plain === true, fields, all });
   }
   return known;
 }
@@ -148,10 +148,10 @@ const COMPOUNDS = { number: "NumberName", change: "ConfigChange" };
 
 export function calls(language) {
   const known = options(language);
-  return Object.entries(table.calls).map(([name, told]) => {
-    const rpc = rpcs.get(told.rpc);
-    const given = typeof told.options === "object" ? told.options[language] : told.options;
-    const takes = typeof told.takes === "object" ? (told.takes[language] ?? "") : (told.takes ?? "");
+  return Object.entries(table.calls).map(([name, entry]) => {
+    const rpc = rpcs.get(entry.rpc);
+    const given = typeof entry.options === "object" ? entry.options[language] : entry.options;
+    const takes = typeof entry.takes === "object" ? (entry.takes[language] ?? "") : (entry.takes ?? "");
     const parameters = takes
       .split(" ")
       .filter(Boolean)
@@ -161,14 +161,14 @@ export function calls(language) {
         const field = compound === undefined ? optionField(rpc.request, parameter) : { name: parameter };
         return { ...field, compound, isOmissible: marked.endsWith("?") };
       });
-    const part = told.part && messages.get(rpc.response).fields.find((field) => field.name === told.part);
+    const part = entry.part && messages.get(rpc.response).fields.find((field) => field.name === entry.part);
     return {
       name,
       rpc,
       parameters,
       options: known.get(given),
-      send: told.send,
-      record: told.gives && records(language).find((one) => one.name === told.gives),
+      send: entry.send,
+      record: entry.gives && records(language).find((one) => one.name === entry.gives),
       part: part && { ...part, isFound: messages.get(rpc.response).fields.some((field) => field.name === "found") },
     };
   });

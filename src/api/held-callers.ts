@@ -15,7 +15,7 @@ interface HeldCaller {
 }
 
 /** What a call is about, whatever was sent for it. */
-interface Asked {
+interface CallSubject {
   /** The sequences that it names; undefined and "" are none. */
   readonly named: () => readonly unknown[];
   /** The one that is meant where it names none; undefined: all. */
@@ -37,7 +37,7 @@ export function reservedPrefix(id: unknown): unknown {
 }
 
 /** Why the call is refused before anything else is looked at; undefined: it is not. */
-export function heldProblem(caller: HeldCaller, { named, preset, kind, isChange }: Asked): Problem | undefined {
+export function heldProblem(caller: HeldCaller, { named, preset, kind, isChange }: CallSubject): Problem | undefined {
   const { readsOnly, principal } = caller;
   if (readsOnly !== undefined) {
     const own = `the key of ${principal} is held to ${readsOnly.join(", ")}`;

@@ -12,7 +12,7 @@ export interface CallPort extends CommandPort {
   readonly signer: CheckpointSigner;
 }
 
-export interface Asked<Port = CallPort> {
+export interface CallContext<Port = CallPort> {
   readonly port: Port;
   readonly caller: Caller;
   /** Of a change: how long its caller waits. */
@@ -61,7 +61,7 @@ export interface PlainCall<Name extends RpcName, Fields extends TProperties, Ans
     readonly answer: Static<Answer>;
   };
   /** @param fields have been checked */
-  carryOut(fields: Static<TObject<Fields>>, asked: Asked<PortOf<Name>>): Promise<Static<Answer>>;
+  carryOut(fields: Static<TObject<Fields>>, asked: CallContext<PortOf<Name>>): Promise<Static<Answer>>;
 }
 
 /** Any of them that has this RPC; never: a route only. */
@@ -70,7 +70,7 @@ export type DescribedCall<Name extends RpcName = RpcName> = Omit<
   "carryOut" | "example"
 > & {
   readonly example: { readonly fields?: object; readonly answer: object };
-  carryOut(fields: object, asked: Asked<PortOf<Name>>): Promise<object>;
+  carryOut(fields: object, asked: CallContext<PortOf<Name>>): Promise<object>;
 };
 
 /** The same, with the types of its fields settled. */

@@ -67,10 +67,10 @@ export class RefusalLog {
       return;
     }
     window.leftOut++;
-    if (window.leftOut === 1) setTimeout(() => this.#tellLeftOut(role, window), window.endsAt - now).unref();
+    if (window.leftOut === 1) setTimeout(() => this.#logLeftOut(role, window), window.endsAt - now).unref();
   }
 
-  #tellLeftOut(role: Role, { leftOut }: Window): void {
+  #logLeftOut(role: Role, { leftOut }: Window): void {
     this.#logger.warn({ role, left_out: leftOut }, "more changes refused than the log tells one by one");
   }
 }

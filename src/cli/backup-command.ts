@@ -57,7 +57,7 @@ async function backUpInto(folder: string, options: BackupOptions): Promise<void>
 
 /** Until it is stopped. The first one must succeed: what is wrong from the start will not mend itself. */
 async function backUpFor(folder: string, everyMs: number, options: BackupOptions): Promise<never> {
-  endWhenTold();
+  exitOnSignal();
   await backUpInto(folder, options);
   for (let due = performance.now() + everyMs; ; due += everyMs) {
     await pause(Math.max(0, due - performance.now()));
@@ -68,7 +68,7 @@ async function backUpFor(folder: string, everyMs: number, options: BackupOptions
 }
 
 /** Each backup listens to signals while it is made. One that comes just as it ceases to would reach nobody. */
-function endWhenTold(): void {
+function exitOnSignal(): void {
   const end = (signal: NodeJS.Signals): void => {
     for (const one of stopSignals) process.off(one, end);
     endBy(signal);

@@ -133,7 +133,7 @@ class ClusterRun {
     this.#certified = certified;
     this.#control = new ControlServer(
       options.dataDir,
-      (wanted) => this.#told(wanted),
+      (wanted) => this.#changeMembers(wanted),
       certified && join(certified.folder, "ca.crt"),
     );
     this.#stopped = new Promise((resolve) => {
@@ -239,7 +239,7 @@ class ClusterRun {
   }
 
   /** By `folio cluster add` or `remove`. */
-  async #told(wanted: ControlRequest): Promise<string> {
+  async #changeMembers(wanted: ControlRequest): Promise<string> {
     if (this.#phase !== "serving") throw new LaunchError("the cluster is being stopped");
     const done = wanted.kind === "add" ? await this.#add() : await this.#remove(wanted.id);
     this.#say(done);
@@ -377,7 +377,7 @@ function banner(
   options: PlacedOptions,
 ): string {
   const { dataDir } = options;
-  const rows = serving.map((id) => row(cluster, id) + services.told(id));
+  const rows = serving.map((id) => row(cluster, id) + services.description(id));
   const [first, second = first] = serving.map((id) => cluster.rest(id));
   const members = cluster.ids.length;
   const [curl, trust] = certs === undefined ? ["curl", ""] : [`curl --cacert ${certs}/ca.crt`, ` --ca ${certs}/ca.crt`];

@@ -1,5 +1,5 @@
 import { Command, type HelpConfiguration, InvalidArgumentError, Option } from "commander";
-import { type ControlRequest, tellLauncher } from "../../cluster/control.js";
+import { askLauncher, type ControlRequest } from "../../cluster/control.js";
 import { LaunchError, NoSuchNode } from "../../cluster/launch-error.js";
 import { NODES_MOVE_BY } from "../../cluster/ports.js";
 import { adminKey, type ClusterOptions, runCluster } from "./cluster-run.js";
@@ -61,7 +61,7 @@ function addCommand(): Command {
     .addHelpText("after", CLUSTER_EXIT_CODES)
     .action(async (_options: object, command: Command) => {
       process.stderr.write("Adding a node; this takes up to two minutes.\n");
-      process.exitCode = await tell(command, { kind: "add" });
+      process.exitCode = await sendRequest(command, { kind: "add" });
     });
 }
 
@@ -77,14 +77,14 @@ function removeCommand(): Command {
         `\n${CLUSTER_EXIT_CODES}`,
     )
     .action(async (id: number, _options: object, command: Command) => {
-      process.exitCode = await tell(command, { kind: "remove", id });
+      process.exitCode = await sendRequest(command, { kind: "remove", id });
     });
 }
 
-async function tell(command: Command, wanted: ControlRequest): Promise<number> {
+async function sendRequest(command: Command, wanted: ControlRequest): Promise<number> {
   const { dataDir } = command.optsWithGlobals<ClusterOptions>();
   try {
-    say(await tellLauncher(dataDir, wanted));
+    say(await askLauncher(dataDir, wanted));
     return 0;
   } catch (error) {
     if (!(error instanceof LaunchError)) throw error;

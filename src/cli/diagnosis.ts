@@ -111,8 +111,8 @@ function ofMajority(cluster: unknown): readonly Finding[] {
 
 function readiness(look: NodeLook): readonly Finding[] {
   const warning = property(look.health, "warning");
-  const told = typeof warning === "string" && warning !== "";
-  const warned = told ? [{ about: nodeOf(look), problem: warning, remedy: "see docs/troubleshooting.md" }] : [];
+  const hasWarning = typeof warning === "string" && warning !== "";
+  const warned = hasWarning ? [{ about: nodeOf(look), problem: warning, remedy: "see docs/troubleshooting.md" }] : [];
   if (property(look.cluster, "ready") === true) return warned;
   const problem = `does not serve: ${property(look.cluster, "reason")}`;
   const remedy = 'see "A node runs and is not ready" in docs/troubleshooting.md';

@@ -55,7 +55,7 @@ function issueOf(record: object): Issue {
   };
 }
 
-interface Telling {
+interface ReadingOptions {
   /** When the list was made, RFC 3339: what was handed out later need not be there. */
   readonly asOf?: string | undefined;
   /** Whether it matters on which day each number's document is dated. */
@@ -63,11 +63,11 @@ interface Telling {
 }
 
 /** Tells the reconciliation every number that the sequence has handed out, and those that were given up. */
-export async function tellHandedOut(
+export async function addIssuedNumbers(
   client: Reader,
   prefix: string,
   reconciliation: Reconciliation,
-  { asOf, needsDays = false }: Telling = {},
+  { asOf, needsDays = false }: ReadingOptions = {},
 ): Promise<void> {
   const dayOf: DayOf = needsDays ? dayReader(await timeZoneOf(client, prefix)) : () => undefined;
   for await (const gap of gapsOf(client, prefix)) {

@@ -47,12 +47,12 @@ export function isForbidden(error: unknown): boolean {
 
 function sentenceOf(error: FolioError, pack: readonly ImportRun[], prefix: string, isPart: boolean): string {
   const numbers = `${pack.at(0)?.fullNumber} to ${pack.at(-1)?.fullNumber}`;
-  const told = `${numbers}: ${error.message}`;
+  const sentence = `${numbers}: ${error.message}`;
   // The same list would be refused again.
   if (error.code === "CONFLICT") {
-    return `${told}. If ${prefix} has drawn numbers for tests only: folio config delete ${prefix} --force --reason tests, define it again, and import the list`;
+    return `${sentence}. If ${prefix} has drawn numbers for tests only: folio config delete ${prefix} --force --reason tests, define it again, and import the list`;
   }
-  return isPart ? `${told}; those before are taken over: import the list again, and it goes on there` : told;
+  return isPart ? `${sentence}; those before are taken over: import the list again, and it goes on there` : sentence;
 }
 
 /** Those of the list that are over. */

@@ -77,10 +77,10 @@ async function requireDown({ id, storeId, address }: Member, calls: PeerCalls): 
 /** Of whoever answers and belongs to a cluster. */
 async function configurationsAt(addresses: readonly string[], calls: PeerCalls): Promise<readonly Configuration[]> {
   const found = await Promise.all(addresses.map((address) => describe(address, calls)));
-  const told = found.flatMap((answer) =>
+  const reported = found.flatMap((answer) =>
     answer instanceof PeerCallFailure || answer.configuration === undefined ? [] : [answer.configuration],
   );
-  if (told.length > 0) return told;
+  if (reported.length > 0) return reported;
   const why = found.map((answer) => (answer instanceof PeerCallFailure ? answer.message : "it has no membership"));
   throw new CommandFailure(
     exitCode.notExecuted,

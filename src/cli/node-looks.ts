@@ -13,8 +13,10 @@ export interface LookOptions extends ConnectionOptions {
 
 /** Adds the option that only looks at nodes need. */
 export function takesMonitoringKey(command: Command): Command {
-  const told = "one of the nodes' MONITORING_KEYS, for their metrics and health; default: that of --api-key";
-  return command.addOption(new Option("--monitoring-key <key>", told).env("FOLIO_MONITORING_KEY").argParser(plainText));
+  const about = "one of the nodes' MONITORING_KEYS, for their metrics and health; default: that of --api-key";
+  return command.addOption(
+    new Option("--monitoring-key <key>", about).env("FOLIO_MONITORING_KEY").argParser(plainText),
+  );
 }
 
 const TIMEOUT_MS = 5000;
@@ -65,11 +67,11 @@ async function lookAt(
     const cluster = await ask(origin, "/api/v1/cluster");
     const [health, metrics] = await Promise.all([ask(origin, "/health"), ask(origin, "/metrics")]);
     const read = metrics.status === 200 ? { metrics: metrics.text } : { metricsRefusal: metrics.status };
-    const told = { ...nothing, health: parsed(health.text), ...read };
+    const about = { ...nothing, health: parsed(health.text), ...read };
     const body = parsed(cluster.text);
-    if (cluster.status === 200 && body !== undefined) return { ...told, cluster: body, failure: "" };
+    if (cluster.status === 200 && body !== undefined) return { ...about, cluster: body, failure: "" };
     const detail = property(body, "detail") ?? "something that is not of Folio";
-    return { ...told, failure: `it answers ${cluster.status}: ${detail}` };
+    return { ...about, failure: `it answers ${cluster.status}: ${detail}` };
   } catch (error) {
     const { cause, message } = error as Error;
     return { ...nothing, failure: cause instanceof Error && cause.message !== "" ? cause.message : message };

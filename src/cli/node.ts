@@ -16,7 +16,7 @@ import type { NodeOptions } from "../node/node-replica.js";
 import { FolderFailure } from "../storage/durable-directory.js";
 import { StorageFailure } from "../storage/log-store.js";
 import { LineOutput, lineDescriptor } from "../telemetry/line-output.js";
-import { createLogger, tellDropped } from "../telemetry/logger.js";
+import { createLogger, logDropped } from "../telemetry/logger.js";
 import { exitCode } from "./exit-code.js";
 import { stopSignals } from "./hang-up.js";
 import { KeyFiles } from "./key-files.js";
@@ -83,7 +83,7 @@ function isListenFailure(failure: Error): boolean {
  * In the log; where that is silent or not taken by anybody, in a sentence on stderr: nobody must have to guess why a node
  * ended.
  */
-function tellEnd(failure: Error, logger: Logger, output: LineOutput): void {
+function logEnd(failure: Error, logger: Logger, output: LineOutput): void {
   const { message } = failure;
   const { sentence, details } = endOf(failure);
   logger.fatal(details, sentence);
@@ -117,7 +117,7 @@ async function runNode(version: string): Promise<void> {
   const config = orExit(() => configOf(env));
   if (process.env[FRONT_MARK] !== undefined) return (await import("../node/front-process.js")).runFrontProcess(config);
   const level = config.logLevel;
-  const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => tellDropped(logger, dropped));
+  const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
   process.once("exit", () => output.flushSync());
   let logger = createLogger({ level, nodeId: config.nodeId }, output);
   // Node itself would wait for whoever reads stderr.
@@ -129,7 +129,7 @@ async function runNode(version: string): Promise<void> {
   for (const doubt of founderDoubts(config, env)) logger.warn(doubt);
   if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
   const fatal = (failure: Error) => {
-    tellEnd(failure, logger, output);
+    logEnd(failure, logger, output);
     // At once: nothing may be acknowledged any more.
     process.exit(failure instanceof ConfigError ? exitCode.usage : exitCode.unexpected);
   };

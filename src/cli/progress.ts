@@ -18,8 +18,8 @@ export class Progress {
   readonly #countsNumbers: boolean;
   readonly #isTerminal = process.stderr.isTTY;
   readonly #startedAt = performance.now();
-  #toldAt = performance.now();
-  #hasTold = false;
+  #printedAt = performance.now();
+  #hasPrinted = false;
   /** Bytes, or numbers. */
   #count = 0;
   #rows = 0;
@@ -42,9 +42,9 @@ export class Progress {
   #advance(count: number): void {
     this.#count += count;
     const now = performance.now();
-    if (now - this.#toldAt < (this.#isTerminal ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS)) return;
-    this.#toldAt = now;
-    this.#tell();
+    if (now - this.#printedAt < (this.#isTerminal ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS)) return;
+    this.#printedAt = now;
+    this.#print();
   }
 
   rows(count: number): void {
@@ -59,12 +59,12 @@ export class Progress {
   /** @param isResult what came is worth a line even if it took no time */
   done({ isResult }: { readonly isResult: boolean }): void {
     this.#share = 1;
-    if (isResult || this.#hasTold) this.#tell();
-    if (this.#isTerminal && this.#hasTold) process.stderr.write("\n");
+    if (isResult || this.#hasPrinted) this.#print();
+    if (this.#isTerminal && this.#hasPrinted) process.stderr.write("\n");
   }
 
-  #tell(): void {
-    this.#hasTold = true;
+  #print(): void {
+    this.#hasPrinted = true;
     const seconds = (performance.now() - this.#startedAt) / 1000;
     const share = this.#total === undefined ? this.#share : this.#count / Math.max(1, this.#total);
     const perSecond = this.#count / Math.max(seconds, 0.001);

@@ -7,7 +7,7 @@ import { CommandFailure } from "./command-failure.js";
 import { type ConnectionOptions, connect, talksToServer } from "./connection.js";
 import { period } from "./dates.js";
 import { exitCode } from "./exit-code.js";
-import { FOUND, shownOf, tellHandedOut } from "./handed-out.js";
+import { addIssuedNumbers, FOUND, shownOf } from "./handed-out.js";
 import { sourceLines } from "./import-report.js";
 import { aboutList, type ListReadingOptions, readList, readsList } from "./list-options.js";
 import { type Listing, writeLine, writeListing } from "./output.js";
@@ -50,7 +50,7 @@ async function reconcile(prefix: string, path: string, options: ReconcileOptions
   const documents = options.documents ? (isNamed(options, numbers) ? "always" : undefined) : "never";
   const asked = { days, skipsOthers: options.skipOthers === true, documents } as const;
   const reconciliation = await aboutList(path, () => new Reconciliation(forms, numbers, asked));
-  await tellHandedOut(client, prefix, reconciliation, { asOf: options.asOf, needsDays: days !== undefined });
+  await addIssuedNumbers(client, prefix, reconciliation, { asOf: options.asOf, needsDays: days !== undefined });
   const findings = reconciliation.findings();
   const { numbersListed, numbersIssued, othersLeftOut } = reconciliation;
   const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
@@ -107,8 +107,8 @@ function summaryOf(findings: readonly Finding[]): string {
     const found = findings.filter((finding) => finding.kind === kind);
     return { what, count: found.reduce((sum, { count }) => sum + count, 0) };
   });
-  const told = counts.filter(({ count }) => count > 0).map(({ what, count }) => `${count} ${what}`);
-  return told.length === 0 ? "they agree" : told.join(", ");
+  const phrases = counts.filter(({ count }) => count > 0).map(({ what, count }) => `${count} ${what}`);
+  return phrases.length === 0 ? "they agree" : phrases.join(", ");
 }
 
 function jsonOf(finding: Finding): object {

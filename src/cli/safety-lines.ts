@@ -12,10 +12,10 @@ export interface SafetyLine {
 
 /** @returns undefined: none of the nodes tells, since their version does not know */
 export function safetyLines(looks: readonly NodeLook[]): readonly SafetyLine[] | undefined {
-  const telling = looks.filter(({ cluster }) => Array.isArray(property(cluster, "safety")));
-  if (telling.length === 0) return undefined;
+  const reporting = looks.filter(({ cluster }) => Array.isArray(property(cluster, "safety")));
+  if (reporting.length === 0) return undefined;
   const lines = new Map<string, SafetyLine & { readonly ids: string[] }>();
-  for (const { cluster } of telling) {
+  for (const { cluster } of reporting) {
     for (const note of list(cluster, "safety")) {
       // Of backups the findings tell, and of those that are old, too.
       if (property(note, "about") === "backups") continue;
@@ -26,7 +26,7 @@ export function safetyLines(looks: readonly NodeLook[]): readonly SafetyLine[] |
     }
   }
   return [...lines.values()].map(({ ids, ...line }) => {
-    return ids.length === telling.length ? line : { ...line, nodes: ids.join(", ") };
+    return ids.length === reporting.length ? line : { ...line, nodes: ids.join(", ") };
   });
 }
 
@@ -38,9 +38,9 @@ export function safetyText(lines: readonly SafetyLine[]): string {
     : lines.length === 0
       ? "Yes: every call needs a key of your own."
       : "Nobody else can reach it. Before others do:";
-  const told = lines.map(({ nodes, problem, remedy }) => {
+  const bullets = lines.map(({ nodes, problem, remedy }) => {
     const where = nodes === "" ? "" : `node ${nodes}: `;
     return `\n  - ${where}${problem}. To change that: ${remedy}.`;
   });
-  return `Is this cluster safe? ${verdict}${told.join("")}`;
+  return `Is this cluster safe? ${verdict}${bullets.join("")}`;
 }

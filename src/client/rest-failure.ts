@@ -75,9 +75,9 @@ export function folioErrorOfAnswer(response: Response, body: unknown, server: st
   const code = property(body, "code");
   if (!isFolioErrorCode(code)) {
     // The calls for users and orders have errors of their own form.
-    const told = property(property(body, "error"), "message");
+    const reported = property(property(body, "error"), "message");
     const unexplained = `${server} answered ${response.status} ${response.statusText}`.trimEnd();
-    const sentence = typeof told === "string" ? told : unexplained;
+    const sentence = typeof reported === "string" ? reported : unexplained;
     return new FolioError(codeOfStatus(response.status), sentence, { requestId: sentId, ...wait });
   }
   const errors = property(body, "errors");

@@ -31,9 +31,9 @@ function overTls(url: string | URL, options: Request, ca: string): Promise<Respo
     const headers = Object.fromEntries(new Headers(options.headers));
     const call = request(url, { method, headers, ca, signal }, (answer) => {
       const { statusCode: status = 0 } = answer;
-      const told = Object.entries(answer.headers).map(([name, value]) => [name, String(value)] as [string, string]);
+      const pairs = Object.entries(answer.headers).map(([name, value]) => [name, String(value)] as [string, string]);
       const stream = BODILESS.has(status) ? null : (Readable.toWeb(answer) as ReadableStream<Uint8Array>);
-      resolve(new Response(stream, { status, headers: told }));
+      resolve(new Response(stream, { status, headers: pairs }));
     });
     call.on("error", (error) => reject(signal.aborted ? signal.reason : error));
     call.end(body ?? undefined);

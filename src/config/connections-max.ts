@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 /** An edge has this many callers at most, however many descriptors it may have: each costs memory, too. */
 const CONNECTIONS_MAX = 10_000;
 /** Where the system does not tell its limit. */
-const CONNECTIONS_MAX_UNTOLD = 1000;
+const CONNECTIONS_MAX_FALLBACK = 1000;
 /** Of the descriptors that the callers of each edge may take; of gRPC's, each brings many calls on one connection. */
 const SHARES = { rest: 3 / 8, grpc: 2 / 8 };
 
@@ -30,7 +30,7 @@ export function connectionsMax(): ConnectionsMax {
  */
 export function connectionsMaxOf(limit: number | undefined): ConnectionsMax {
   const most = (share: number): number =>
-    limit === undefined ? CONNECTIONS_MAX_UNTOLD : Math.min(CONNECTIONS_MAX, Math.max(1, Math.floor(limit * share)));
+    limit === undefined ? CONNECTIONS_MAX_FALLBACK : Math.min(CONNECTIONS_MAX, Math.max(1, Math.floor(limit * share)));
   return { rest: most(SHARES.rest), grpc: most(SHARES.grpc) };
 }
 

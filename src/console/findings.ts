@@ -47,8 +47,8 @@ async function lookAt(connection: Connection, base: string): Promise<NodeLook> {
       ["api/v1/cluster", "health", "metrics"].map((path) => connection.answerOf(base, path)),
     );
     if (cluster?.ok !== true) return { ...nothing, failure: `it answers ${cluster?.status}` };
-    const told = { health: await health?.json(), metrics: metrics?.ok === true ? await metrics.text() : "" };
-    return { ...nothing, ...told, cluster: await cluster.json(), failure: "" };
+    const readings = { health: await health?.json(), metrics: metrics?.ok === true ? await metrics.text() : "" };
+    return { ...nothing, ...readings, cluster: await cluster.json(), failure: "" };
   } catch (error) {
     return { ...nothing, failure: (error as Error).message };
   }

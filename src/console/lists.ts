@@ -1,5 +1,5 @@
 import type { Reader } from "../cli/audit-pages.js";
-import { FOUND, shownOf, tellHandedOut } from "../cli/handed-out.js";
+import { addIssuedNumbers, FOUND, shownOf } from "../cli/handed-out.js";
 import { type Counts, sendPacks } from "../cli/import-packs.js";
 import { definitionOf, sequenceForms } from "../cli/sequence-forms.js";
 import { type ImportPlan, planImport, summaryOf } from "../number-lists/import-plan.js";
@@ -104,7 +104,7 @@ export async function compare(dropped: Dropped): Promise<Comparison> {
   const forms = await sequenceForms(reader, prefix);
   const list = await listIn(dropped, forms);
   const reconciliation = await aboutFile(dropped, () => new Reconciliation(forms, list));
-  await tellHandedOut(reader, prefix, reconciliation);
+  await addIssuedNumbers(reader, prefix, reconciliation);
   const findings = reconciliation.findings().map((finding) => {
     return { ...finding, what: FOUND[finding.kind], shownLines: shownOf(finding.lines) };
   });

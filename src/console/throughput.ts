@@ -66,6 +66,6 @@ function pointOf(changes: readonly (DrawnSoFar | undefined)[], time: number, sec
     sum.seconds += change?.seconds ?? 0;
   }
   const latencyMs = sum.calls === 0 ? null : (sum.seconds / sum.calls) * 1000;
-  const isTold = changes.some((change) => change !== undefined);
-  return { time, numbersPerSecond: isTold ? sum.numbers / seconds : null, latencyMs };
+  const isMeasured = changes.some((change) => change !== undefined);
+  return { time, numbersPerSecond: isMeasured ? sum.numbers / seconds : null, latencyMs };
 }

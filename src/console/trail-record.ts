@@ -92,7 +92,7 @@ export function numbersOf({ ranges = [], period = "", count = 0, ...record }: Tr
 }
 
 /** In a sentence: what, by whom, for which document, and why. */
-export function told(record: TrailRecord): string {
+export function recordText(record: TrailRecord): string {
   const { prefix, document_ref: document = "", reason = "" } = record;
   const subject = numbersOf(record) || prefix;
   const done = `${subject} ${happened(record)} by ${whoIs(record)}`.trimStart();

@@ -21,12 +21,12 @@ const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly 
 const port = parentPort;
 invariant(port !== null, "a program starts this thread (start-node.ts)");
 const { settings, hasLog } = workerData as NodeStart;
-const tell = (message: FromNode) => port.postMessage(message);
+const post = (message: FromNode) => port.postMessage(message);
 
 /** Nothing may be acknowledged any more. */
 function end(error: unknown): never {
   const field = error instanceof ConfigError ? error.variable : "";
-  tell({ kind: "broken", message: error instanceof Error ? error.message : String(error), field });
+  post({ kind: "broken", message: error instanceof Error ? error.message : String(error), field });
   return process.exit(1);
 }
 
@@ -44,7 +44,7 @@ async function start(): Promise<{ readonly node: RunningNode; readonly rpcs: Own
   const isGiven = (name: string) => (settings[name] ?? "") !== "";
   const opens = { rest: isGiven("PORT"), grpc: isGiven("GRPC_PORT"), peers: isGiven("PEERS") || isGiven("JOIN") };
   const config = loadConfig({ PORT: "0", GRPC_PORT: "0", ...settings, FRONT_PROCESSES: "0" });
-  const output = { write: (line: string) => tell({ kind: "log", line: line.trimEnd() }) };
+  const output = { write: (line: string) => post({ kind: "log", line: line.trimEnd() }) };
   const logger = createLogger({ level: hasLog ? config.logLevel : "silent", nodeId: config.nodeId }, output);
   const { nodeId, store } = await claimNodeIdentity(config, logger);
   const node = await startNode({
@@ -62,16 +62,16 @@ const streams = new Map<number, { readonly responses: AsyncGenerator<unknown>; r
 
 async function next(id: number): Promise<void> {
   const { value, done } = (await streams.get(id)?.responses.next()) ?? { done: true };
-  if (done !== true) return tell({ kind: "answered", id, response: value });
+  if (done !== true) return post({ kind: "answered", id, response: value });
   streams.delete(id);
-  return tell({ kind: "ended", id });
+  return post({ kind: "ended", id });
 }
 
 async function carryOut(message: ToNode): Promise<void> {
   switch (message.kind) {
     case "run": {
       const response = await rpcs.run(message.rpc, message.request, message.attempt);
-      return tell({ kind: "answered", id: message.id, response });
+      return post({ kind: "answered", id: message.id, response });
     }
     case "open": {
       const leaving = new AbortController();
@@ -94,7 +94,7 @@ async function carryOut(message: ToNode): Promise<void> {
 port.on("message", (message: ToNode) => {
   carryOut(message).catch((error: unknown) => {
     if (error instanceof Error || !("id" in message)) end(error);
-    tell({ kind: "failed", id: message.id, failure: error as Failure });
+    post({ kind: "failed", id: message.id, failure: error as Failure });
   });
 });
-tell({ kind: "started" });
+post({ kind: "started" });

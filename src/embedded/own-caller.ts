@@ -32,7 +32,7 @@ export class OwnCaller implements Caller {
       const answered = withFailover(this.#rotation, limits, call.repeatability, (way, timeoutMs) =>
         way
           .run(rpc, request, { requestId, timeoutMs })
-          .catch((error: unknown) => Promise.reject(told(error, requestId))),
+          .catch((error: unknown) => Promise.reject(callerError(error, requestId))),
       );
       return (await answered) as ResponseOf<Name>;
     } catch (error) {
@@ -51,7 +51,7 @@ export class OwnCaller implements Caller {
     const leave = () => leaving.abort();
     signal?.addEventListener("abort", leave, { once: true });
     const responses = this.#way.stream(rpc, request, leaving.signal);
-    const failed = (error: unknown) => Promise.reject(told(error, requestId));
+    const failed = (error: unknown) => Promise.reject(callerError(error, requestId));
     const first = await responses.next().catch(failed);
     return {
       responses: async function* () {
@@ -72,7 +72,7 @@ export class OwnCaller implements Caller {
   }
 }
 
-function told(error: unknown, requestId: string): unknown {
+function callerError(error: unknown, requestId: string): unknown {
   if (error instanceof Error) return error;
   const { code, message, field, retryAfterMs } = error as Failure;
   return new FolioError(code, message, { field, requestId, ...(retryAfterMs === undefined ? {} : { retryAfterMs }) });

@@ -155,14 +155,14 @@ async function askUntilDone(
   request: ChangeMembersRequest,
   waiting = "Not let in yet",
 ): Promise<ChangeMembersReply> {
-  let told = "";
+  let reported = "";
   for (;;) {
     requireGoingOn(stopping);
     const answer = await askLeader(request, { ask, addresses, deadlineMs: SEARCH_MS, signal: stopping });
     if (answer.kind === "done") return answer.reply;
     const why = answer.kind === "refused" ? `the cluster refuses: ${answer.reply.reason}` : answer.why;
-    if (why !== told) notice(`${waiting}, asking on: ${why}`);
-    told = why;
+    if (why !== reported) notice(`${waiting}, asking on: ${why}`);
+    reported = why;
     await pause(RETRY_PAUSE_MS);
   }
 }
@@ -200,7 +200,7 @@ async function askForVote(
     readonly signal: AbortSignal;
   },
 ): Promise<void> {
-  let told = "";
+  let reported = "";
   while (!signal.aborted && kind() !== "voter") {
     if (kind() === "learner") {
       const answer = await askLeader(
@@ -209,8 +209,8 @@ async function askForVote(
       );
       if (answer.kind === "done") return;
       const why = answer.kind === "refused" ? answer.reply.reason : answer.why;
-      if (why !== told) notice(`Not a voter yet: ${why}`);
-      told = why;
+      if (why !== reported) notice(`Not a voter yet: ${why}`);
+      reported = why;
     }
     await pause(PROMOTION_PAUSE_MS, undefined, { ref: false });
   }

@@ -62,13 +62,13 @@ export async function joinCluster(
   } catch (error) {
     // It may have been let in just then. Its directory is cleared by the next start, which finds the note of it.
     if (error instanceof Interrupted && config.leave)
-      tellLeaving(await leave(joiningOf(config, logger, security), store, LEAVE_MS), logger);
+      logLeaving(await leave(joiningOf(config, logger, security), store, LEAVE_MS), logger);
     throw error;
   }
 }
 
 /** @returns whether this node is no member any more */
-function tellLeaving(reason: string | undefined, logger: Logger): boolean {
+function logLeaving(reason: string | undefined, logger: Logger): boolean {
   if (reason === undefined) logger.info("this learner has left the cluster");
   else logger.warn({ reason }, "this learner could not leave the cluster in time; its next start does");
   return reason === undefined;
@@ -91,7 +91,7 @@ async function asking<Result>(
   const room = config.port === 0 ? undefined : await WaitingRoom.open(config, security.callers);
   const joining = joiningOf(config, logger, security);
   const notice = (message: string): void => {
-    room?.tell(message);
+    room?.setReason(message);
     joining.notice(message);
   };
   try {
@@ -177,6 +177,6 @@ export class NodeMembership {
     const { nodeId, leave: leaves } = this.#config;
     if (!leaves || this.#kind() === "voter") return false;
     const asking = { ...this.#joining, addresses: this.#addresses() };
-    return tellLeaving(await leave(asking, { nodeId, storeId: this.#storeId }, LEAVE_MS), this.#logger);
+    return logLeaving(await leave(asking, { nodeId, storeId: this.#storeId }, LEAVE_MS), this.#logger);
   }
 }

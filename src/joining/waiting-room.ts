@@ -47,7 +47,7 @@ export class WaitingRoom {
   }
 
   /** Why it takes time, in a sentence. */
-  tell(reason: string): void {
+  setReason(reason: string): void {
     this.#reason = reason;
   }
 

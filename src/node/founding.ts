@@ -20,7 +20,7 @@ export class Founding {
   readonly #backend: Pick<NodeBackend, "caughtUp" | "proposeOwn">;
   readonly #logger: Logger;
   readonly #stopping = new AbortController();
-  #told = "";
+  #reported = "";
 
   constructor(options: {
     readonly beginning: Beginning;
@@ -39,8 +39,8 @@ export class Founding {
     while (!this.#isOver) {
       const obstacle = await this.#bring();
       if (this.#isOver) return;
-      if (obstacle !== undefined && obstacle !== this.#told) this.#logger.info(obstacle);
-      this.#told = obstacle ?? this.#told;
+      if (obstacle !== undefined && obstacle !== this.#reported) this.#logger.info(obstacle);
+      this.#reported = obstacle ?? this.#reported;
       await pause(RETRY_MS, undefined, { ref: false, signal: this.#stopping.signal }).catch(() => undefined);
     }
   }

@@ -93,7 +93,7 @@ export class FrontProcesses {
           worker.once("exit", () => resolve());
         }),
     );
-    for (const worker of this.#listening) tell(worker, { kind: "sendAway" });
+    for (const worker of this.#listening) post(worker, { kind: "sendAway" });
     await Promise.all(sent);
   }
 
@@ -103,7 +103,7 @@ export class FrontProcesses {
     const all = [...this.#listening, ...this.#starting];
     const ended = all.map((worker) => new Promise((resolve) => worker.once("exit", resolve)));
     for (const worker of this.#starting) worker.process.kill("SIGKILL");
-    for (const worker of this.#listening) tell(worker, { kind: "close" });
+    for (const worker of this.#listening) post(worker, { kind: "close" });
     const late = setTimeout(() => {
       for (const worker of this.#listening) worker.process.kill("SIGKILL");
     }, CLOSE_MS);
@@ -114,7 +114,7 @@ export class FrontProcesses {
   async #begin(): Promise<void> {
     const worker = cluster.fork({ [FRONT_MARK]: "1" });
     this.#starting.add(worker);
-    const answers = new Outbox<CarriedAnswer>((items) => tell(worker, { kind: "answers", answers: items }));
+    const answers = new Outbox<CarriedAnswer>((items) => post(worker, { kind: "answers", answers: items }));
     await new Promise<void>((resolve, reject) => {
       const end = (ending: Ending): void => {
         const isEarly = this.#starting.delete(worker);
@@ -151,7 +151,7 @@ export class FrontProcesses {
     const { nodeId, admission, requestMetrics, writeLine } = this.#options;
     switch (message.kind) {
       case "starts":
-        tell(worker, { kind: "begin", nodeId, inner: this.inner });
+        post(worker, { kind: "begin", nodeId, inner: this.inner });
         break;
       case "line":
         writeLine(message.line);
@@ -180,7 +180,7 @@ function earlyEnd({ code, signal }: Ending): Error {
   return new ListenFailure(`a front process ended before it listened (${signal ?? `code ${code}`})`);
 }
 
-function tell(worker: Worker, message: ToFront): void {
+function post(worker: Worker, message: ToFront): void {
   // It may end at any moment, and its end is told.
   if (worker.isConnected()) worker.send(message, () => undefined);
 }

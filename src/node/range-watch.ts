@@ -5,14 +5,14 @@ import { scopeKeyOf } from "../sequence/state/series-identity.js";
 import type { RangeMetrics } from "../telemetry/range-metrics.js";
 
 /** Whoever is not told again after so many other counters can bear it. */
-const TOLD_MAX = 1000;
+const REPORTED_MAX = 1000;
 
 /**
  * Warns before a sequence runs out of numbers: once in the log for each counter, and by a metric all the time.
  * @returns what is to hear of each draw
  */
 export function watchRanges(metrics: Pick<RangeMetrics, "record">, logger: Logger): (drawn: Drawn) => void {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   return ({ definition, ranges, prefix, period, scope, reused }) => {
     const last = ranges.at(-1)?.last;
     // A number that was released says nothing of where the counter is.
@@ -21,9 +21,9 @@ export function watchRanges(metrics: Pick<RangeMetrics, "record">, logger: Logge
     if (definition.explicit) metrics.record(prefix, use.usedShare);
     if (!use.isEnding) return;
     const counter = JSON.stringify([prefix, definition.version, period, scopeKeyOf(definition.scope, scope)]);
-    if (told.has(counter)) return;
-    if (told.size >= TOLD_MAX) told.clear();
-    told.add(counter);
+    if (reported.has(counter)) return;
+    if (reported.size >= REPORTED_MAX) reported.clear();
+    reported.add(counter);
     logger.warn(
       { prefix, period, left: use.left, maximum: definition.maximum },
       "a sequence is about to run out of numbers: raise its maximum, or have its next range ready",

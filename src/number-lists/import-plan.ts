@@ -114,6 +114,6 @@ export function summaryOf({ period, scopeKey, numbers, twice, disputed, missing 
     { count: disputed.length, what: "for several documents" },
     { count: missing, what: "missing" },
   ];
-  const told = counts.filter(({ count }) => count > 0).map(({ count, what }) => `, ${count} ${what}`);
-  return `${numbers.length} ${numbers.length === 1 ? "number" : "numbers"}${series === "" ? "" : ` of ${series}`}${told.join("")}`;
+  const phrases = counts.filter(({ count }) => count > 0).map(({ count, what }) => `, ${count} ${what}`);
+  return `${numbers.length} ${numbers.length === 1 ? "number" : "numbers"}${series === "" ? "" : ` of ${series}`}${phrases.join("")}`;
 }

@@ -90,11 +90,11 @@ function numberName({ places, names }: FoundColumns): string {
 }
 
 function differing(...lists: readonly ListSheet[]): ListFault {
-  const told = lists.map(({ sheet, found }) => {
+  const phrases = lists.map(({ sheet, found }) => {
     const examples = found.examples.number ?? found.examples.counter ?? [];
     return `${sheet.name} (${examples.join(", ")})`;
   });
   return new ListFault(
-    `its sheets have such numbers in different columns: ${told.join(" and ")}. Name those with the list by --sheet, each once`,
+    `its sheets have such numbers in different columns: ${phrases.join(" and ")}. Name those with the list by --sheet, each once`,
   );
 }

@@ -72,11 +72,11 @@ function candidatesOf(names: readonly string[], below: readonly Row[], { fits }:
 }
 
 function doubt(names: readonly string[], candidates: readonly Candidate[]): ListFault {
-  const told = candidates
+  const phrases = candidates
     .slice(0, EXAMPLES)
     .map(({ place, texts }) => `${names[place] || `column ${place + 1}`} (${examplesOf(texts).join(", ")})`);
   return new ListFault(
-    `several columns may hold the numbers: ${told.join(" and ")}. Name the right one by --number-column; where they are the first and the last of several numbers, name the last by --last-column`,
+    `several columns may hold the numbers: ${phrases.join(" and ")}. Name the right one by --number-column; where they are the first and the last of several numbers, name the last by --last-column`,
   );
 }
 

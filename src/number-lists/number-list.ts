@@ -76,7 +76,7 @@ export async function readNumberList(file: Buffer, options: ListOptions): Promis
   const [{ found }] = lists as [ListSheet];
   const hasCounters = found.places.number === undefined;
   const { days, fault: dateFault } = daysIn(lists, { ...options, hasCounters });
-  const told = COLUMN_ROLES.flatMap((role) => {
+  const descriptions = COLUMN_ROLES.flatMap((role) => {
     const place = found.places[role];
     return place === undefined ? [] : [[role, found.names[place] || String(place + 1)]];
   });
@@ -85,7 +85,7 @@ export async function readNumberList(file: Buffer, options: ListOptions): Promis
       for (const list of lists) eachNumber(list, lists.length > 1, days, visit);
     },
     hasCounters,
-    columns: Object.fromEntries(told),
+    columns: Object.fromEntries(descriptions),
     examples: found.examples,
     sheets:
       sheets.length === 1

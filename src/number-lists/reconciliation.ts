@@ -320,7 +320,7 @@ function stepOf({ ranges, count }: Issue): number {
 
 function findingOf(kind: Finding["kind"], listed: Listed): Finding {
   const { fullNumber, lines, documents, other, ended } = listed;
-  const told = kind === "document" ? other : kind === "ended" ? ended : undefined;
+  const evidence = kind === "document" ? other : kind === "ended" ? ended : undefined;
   return {
     kind,
     firstFullNumber: fullNumber,
@@ -329,7 +329,7 @@ function findingOf(kind: Finding["kind"], listed: Listed): Finding {
     lines,
     listedDocuments: [...documents],
     documentRef: kind === "document" ? (other?.documentRef ?? "") : "",
-    time: told?.time ?? "",
+    time: evidence?.time ?? "",
     reason: kind === "ended" ? (ended?.reason ?? "") : listed.reason,
   };
 }

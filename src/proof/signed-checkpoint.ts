@@ -28,10 +28,10 @@ export function readCheckpoints(text: string, trustedKey: string | undefined): r
   }
   const { checkpoints: listed, journal, earlier } = Object(body) as Readonly<Record<string, unknown>>;
   const found: readonly unknown[] = Array.isArray(listed) ? [...listed, journal ?? []].flat() : [body];
-  const told = [earlier ?? []].flat().map((one) => checked(Object(one), trustedKey));
+  const verified = [earlier ?? []].flat().map((one) => checked(Object(one), trustedKey));
   return found.map((one) => {
     const checkpoint = checked(Object(one), trustedKey);
-    return { ...checkpoint, earlier: told.find(({ prefix }) => prefix === checkpoint.prefix) };
+    return { ...checkpoint, earlier: verified.find(({ prefix }) => prefix === checkpoint.prefix) };
   });
 }
 

@@ -45,7 +45,7 @@ export function followConfiguration(state: CoreState, leader: Leader): void {
     leader.progress.set(member.id, new Progress({ nextIndex: joined, joinedIndex: joined, now }));
   }
   for (const [peer, progress] of leader.progress) {
-    if (!isMember(configuration, peer)) progress.departure ??= { removedAt: configurationIndex, told: undefined };
+    if (!isMember(configuration, peer)) progress.departure ??= { removedAt: configurationIndex, notice: undefined };
   }
 }
 
@@ -54,10 +54,10 @@ export function changeCommitted(state: CoreState, leader: Leader): void {
   leader.changeIndex = undefined;
   leader.leaves = !isMember(state.log.configuration, state.options.id);
   for (const { departure } of leader.progress.values()) {
-    if (departure === undefined || departure.told !== undefined) continue;
+    if (departure === undefined || departure.notice !== undefined) continue;
     const deadline = state.now + DEPARTURE_TIMEOUTS * state.options.electionTimeoutMs;
     // Every request of that round carries the commit index.
-    departure.told = { round: leader.round + 1, deadline };
+    departure.notice = { round: leader.round + 1, deadline };
     leader.roundWanted = true;
   }
 }
@@ -65,8 +65,8 @@ export function changeCommitted(state: CoreState, leader: Leader): void {
 /** A removed peer that holds its removal and has answered the round that said it committed, or cannot be reached. */
 export function hasDeparted(progress: Progress, now: number): boolean {
   const { departure, matchIndex, roundAcked } = progress;
-  if (departure?.told === undefined) return false;
-  const { round, deadline } = departure.told;
+  if (departure?.notice === undefined) return false;
+  const { round, deadline } = departure.notice;
   return now >= deadline || (matchIndex >= departure.removedAt && roundAcked >= round);
 }
 

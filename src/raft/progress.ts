@@ -6,7 +6,7 @@ export interface Departure {
   /** The configuration without it. */
   readonly removedAt: LogIndex;
   /** Once that has committed: the round that tells it so, and until when that is tried. */
-  told: { readonly round: number; readonly deadline: number } | undefined;
+  notice: { readonly round: number; readonly deadline: number } | undefined;
 }
 
 /**

@@ -62,7 +62,7 @@ export function installSnapshot(state: CoreState, snapshot: InstalledSnapshot): 
   state.commitIndex = position.index;
   moveBase(state, { position, configuration, keepsTail, stateGeneration });
   if (state.log.configuration !== configurationBefore) reportConfiguration(state);
-  tellMatch(state, position.index);
+  reportMatch(state, position.index);
   return keepsTail ? "tailKept" : "logReplaced";
 }
 
@@ -96,7 +96,7 @@ function replaceLog(state: CoreState, { position, configuration }: InstalledSnap
 }
 
 /** Tells the leader, once it is durable, so that it need not wait for its next heartbeat to be answered. */
-function tellMatch(state: CoreState, matchIndex: LogIndex): void {
+function reportMatch(state: CoreState, matchIndex: LogIndex): void {
   const leader = leaderOf(state);
   if (leader === undefined) return;
   sendWhenDurable(state, {

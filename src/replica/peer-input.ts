@@ -69,7 +69,7 @@ export class PeerInput {
     const { core } = this.#membership;
     if (core === undefined) return;
     core.streamReplaced(peer, this.#clock.monotonic());
-    this.#statuses.tell(peer, core, this.#nodeStatus.selfReport());
+    this.#statuses.sendTo(peer, core, this.#nodeStatus.selfReport());
     // Whatever was on its way in the stream before may be lost with it.
     if (peer === core.leader) this.#leaderIsBack(peer);
   }

@@ -107,10 +107,10 @@ export function viewOf(
   { peers, softwareOf }: { readonly peers: PeerBook; readonly softwareOf: Membership["softwareOf"] },
 ): ReplicaView {
   const own = statusOf(core, self, {});
-  const told = (id: NodeId) => (id === self.nodeId ? own : peers.statusOf(id));
-  const leaderStatus = core.leader === undefined ? undefined : told(core.leader);
+  const reportedBy = (id: NodeId) => (id === self.nodeId ? own : peers.statusOf(id));
+  const leaderStatus = core.leader === undefined ? undefined : reportedBy(core.leader);
   const report = ({ id, kind, address }: Member): MemberReport => {
-    const status = told(id);
+    const status = reportedBy(id);
     const software = softwareOf(id);
     return {
       id,

@@ -33,8 +33,8 @@ export class StatusExchange {
   }
 
   /** At once to a peer that came back: a leader knows what it acknowledged before. */
-  tell(peer: NodeId, core: RaftCore, self: SelfReport): void {
-    this.#transport.send(peer, [statusOf(core, self, this.#digests.told)]);
+  sendTo(peer: NodeId, core: RaftCore, self: SelfReport): void {
+    this.#transport.send(peer, [statusOf(core, self, this.#digests.reported)]);
   }
 
   /** To everybody, now and then. */
@@ -42,7 +42,7 @@ export class StatusExchange {
     if (now - this.#sentAt < LIMITS.statusIntervalMs) return;
     this.#sentAt = now;
     const self = selfReport();
-    for (const peer of this.#peers.connectedPeers) this.tell(peer, core, self);
+    for (const peer of this.#peers.connectedPeers) this.sendTo(peer, core, self);
   }
 
   /** Returns why this node must end, if the status proves that its log lost entries. */

@@ -1,5 +1,5 @@
 import { COMMANDS } from "./command.js";
-import type { CommandKind, Told } from "./command-kind.js";
+import type { AuditDetails, CommandKind } from "./command-kind.js";
 import type { Provenance } from "./state/provenance.js";
 
 /** What the audit trail tells, put together from the files of the commands. */
@@ -19,7 +19,7 @@ export type AuditKind = EventOf<Kinds>;
 /** Commands with a field of one name mean the same by it. */
 type AllFields = Together<NonNullable<Kinds["audit"]>["fields"]>;
 
-export interface AuditRecord extends Provenance, Partial<Told<AllFields>> {
+export interface AuditRecord extends Provenance, Partial<AuditDetails<AllFields>> {
   readonly messageId: string;
   readonly kind: AuditKind;
   readonly prefix: string;

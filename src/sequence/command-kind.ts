@@ -37,7 +37,7 @@ export interface AuditValues {
   readonly settings: Readonly<Record<string, unknown>>;
 }
 export type AuditFields = Readonly<Record<string, keyof AuditValues>>;
-export type Told<Fields extends AuditFields> = { readonly [Name in keyof Fields]: AuditValues[Fields[Name]] };
+export type AuditDetails<Fields extends AuditFields> = { readonly [Name in keyof Fields]: AuditValues[Fields[Name]] };
 
 /** What tells an outcome again, beside the command and its record. */
 export interface History {
@@ -95,5 +95,5 @@ interface Audit<Command, Record, Fields extends AuditFields> {
     command: Command,
     place: CommandPlace,
     history: History,
-  ): { readonly [Name in keyof Fields]: Told<Fields>[Name] | undefined } | undefined;
+  ): { readonly [Name in keyof Fields]: AuditDetails<Fields>[Name] | undefined } | undefined;
 }

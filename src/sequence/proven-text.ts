@@ -6,7 +6,7 @@ import type { Provenance } from "./state/provenance.js";
 import type { NumberRange } from "./state/series.js";
 
 /** What the audit trail tells of a command, before it is a record. */
-export interface ToldCommand {
+export interface AuditEntry {
   readonly messageId: string;
   readonly kind: AuditKind;
   readonly prefix: string;
@@ -29,7 +29,7 @@ export interface RecordPlace {
  * empty, and whatever else changes asks for the level that the audit row names.
  */
 export function provenText(
-  { messageId, kind, prefix, provenance, fields }: ToldCommand,
+  { messageId, kind, prefix, provenance, fields }: AuditEntry,
   { record, instant }: RecordPlace,
 ): string {
   let text = `{"record":${record},"message_id":"${messageId}","kind":"${kind}","prefix":"${prefix}","time":"${instant}"`;
@@ -74,8 +74,8 @@ const OPINIONS: ReadonlySet<string> = new Set(["remaining"]);
 const FIELDS = new Map(AUDIT_KINDS.map((kind) => [kind, fieldsOf(kind)]));
 
 function fieldsOf(kind: AuditKind): readonly ProvenField[] {
-  const told = Object.entries(kindOfResult(kind).audit?.fields ?? {}).filter(([name]) => !OPINIONS.has(name));
-  const fields = told.map(([name, type]) => ({
+  const proven = Object.entries(kindOfResult(kind).audit?.fields ?? {}).filter(([name]) => !OPINIONS.has(name));
+  const fields = proven.map(([name, type]) => ({
     name,
     begin: beginOf(name),
     write: WRITERS[type] as ProvenField["write"],

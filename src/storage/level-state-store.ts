@@ -77,13 +77,13 @@ async function openChecked(options: LevelStateStoreOptions): Promise<CheckedStat
 
 async function renew(disk: LevelDisk, trail: CheckpointTrail, notice: (message: string) => void): Promise<void> {
   const renewal = new Renewal(trail);
-  let isTold = false;
+  let isReported = false;
   for (const range of CHANGING_RANGES) {
     for await (const rows of disk.chunks(range)) {
       const batch = renewal.add(rows);
       if (batch === undefined) continue;
-      if (!isTold) notice(`${disk.place} is of an earlier version: part of it is written again before the start`);
-      isTold = true;
+      if (!isReported) notice(`${disk.place} is of an earlier version: part of it is written again before the start`);
+      isReported = true;
       await writeToOpen(disk, batch);
     }
   }

@@ -175,7 +175,7 @@ export class AttachedMemoryDisk implements Disk {
       this.#outstanding -= 1;
       callback();
       if (this.#outstanding > 0) return;
-      this.#tellQuiet();
+      this.#notifyQuiet();
       this.#retireIfUnused();
     });
   }
@@ -206,10 +206,10 @@ export class AttachedMemoryDisk implements Disk {
   abandon(inFlight: "durable" | "lost"): void {
     this.#abandoned = true;
     if (inFlight === "durable" && this.#inFlight !== undefined) this.#disk.apply(this.#inFlight);
-    this.#tellQuiet();
+    this.#notifyQuiet();
   }
 
-  #tellQuiet(): void {
+  #notifyQuiet(): void {
     for (const resolve of this.#whenQuiet.splice(0)) resolve();
   }
 }

@@ -62,7 +62,7 @@ interface Chunk {
  */
 export class LineOutput {
   readonly #to: LineDescriptor;
-  readonly #told: (dropped: number) => void;
+  readonly #onDropped: (dropped: number) => void;
   readonly #waitingMax: number;
   readonly #waiting: string[] = [];
   #waitingLength = 0;
@@ -72,14 +72,14 @@ export class LineOutput {
   /** Somebody writes, or will: whoever adds a line need not. */
   #isBusy = false;
   #dropped = 0;
-  #untold = 0;
+  #unreported = 0;
   /** However often the last lines are tried. */
   #lastUntil: number | undefined;
 
   /** @param waitingMax in characters */
-  constructor(to: LineDescriptor, told: (dropped: number) => void, waitingMax = WAITING_MAX) {
+  constructor(to: LineDescriptor, onDropped: (dropped: number) => void, waitingMax = WAITING_MAX) {
     this.#to = to;
-    this.#told = told;
+    this.#onDropped = onDropped;
     this.#waitingMax = waitingMax;
   }
 
@@ -96,9 +96,9 @@ export class LineOutput {
   write(written: string): void {
     const line = visibleText(written);
     // Once one is lost, all are until it can be said in their place.
-    if (this.#untold > 0 || this.#waitingLength + line.length > this.#waitingMax) {
+    if (this.#unreported > 0 || this.#waitingLength + line.length > this.#waitingMax) {
       this.#dropped += 1;
-      this.#untold += 1;
+      this.#unreported += 1;
       return;
     }
     this.#waiting.push(line);
@@ -164,10 +164,10 @@ export class LineOutput {
 
   #next(): Chunk | undefined {
     if (this.#chunk !== undefined) return this.#chunk;
-    if (this.#waiting.length === 0 && this.#untold > 0) {
-      const dropped = this.#untold;
-      this.#untold = 0;
-      this.#told(dropped);
+    if (this.#waiting.length === 0 && this.#unreported > 0) {
+      const dropped = this.#unreported;
+      this.#unreported = 0;
+      this.#onDropped(dropped);
     }
     if (this.#waiting.length === 0) return undefined;
     let lines = 0;

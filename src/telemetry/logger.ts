@@ -21,7 +21,7 @@ export function createLogger(options: LoggerOptions, destination?: DestinationSt
 }
 
 /** Says in the log that lines are missing here, whatever its level is. */
-export function tellDropped(logger: Logger, dropped: number): void {
+export function logDropped(logger: Logger, dropped: number): void {
   logger
     .child({}, { level: "warn" })
     .warn(

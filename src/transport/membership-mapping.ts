@@ -137,8 +137,8 @@ export function encodeDescription({ configuration, ...description }: Description
 
 /** @throws MalformedFrame */
 export function decodeDescription(bytes: Uint8Array): Description {
-  const { configuration, ...told } = readable(() => WireDescription.decode(bytes));
-  const description = { ...told, level: levelOf(told) };
+  const { configuration, ...fields } = readable(() => WireDescription.decode(bytes));
+  const description = { ...fields, level: levelOf(fields) };
   if (configuration === undefined) return description;
   return { ...description, configuration: readable(() => fromConfigurationRecord(configuration)) };
 }

@@ -68,7 +68,7 @@ export class MemorySnapshot implements SnapshotFetch {
   #answered(answer: SnapshotAnswer): void {
     invariant(this.#source === undefined, "a request for a snapshot is answered once");
     if ("refusal" in answer) {
-      this.#tellFailure(answer.refusal);
+      this.#reportFailure(answer.refusal);
       return;
     }
     this.#source = answer.source;
@@ -85,7 +85,7 @@ export class MemorySnapshot implements SnapshotFetch {
       isAnswered = true;
       if (this.#isSourceDone) return;
       if (failure !== undefined) {
-        this.#tellFailure(failure.message);
+        this.#reportFailure(failure.message);
         return;
       }
       if (chunk === undefined) this.#endSource();
@@ -93,7 +93,7 @@ export class MemorySnapshot implements SnapshotFetch {
     });
   }
 
-  #tellFailure(reason: string): void {
+  #reportFailure(reason: string): void {
     if (this.#isSourceDone) return;
     this.#endSource();
     this.#options.toSink(() => this.#end(this.#options.failure(reason)));

@@ -119,7 +119,7 @@ export class PeerLink {
   /** Takes a stream into use that the peer opened. It replaces an older one: whoever opened it had a reason to. */
   accept(call: FrameCall, endCall: (end: StreamEnd) => void): void {
     const isTaken = this.#isSound && !this.#isOutbound;
-    if (isTaken && this.#taken.taken(performance.now() - this.#openedAtMs)) this.#tellTwo(this.peer, "here");
+    if (isTaken && this.#taken.taken(performance.now() - this.#openedAtMs)) this.#reportDuplicate(this.peer, "here");
     this.#isOutbound = false;
     this.#open(call, endCall);
   }
@@ -201,7 +201,7 @@ export class PeerLink {
     this.#stream = undefined;
     const livedMs = performance.now() - this.#openedAtMs;
     if (end.details.endsWith(REPLACED) && this.#taken.taken(livedMs))
-      this.#tellTwo(this.#options.self, `at node ${peer}`);
+      this.#reportDuplicate(this.#options.self, `at node ${peer}`);
     const level = end.code === status.INVALID_ARGUMENT ? "warn" : "info";
     notice(level, `the stream to node ${peer} ended`, { peer, reason: end.details });
     if (livedMs >= HEALTHY_AFTER_MS) this.#backoff.reset();
@@ -229,7 +229,7 @@ export class PeerLink {
     stream.begin();
   }
 
-  #tellTwo(id: NodeId, where: string): void {
+  #reportDuplicate(id: NodeId, where: string): void {
     const message = `two processes call themselves node ${id}, and take turns ${where}: stop one, or give it a NODE_ID of its own`;
     this.#options.notice("warn", message, { peer: this.peer });
   }

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { tellLauncher } from "../../cluster/control.js";
+import { askLauncher } from "../../cluster/control.js";
 import { NodeProcess, nodeCommand } from "../../cluster/node-process.js";
 import { localPorts } from "../../cluster/ports.js";
 import { serves } from "../../cluster/readiness.js";
@@ -88,7 +88,7 @@ t.test(
     const door = JSON.parse(readFileSync(join(dataDir, "control.json"), "utf8")) as { readonly port: number };
     const stranger = await fetch(`http://${host}:${door.port}`, { method: "POST", body: '{"kind":"add"}' });
     t.equal(stranger.status, 403, "only who can read the data is heard");
-    await t.rejects(tellLauncher(join(dataDir, "node-2"), { kind: "add" }), { name: "LaunchError" });
+    await t.rejects(askLauncher(join(dataDir, "node-2"), { kind: "add" }), { name: "LaunchError" });
     for (const words of [["remove", "2"], ["add"]]) {
       const told = folioCluster(t, ...words, ...place);
       t.equal(await told.exited, 0, told.output());

@@ -5,7 +5,7 @@ import t from "tap";
 import { EDGE_NAMES } from "../../src/api/wire/setting-names.js";
 import { readJournal } from "../../src/machine/journal.js";
 import { SETTING_NAMES } from "../../src/sequence/definition/definition.js";
-import { toldOf } from "../../src/sequence/machine/audit-record.js";
+import { auditEntryOf } from "../../src/sequence/machine/audit-record.js";
 import { decodeCommand } from "../../src/sequence/machine/command-codec.js";
 import { decodeResult } from "../../src/sequence/machine/result-codec.js";
 import { instantText, provenText } from "../../src/sequence/proven-text.js";
@@ -20,7 +20,7 @@ function toldIn(world: World): Map<string, string[]>[] {
     const lines = new Map<string, string[]>();
     for (const { ordinal, payload, record } of entry?.commands ?? []) {
       const at = { index: place + 1, ordinal, time: entry?.time ?? 0 };
-      const told = toldOf(decodeCommand(payload), decodeResult(record), at, world.machine.history);
+      const told = auditEntryOf(decodeCommand(payload), decodeResult(record), at, world.machine.history);
       if (told === undefined) continue;
       const { prefix } = told;
       const nth = (counts.get(prefix) ?? 0) + 1;

@@ -239,7 +239,7 @@ t.test("damage before the last record is told apart from a torn last one, wherev
       const file = recordLog(records);
       const at = place % file.length;
       file.writeUInt8(file.readUInt8(at) ^ change, at);
-      const told = toldOf(file);
+      const told = auditEntryOf(file);
       if (at >= lastAt) {
         const isHarmless = told === records.length;
         if (!isHarmless && told !== records.length - 1) throw new Error(`torn: ${told}`);
@@ -252,7 +252,7 @@ t.test("damage before the last record is told apart from a torn last one, wherev
 });
 
 /** How many records could be read, unless it is damage. */
-function toldOf(file: Buffer): number | "damaged" {
+function auditEntryOf(file: Buffer): number | "damaged" {
   try {
     return readRecords(file).records.length;
   } catch (error) {

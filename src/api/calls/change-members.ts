@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import { type Asked, plainCall } from "../plain-call.js";
+import { type CallContext, plainCall } from "../plain-call.js";
 import type { Administration, MembershipChange, MembershipOutcome } from "../port.js";
 import { nullableInteger } from "../wire/answer-schemas.js";
 import { memberExample, membershipExample } from "../wire/examples.js";
@@ -32,7 +32,7 @@ const shared = {
 } as const;
 const example = { answer: membershipExample };
 
-type AskedOfCluster = Asked<{ readonly administration: Administration }>;
+type AskedOfCluster = CallContext<{ readonly administration: Administration }>;
 
 async function change(wanted: MembershipChange, { port, caller, proposing }: AskedOfCluster) {
   const { principal, requestId } = caller;

@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
 import type { AuditQuery } from "../../sequence/query.js";
-import { type Asked, plainCall } from "../plain-call.js";
+import { type CallContext, plainCall } from "../plain-call.js";
 import { nextPage } from "../wire/answer-schemas.js";
 import { auditFilter, filterProperties } from "../wire/audit-filter.js";
 import { recordOf, recordSchema } from "../wire/audit-record.js";
@@ -43,7 +43,7 @@ export const LIST_ALL_RECORDS = plainCall({
 
 async function recordsOf(
   { prefix, after = "", limit = PAGE_LIMIT_DEFAULT, order, ...filter }: Static<typeof anyFields>,
-  { port, reading }: Asked,
+  { port, reading }: CallContext,
 ) {
   const newestFirst = order === "desc" ? { newestFirst: true } : {};
   const about = prefix === undefined ? {} : { prefix };

@@ -5,7 +5,7 @@ import { ROLE_MEANINGS, ROLES } from "../../access/roles.js";
 import type { ChangeKey } from "../../sequence/command.js";
 import { withPlainBlanks } from "../../sequence/state/equal-text.js";
 import { type KeyLimits, limitsProblem } from "../../sequence/state/key-ring.js";
-import { type Asked, plainCall } from "../plain-call.js";
+import { type CallContext, plainCall } from "../plain-call.js";
 import { instant, nullable } from "../wire/answer-schemas.js";
 import { instantText } from "../wire/answers.js";
 import { provenance } from "../wire/authors.js";
@@ -190,7 +190,7 @@ function soundName(name: string, field: string): string {
   return name;
 }
 
-async function change(wanted: Wanted, given: object, asked: Asked): Promise<Static<typeof holderAnswer>> {
+async function change(wanted: Wanted, given: object, asked: CallContext): Promise<Static<typeof holderAnswer>> {
   const problem = wanted.role === undefined ? undefined : limitsProblem(wanted.role, wanted.limits ?? {});
   if (problem !== undefined) throw problemOfRefusal(problem, snakeCase);
   const author = provenance(authorFieldsOf(given), asked.caller);

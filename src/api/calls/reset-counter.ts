@@ -1,7 +1,7 @@
 import { type Static, type TObject, Type } from "typebox";
 import type { Reset } from "../../sequence/command.js";
 import type { ResetDone } from "../../sequence/result.js";
-import { type Asked, plainCall } from "../plain-call.js";
+import { type CallContext, plainCall } from "../plain-call.js";
 import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../wire/authors.js";
 import { authorFieldsOf, scopeFieldsOf } from "../wire/callers.js";
 import { resetDoneExample, resetFieldsExample } from "../wire/examples.js";
@@ -89,7 +89,7 @@ export function resetSentence(done: ResetDone): string {
   return `${moved}; the numbers from ${done.skipped.first} to ${done.skipped.last} are skipped and journalled as such`;
 }
 
-async function reset(given: Static<TObject<typeof fields>>, { port, caller, proposing }: Asked) {
+async function reset(given: Static<TObject<typeof fields>>, { port, caller, proposing }: CallContext) {
   const command = resetCommand(
     {
       prefix: given.prefix,

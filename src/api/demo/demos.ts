@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { type DemoNumbers, PLACES, type Place } from "./demo-numbers.js";
-import { countOf, type DemoReport, judge, told } from "./report.js";
+import { countOf, type DemoReport, judge, verdictText } from "./report.js";
 
 /** Names and order of the steps are those that pages of the older service show. */
 
@@ -40,13 +40,13 @@ export async function concurrentDemo(numbers: DemoNumbers, { callers, calls }: M
   const { drawn, failures, elapsedMs } = await drawAtOnce(numbers, { callers, calls });
   const verdict = judge(drawn);
   const success = failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  const summary = `${countOf(callers, "caller")} drew ${countOf(drawn.length, "number")} at the same time, ${told(verdict)}.`;
+  const summary = `${countOf(callers, "caller")} drew ${countOf(drawn.length, "number")} at the same time, ${verdictText(verdict)}.`;
   const steps = [
     `${countOf(callers, "caller")} ask for numbers at the same time, ${countOf(calls, "call")} in all.`,
     `It took ${Math.round(elapsedMs)} ms.`,
     `Numbers drawn: ${drawn.length} of ${calls}`,
     ...failures.slice(0, 1).map((reason) => `ERROR: ${countOf(failures.length, "call")} failed: ${reason}`),
-    told(verdict),
+    verdictText(verdict),
     `${Math.round((drawn.length / elapsedMs) * 1000)} numbers a second`,
   ];
   return { name: "Concurrent Access Demo", steps, sequences: drawn, success, summary };
@@ -94,7 +94,7 @@ export async function loadDemo(numbers: DemoNumbers, many: ManyCalls): Promise<D
     `Success: ${((drawn.length / many.calls) * 100).toFixed(1)} %`,
     `A call took ${shown(sum / Math.max(1, sorted.length))} on average, from ${shown(sorted[0])} to ${shown(sorted.at(-1))}.`,
     `${perSecond} numbers a second`,
-    told(verdict),
+    verdictText(verdict),
   ];
   const success = failures.length === 0 && verdict.twice === 0;
   const summary = `${countOf(drawn.length, "number")} at ${perSecond} a second, ${verdict.twice === 0 ? "none twice" : "ERROR: some twice"}.`;

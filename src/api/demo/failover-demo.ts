@@ -2,7 +2,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Administration, Backend, MemberView } from "../port.js";
 import { type DemoNumbers, PLACES } from "./demo-numbers.js";
-import { countOf, type DemoReport, judge, told } from "./report.js";
+import { countOf, type DemoReport, judge, verdictText } from "./report.js";
 
 const CALLERS = 16;
 const BEFORE_MS = 1000;
@@ -53,7 +53,7 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
 
   const verdict = judge(drawn);
   const success = next !== undefined && failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  steps.push(`${countOf(drawn.length, "number")} were drawn meanwhile, ${told(verdict)}.`);
+  steps.push(`${countOf(drawn.length, "number")} were drawn meanwhile, ${verdictText(verdict)}.`);
   steps.push(`Nobody waited longer than ${Math.round(longestMs)} ms.`);
   if (failures.length > 0) steps.push(`ERROR: ${countOf(failures.length, "call")} failed: ${failures[0]}`);
   const summary = success

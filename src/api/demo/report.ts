@@ -29,7 +29,7 @@ export function judge(numbers: readonly number[]): Verdict {
   };
 }
 
-export function told({ first, last, twice, missing }: Verdict): string {
+export function verdictText({ first, last, twice, missing }: Verdict): string {
   const gaps = missing === 0 ? "none missing" : `${missing} between them not drawn here`;
   return `${first} to ${last}: ${twice === 0 ? "none twice" : `ERROR: ${twice} twice`}, ${gaps}`;
 }

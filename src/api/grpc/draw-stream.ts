@@ -20,7 +20,7 @@ import {
 } from "./call-context.js";
 import type { Malformed } from "./malformed.js";
 import { StreamedDraws } from "./streamed-draws.js";
-import { answered, fail, problemFor, type ToldCall, type UnaryEdge, wellFormed } from "./unary.js";
+import { answered, type CallRecord, fail, problemFor, type UnaryEdge, wellFormed } from "./unary.js";
 
 const NAME = "StreamNext";
 const ROLE = "drawer";
@@ -59,8 +59,8 @@ export function drawStream(
 function breakOff(call: Call, edge: UnaryEdge, error: unknown): void {
   const requestId = edge.requestIds.made();
   const startedMs = performance.now();
-  const told: ToldCall = { rpc: NAME, requestId, edge, call, startedMs, span: undefined, role: ROLE };
-  fail((status) => call.emit("error", status), error, told);
+  const record: CallRecord = { rpc: NAME, requestId, edge, call, startedMs, span: undefined, role: ROLE };
+  fail((status) => call.emit("error", status), error, record);
 }
 
 interface Known {
@@ -75,7 +75,7 @@ class DrawStream {
   readonly #edge: UnaryEdge;
   readonly #bearer: Bearer | undefined;
   #authorisation: Authorisation;
-  readonly #draws: StreamedDraws<ToldCall>;
+  readonly #draws: StreamedDraws<CallRecord>;
   readonly #lifeEnds: NodeJS.Timeout;
   readonly #nodeEnds = () => this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down: use another one."));
   readonly #callersLeave = () => this.#stop();
@@ -138,13 +138,13 @@ class DrawStream {
     }
   }
 
-  #begun(requestId: string): ToldCall {
+  #begun(requestId: string): CallRecord {
     const span = this.#edge.requestLog.begin(NAME, textOf(this.#call.metadata, "traceparent"));
     const startedMs = performance.now();
     return { rpc: NAME, requestId, edge: this.#edge, call: this.#call, startedMs, span, role: ROLE };
   }
 
-  #contextOf({ requestId, span }: ToldCall, timeoutMs: number): CallContext {
+  #contextOf({ requestId, span }: CallRecord, timeoutMs: number): CallContext {
     const known = admitAs(this.#authorisation, this.#call, this.#edge);
     const { principal, earlierPrincipals, isAdministrator = false, keyId, readsOnly } = known;
     const traceparent = span?.traceparent;
@@ -153,9 +153,9 @@ class DrawStream {
     return { caller, proposeOptions: proposeOptionsWithin(leftMs) };
   }
 
-  #failed(told: ToldCall, error: unknown): Problem {
-    const problem = problemFor(error, told);
-    answered(told, problem);
+  #failed(record: CallRecord, error: unknown): Problem {
+    const problem = problemFor(error, record);
+    answered(record, problem);
     if (error instanceof InvariantViolation) this.#edge.crash(error);
     return problem;
   }

@@ -40,7 +40,7 @@ export function timesOf(fromTime: string, toTime: string): Pick<AuditFilter, "fr
 
 export function eventOf({ numbers = [], cursor = "", ...record }: EventRecord): Event {
   const { messageId, kind, prefix, principal, clientId, generatedBy, correlationId, requestId } = record;
-  const { time, ...told } = recordOf(record);
+  const { time, ...audited } = recordOf(record);
   return {
     messageId,
     kind,
@@ -66,7 +66,7 @@ export function eventOf({ numbers = [], cursor = "", ...record }: EventRecord): 
     lastFullNumber: record.lastFullNumber ?? "",
     documentRef: record.documentRef ?? "",
     documentDate: record.documentDate ?? "",
-    details: detailsOf(told),
+    details: detailsOf(audited),
     numbers: numbers.map(({ counter, fullNumber }) => ({ counter: BigInt(counter), fullNumber })),
     cursor,
   };
@@ -75,8 +75,8 @@ export function eventOf({ numbers = [], cursor = "", ...record }: EventRecord): 
 /** REST's names of what has a field of its own. */
 const FIELDS: ReadonlySet<string> = new Set(Object.keys(Event.create()).map(snakeCase));
 
-function detailsOf(told: Omit<AuditedEvent, "time">): Record<string, string> {
-  const details = Object.entries(told).filter(([name, value]) => !FIELDS.has(name) && value !== "");
+function detailsOf(audited: Omit<AuditedEvent, "time">): Record<string, string> {
+  const details = Object.entries(audited).filter(([name, value]) => !FIELDS.has(name) && value !== "");
   return Object.fromEntries(
     details.map(([name, value]) => [name, typeof value === "string" ? value : JSON.stringify(value)]),
   );

@@ -20,8 +20,8 @@ function plainRpc(rpc: RpcName, call: DescribedCall, port: CallPort): Rpc<object
   const { access, fields, answer, isForHeld } = call;
   const empty = Object(SequentialIDServiceService[rpc].responseDeserialize(Buffer.alloc(0)));
   // Whoever asked by message knows the prefix, which REST has in the path.
-  const told = Object.keys(Object(answer).properties).filter((name) => name !== "prefix" || "prefix" in empty);
-  requireMessages(rpc, { request: Object.keys(fields), response: told });
+  const answerFields = Object.keys(Object(answer).properties).filter((name) => name !== "prefix" || "prefix" in empty);
+  requireMessages(rpc, { request: Object.keys(fields), response: answerFields });
   const read = requestReader(Type.Object(fields, closed));
   return {
     access,

@@ -19,7 +19,7 @@ export function streaming<Request, Response>(
 ): handleServerStreamingCall<Request | Malformed, Response> {
   const answer = async (call: ServerWritableStream<Request | Malformed, Response>): Promise<void> => {
     const span = edge.requestLog.begin(shownName(name), textOf(call.metadata, "traceparent"));
-    const told = { rpc: shownName(name), edge, call, startedMs: performance.now(), span };
+    const record = { rpc: shownName(name), edge, call, startedMs: performance.now(), span };
     let requestId = "";
     const reading = new AbortController();
     call.once("cancelled", () => reading.abort());
@@ -35,12 +35,12 @@ export function streaming<Request, Response>(
         await sent(call, response, reading.signal);
       }
       call.end();
-      answered({ ...told, requestId });
+      answered({ ...record, requestId });
     } catch (error) {
       if (reading.signal.aborted) return;
       requestId ||= edge.requestIds.made();
-      const tell = (status: StatusObject) => call.emit("error", status);
-      fail(tell, error, { ...told, requestId });
+      const sendStatus = (status: StatusObject) => call.emit("error", status);
+      fail(sendStatus, error, { ...record, requestId });
     }
   };
   return (call) => {

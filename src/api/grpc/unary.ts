@@ -51,13 +51,13 @@ export function unary<Request, Response>(
     const startedMs = performance.now();
     const span = edge.requestLog.begin(rpcName, textOf(call.metadata, "traceparent"));
     const role = rpc.access === "open" ? "reader" : rpc.access;
-    const told: ToldCall = { rpc: rpcName, requestId: "", edge, call, startedMs, span, role };
+    const record: CallRecord = { rpc: rpcName, requestId: "", edge, call, startedMs, span, role };
     let requestId = "";
     try {
       requestId = nameCall(call, edge.requestIds);
       const known = rpc.access === "open" ? NOBODY : admit(call, edge, rpc.access, bearer);
       const { principal, earlierPrincipals, isAdministrator = false, keyId, isHeld, readsOnly } = known;
-      const traceparent = told.span?.traceparent;
+      const traceparent = record.span?.traceparent;
       const held = { isHeld, readsOnly };
       const caller = { principal, earlierPrincipals, requestId, isAdministrator, keyId, ...held, traceparent };
       const context = { caller, proposeOptions: proposeOptionsOf(call), hasLeft: () => call.cancelled };
@@ -66,14 +66,14 @@ export function unary<Request, Response>(
       rpc.run(request, context).then(
         (response) => {
           answer(null, response);
-          answered({ ...told, requestId });
+          answered({ ...record, requestId });
         },
-        (error: unknown) => fail(answer, error, { ...told, requestId }),
+        (error: unknown) => fail(answer, error, { ...record, requestId }),
       );
     } catch (error) {
       // What the client called it was no name.
       requestId ||= edge.requestIds.made();
-      fail(answer, error, { ...told, requestId });
+      fail(answer, error, { ...record, requestId });
     }
   };
   return (call, answer) => {
@@ -103,7 +103,7 @@ export function wellFormed<Request>(request: Request | Malformed): Request {
   throw new Problem("VALIDATION_ERROR", `the bytes are no message of the expected type: ${request.reason}`);
 }
 
-export interface ToldCall {
+export interface CallRecord {
   readonly rpc: string;
   readonly requestId: string;
   readonly edge: UnaryEdge;
@@ -116,7 +116,7 @@ export interface ToldCall {
 
 /** For the metrics and the log. */
 export function answered(
-  { rpc, requestId, edge, call, startedMs, span, role = "reader" }: ToldCall,
+  { rpc, requestId, edge, call, startedMs, span, role = "reader" }: CallRecord,
   problem?: Problem,
 ): void {
   const seconds = (performance.now() - startedMs) / 1000;
@@ -132,7 +132,7 @@ export function answered(
 }
 
 /** Tells the caller, and the log what it has to know. */
-export function fail(answer: (status: StatusObject) => void, error: unknown, failed: ToldCall): void {
+export function fail(answer: (status: StatusObject) => void, error: unknown, failed: CallRecord): void {
   const problem = problemFor(error, failed);
   answer(statusOfProblem(problem, failed.requestId));
   answered(failed, problem);
@@ -140,7 +140,7 @@ export function fail(answer: (status: StatusObject) => void, error: unknown, fai
 }
 
 /** What the caller is to be told; the log hears what it has to know. */
-export function problemFor(error: unknown, { edge, rpc, requestId, call }: ToldCall): Problem {
+export function problemFor(error: unknown, { edge, rpc, requestId, call }: CallRecord): Problem {
   const problem = problemOf(error);
   const context = { rpc, request_id: requestId, caller: addressOf(call, edge.proxies), code: problem.code };
   // A caller that went away is no fault of this node's.

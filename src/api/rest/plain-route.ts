@@ -1,5 +1,5 @@
 import { type TProperties, Type } from "typebox";
-import type { Asked, DescribedCall, RestCallPort } from "../plain-call.js";
+import type { CallContext, DescribedCall, RestCallPort } from "../plain-call.js";
 import { problemResponses } from "../wire/answer-schemas.js";
 import { callerOf, proposeOptionsOf } from "../wire/callers.js";
 import { prefixAgain, prefixOf } from "../wire/path-prefix.js";
@@ -43,7 +43,7 @@ export function plainRoute(app: RestApp, port: RestCallPort, call: DescribedCall
       const path = Object(request.params);
       if (inPath.includes("prefix")) prefixOf(path, sent);
       if (!isChange) reply.header("cache-control", "no-store");
-      const asked: Asked<RestCallPort> = {
+      const asked: CallContext<RestCallPort> = {
         port,
         caller: callerOf(request),
         proposing: proposeOptionsOf(request),
@@ -53,9 +53,9 @@ export function plainRoute(app: RestApp, port: RestCallPort, call: DescribedCall
         const silenceMs = app.server.timeout + (asked.proposing?.deadlineMs ?? 0) + call.silenceMs;
         reply.raw.setTimeout?.(silenceMs, () => reply.raw.destroy());
       }
-      const told = await call.carryOut({ ...sent, ...path }, asked);
+      const result = await call.carryOut({ ...sent, ...path }, asked);
       reply.status(status);
-      return told;
+      return result;
     },
   });
 }

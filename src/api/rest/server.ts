@@ -77,7 +77,7 @@ export function answerInOrder(app: RestApp, options: ServerOptions): void {
   app.addHook("onRequest", echoRequestId);
   app.addHook("onRequest", refuseBrokenQuery);
   answerProblems(app, options);
-  tellAnswers(app, options);
+  reportAnswers(app, options);
   speakTls(app, options.isBehindFronts === true ? undefined : options.tls);
   // Before what waits for the callers that are left.
   listenEverywhere(app, connectionCap(options), options.lookup);
@@ -92,7 +92,7 @@ function connectionCap({ connectionsMax, logger, isHandedOver }: ServerOptions):
 /** Static files of pages have no route worth telling apart from the next. */
 const NO_ROUTE = "none";
 
-function tellAnswers(app: RestApp, options: ServerOptions): void {
+function reportAnswers(app: RestApp, options: ServerOptions): void {
   const log = new RequestLog(options);
   app.decorateRequest("problem", undefined);
   app.decorateRequest("span", undefined);

@@ -20,13 +20,13 @@ export async function withSites(
   { prefix, scope }: Pick<Definition, "prefix" | "scope">,
   records: readonly AuditRecord[],
 ): Promise<readonly AuditRecord[]> {
-  const told: AuditRecord[] = [];
+  const placed: AuditRecord[] = [];
   for (const record of records) {
     const counter = record.kind === "released" ? record.ranges?.[0]?.first : undefined;
     const draw = counter === undefined ? undefined : await drawBefore(record, counter);
-    told.push(draw === undefined ? record : placedAs(draw, record));
+    placed.push(draw === undefined ? record : placedAs(draw, record));
   }
-  return told;
+  return placed;
 
   async function drawBefore({ messageId, period = "", scopeKey = "" }: AuditRecord, counter: number) {
     const place = scopeValuesOf(scope, scopeKey) ?? NOWHERE;

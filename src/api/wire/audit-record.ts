@@ -45,8 +45,8 @@ const eventSchema = Type.Object({
 });
 export type AuditedEvent = Static<typeof eventSchema> & Readonly<Record<string, unknown>>;
 
-const told = AUDITED.map(([name, { schema }]) => [snakeCase(name), Type.Optional(schema)]);
-const recordProperties = { ...eventSchema.properties, ...Object.fromEntries(told) };
+const details = AUDITED.map(([name, { schema }]) => [snakeCase(name), Type.Optional(schema)]);
+const recordProperties = { ...eventSchema.properties, ...Object.fromEntries(details) };
 export const recordSchema = Type.Unsafe<AuditedEvent>(Type.Object(recordProperties));
 
 const numbersSchema = Type.Array(Type.Object({ counter: Type.Integer(), full_number: Type.String() }), {
@@ -63,7 +63,7 @@ export const numberedRecordSchema = Type.Unsafe<AuditedEvent>(
 /** Every field that a command's file names for the audit trail is described and written here: none can be left out. */
 export function recordOf(record: AuditRecord): AuditedEvent {
   const { messageId, kind, prefix, time, principal, clientId, generatedBy, correlationId, requestId } = record;
-  const told = AUDITED.flatMap(([name, value]) => {
+  const details = AUDITED.flatMap(([name, value]) => {
     const field = record[name];
     return field === undefined ? [] : [[snakeCase(name), value.write(field)]];
   });
@@ -77,7 +77,7 @@ export function recordOf(record: AuditRecord): AuditedEvent {
     generated_by: generatedBy,
     correlation_id: correlationId,
     request_id: requestId,
-    ...Object.fromEntries(told),
+    ...Object.fromEntries(details),
   };
 }
 

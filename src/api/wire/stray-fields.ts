@@ -108,11 +108,11 @@ const NAMES_MAX = 1000;
 
 /** Tells the log of each field of each call once. */
 export function strayLog(logger: Pick<Logger, "info"> | undefined): (call: string) => (field: string) => void {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   return (call) => (field) => {
     const name = `${call} ${field}`;
-    if (told.has(name) || told.size >= NAMES_MAX) return;
-    told.add(name);
+    if (reported.has(name) || reported.size >= NAMES_MAX) return;
+    reported.add(name);
     logger?.info({ call, field: shownName(field) }, "callers send a field that this call does not read");
   };
 }

@@ -1,4 +1,4 @@
-import { type TrailRecord, told } from "../trail-record.js";
+import { recordText, type TrailRecord } from "../trail-record.js";
 import { instant } from "../words.js";
 
 /** What the journal tells, a line each. */
@@ -7,7 +7,7 @@ export function Records({ records }: { readonly records: readonly TrailRecord[] 
     <ol class="log">
       {records.map((record) => (
         <li key={record.message_id}>
-          <time>{instant(record.time)}</time> {told(record)}
+          <time>{instant(record.time)}</time> {recordText(record)}
         </li>
       ))}
     </ol>

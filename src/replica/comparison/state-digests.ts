@@ -9,7 +9,7 @@ type Kind = StateDivergence["what"];
 class Ledger {
   readonly #kept: number;
   readonly #own = new Map<LogIndex, Uint8Array>();
-  readonly #told = new Map<NodeId, Map<LogIndex, Uint8Array>>();
+  readonly #reported = new Map<NodeId, Map<LogIndex, Uint8Array>>();
   /** Whether the newest comparison with a peer found the same. */
   readonly verdicts = new Map<NodeId, boolean>();
   newest: StateDigest | undefined;
@@ -23,10 +23,10 @@ class Ledger {
     this.newest = digest;
     keep(this.#own, digest, this.#kept);
     const compared: { readonly peer: NodeId; readonly isSame: boolean }[] = [];
-    for (const [peer, told] of this.#told) {
-      const hash = told.get(digest.index);
+    for (const [peer, reported] of this.#reported) {
+      const hash = reported.get(digest.index);
       if (hash !== undefined) compared.push({ peer, isSame: isEqual(hash, digest.hash) });
-      for (const index of told.keys()) if (index <= digest.index) told.delete(index);
+      for (const index of reported.keys()) if (index <= digest.index) reported.delete(index);
     }
     return compared;
   }
@@ -36,18 +36,18 @@ class Ledger {
     const own = this.#own.get(digest.index);
     if (own !== undefined) return isEqual(own, digest.hash);
     if (this.newest === undefined || digest.index > this.newest.index) {
-      let told = this.#told.get(peer);
-      if (told === undefined) {
-        told = new Map();
-        this.#told.set(peer, told);
+      let reported = this.#reported.get(peer);
+      if (reported === undefined) {
+        reported = new Map();
+        this.#reported.set(peer, reported);
       }
-      keep(told, digest, this.#kept);
+      keep(reported, digest, this.#kept);
     }
     return undefined;
   }
 
   retain(members: ReadonlySet<NodeId>): void {
-    for (const peers of [this.#told, this.verdicts]) {
+    for (const peers of [this.#reported, this.verdicts]) {
       for (const peer of peers.keys()) if (!members.has(peer)) peers.delete(peer);
     }
   }
@@ -83,7 +83,7 @@ export class StateDigests {
   }
 
   /** What a status tells. */
-  get told(): { readonly stateDigest?: StateDigest; readonly rowsDigest?: StateDigest } {
+  get reported(): { readonly stateDigest?: StateDigest; readonly rowsDigest?: StateDigest } {
     const { newest: stateDigest } = this.#ledgers.entries;
     const { newest: rowsDigest } = this.#ledgers.rows;
     return {

@@ -11,7 +11,7 @@ export class TimeAhead {
   readonly #stampedAt: () => number;
   readonly #clock: Pick<Clock, "wall">;
   readonly #observer: Pick<ReplicaObserver, "notice">;
-  #isTold = false;
+  #isReported = false;
 
   constructor(options: {
     /** How far a leader's clock may be from the median; this node's may be as far on the other side. */
@@ -46,9 +46,9 @@ export class TimeAhead {
   /** Now and then. */
   watch(): void {
     const { warning } = this;
-    if (this.#isTold === (warning !== "")) return;
-    this.#isTold = warning !== "";
-    if (this.#isTold) this.#observer.notice("warn", warning);
+    if (this.#isReported === (warning !== "")) return;
+    this.#isReported = warning !== "";
+    if (this.#isReported) this.#observer.notice("warn", warning);
     else this.#observer.notice("info", "The cluster's clock is not ahead of this node's any more.");
   }
 }

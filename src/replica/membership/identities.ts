@@ -176,10 +176,10 @@ export class Identities {
   membershipState(): MembershipState {
     if (this.#configuration !== undefined) return this.#stateIn(this.#configuration);
     // A configuration as it was told, but named only if its name has committed: what a node founds on, it is bound by.
-    const told = [...this.#hellos.values()].flatMap(({ configuration, clusterId }) =>
+    const reported = [...this.#hellos.values()].flatMap(({ configuration, clusterId }) =>
       configuration === undefined ? [] : [{ ...configuration, clusterId }],
     );
-    const naming = told.find((configuration) => isMemberStore(configuration, this.#self)) ?? told[0];
+    const naming = reported.find((configuration) => isMemberStore(configuration, this.#self)) ?? reported[0];
     if (naming !== undefined && isMemberStore(naming, this.#self)) return { kind: "member", configuration: naming };
     if (!this.#empty) return { kind: "foreign", why: "its store has content but no membership" };
     if (this.#founders.length === 0) return { kind: "joining" };
@@ -309,11 +309,11 @@ export class Identities {
   #isOfThisCluster({ clusterId }: Hello): boolean {
     if (clusterId === "") return false;
     if (clusterId === this.#configuration?.clusterId) return true;
-    return !this.#isNamed && this.#toldName() === clusterId;
+    return !this.#isNamed && this.#reportedName() === clusterId;
   }
 
   /** What the members here call the cluster, if they are of one mind; else "". */
-  #toldName(): string {
+  #reportedName(): string {
     const names = new Set<string>();
     for (const hello of this.#hellos.values()) {
       if (hello.clusterId !== "" && isMemberStore(this.#configuration, hello)) names.add(hello.clusterId);

@@ -162,7 +162,7 @@ export class MemberChanges {
     }
     if (core.transferLeadership(target, now)) {
       pending.successor = target;
-      this.#tellBegun(pending);
+      this.#reportBegun(pending);
     } else pending.why = notNowReason("transferring");
     return undefined;
   }
@@ -194,7 +194,7 @@ export class MemberChanges {
         return DONE;
       case "appended":
         pending.appended = answer.position;
-        this.#tellBegun(pending);
+        this.#reportBegun(pending);
         this.#wake();
         return undefined;
       case "refused":
@@ -213,7 +213,7 @@ export class MemberChanges {
     }
   }
 
-  #tellBegun({ request, nodeId }: Pending): void {
+  #reportBegun({ request, nodeId }: Pending): void {
     const { kind: action, by } = request;
     this.#begun?.({ action, nodeId, address: request.kind === "add" ? request.address : "", by });
   }
@@ -263,9 +263,9 @@ export class MemberChanges {
   readdress(core: RaftCore, now: number): void {
     if (this.#pending.length > 0 || core.roleName !== "leader") return;
     for (const { id, address } of core.configuration.members) {
-      const told = this.#membership.addressToldBy(id);
-      if (told === undefined || told === address || isNowhere(told)) continue;
-      if (core.changeMembers({ kind: "readdress", id, address: told }, now).kind === "appended") this.#wake();
+      const reported = this.#membership.addressToldBy(id);
+      if (reported === undefined || reported === address || isNowhere(reported)) continue;
+      if (core.changeMembers({ kind: "readdress", id, address: reported }, now).kind === "appended") this.#wake();
       return;
     }
   }

@@ -35,7 +35,7 @@ interface Pending {
 }
 
 const NO_COMMAND: ProposedCommand = { machine: 0, payload: new Uint8Array(0) };
-const NOBODY: Waiter = { settle: () => undefined, fail: () => undefined };
+const NO_WAITER: Waiter = { settle: () => undefined, fail: () => undefined };
 
 /** What went together, once, to one leader. */
 interface Attempt {
@@ -282,7 +282,7 @@ export class Proposals {
     const { waiter } = pending;
     this.#waiting.delete(pending.request);
     this.#leaveAttempt(pending);
-    pending.waiter = NOBODY;
+    pending.waiter = NO_WAITER;
     pending.command = NO_COMMAND;
     return waiter;
   }

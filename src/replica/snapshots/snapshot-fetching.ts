@@ -10,7 +10,7 @@ import { type BuiltSnapshot, SnapshotTransfer } from "./snapshot-transfer.js";
 
 /** A leader that has not said it for so many heartbeats needs no snapshot for this node any more. */
 const HEARTBEATS_MISSED_MAX = 3;
-const TELL_EVERY_MS = 5000;
+const REPORT_EVERY_MS = 5000;
 /** A failure says nothing of one that comes so long after its pause: a node's life has many, far apart. */
 const FORGOTTEN_MS = LIMITS.snapshotRetryMs * 2 ** LIMITS.snapshotRetryDoublingsMax;
 
@@ -28,7 +28,7 @@ export class SnapshotFetching {
   /** When the leader last said that it is needed. */
   #wantedAt = Number.NEGATIVE_INFINITY;
   #failures = 0;
-  #toldAt = Number.NEGATIVE_INFINITY;
+  #reportedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: SnapshotFetchingOptions) {
     this.#options = options;
@@ -147,16 +147,16 @@ export class SnapshotFetching {
   /** Gives up a transfer of which nothing is heard any more. */
   housekeep(now: number): void {
     this.#transfer?.endIfStalled(now);
-    this.#tellProgress(now);
+    this.#reportProgress(now);
   }
 
   /** Whoever waits for a node that joins reads its log. */
-  #tellProgress(now: number): void {
+  #reportProgress(now: number): void {
     const transfer = this.#transfer;
     if (transfer === undefined) return;
     const { from, startedAt, bytes, share } = transfer;
-    if (now - Math.max(this.#toldAt, startedAt) < TELL_EVERY_MS) return;
-    this.#toldAt = now;
+    if (now - Math.max(this.#reportedAt, startedAt) < REPORT_EVERY_MS) return;
+    this.#reportedAt = now;
     const elapsedMs = now - startedAt;
     const leftSeconds = share === 0 ? undefined : Math.ceil((elapsedMs * (1 - share)) / share / 1000);
     const details = { bytes, bytesPerSecond: Math.round((bytes * 1000) / elapsedMs), share, leftSeconds };

@@ -5,7 +5,13 @@ import { invalid, type Refused } from "../refusal.js";
 import { documentHolder } from "../settling/document-holder.js";
 import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
 import { type ReservationNamed, settleReservation } from "../settling/settle-reservation.js";
-import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../settling/settled.js";
+import {
+  SETTLED_FIELDS,
+  type Settlement,
+  settledRecord,
+  settlementDetails,
+  settlementOf,
+} from "../settling/settled.js";
 import { type NormalForms, normalForms } from "../state/equal-text.js";
 import type { Provenance } from "../state/provenance.js";
 import { stepTold } from "../state/series.js";
@@ -51,11 +57,11 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
   audit: {
     fields: AUDIT_FIELDS,
     tell: (record, { prefix, reservation, documentRef }, _place, history) => {
-      const told = toldOfSettlement(record);
-      if (told === undefined) return undefined;
+      const details = settlementDetails(record);
+      if (details === undefined) return undefined;
       // Only a late reservation draws its numbers now.
       const step = record.drawn ? stepTold(history.definitionVersion(prefix, record.definitionVersion)) : undefined;
-      return { ...told, drawn: record.drawn || undefined, step, reservation, documentRef };
+      return { ...details, drawn: record.drawn || undefined, step, reservation, documentRef };
     },
   },
 };

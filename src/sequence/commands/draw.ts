@@ -1,6 +1,6 @@
 import { invariant } from "../../assert.js";
 import type { CommandContext, CommandPlace } from "../apply-context.js";
-import type { CommandKind, History, Told } from "../command-kind.js";
+import type { AuditDetails, CommandKind, History } from "../command-kind.js";
 import { formatCivilDate, isSameDay } from "../definition/civil-date.js";
 import { givenScope, isSameScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
 import { fullKeysProblem } from "../draws/call-keys.js";
@@ -161,7 +161,7 @@ function fullNumbersAtEnds(
   draw: Draw,
   place: CommandPlace,
   history: History,
-): Pick<Told<typeof AUDIT_FIELDS>, "firstFullNumber" | "lastFullNumber"> & {
+): Pick<AuditDetails<typeof AUDIT_FIELDS>, "firstFullNumber" | "lastFullNumber"> & {
   readonly step: number | undefined;
   readonly remaining: number | undefined;
 } {

@@ -6,7 +6,13 @@ import { callUnderKey, type KeyedNumbers } from "../draws/keyed-call.js";
 import type { Refused } from "../refusal.js";
 import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
 import { type ReservationNamed, settleReservation } from "../settling/settle-reservation.js";
-import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../settling/settled.js";
+import {
+  SETTLED_FIELDS,
+  type Settlement,
+  settledRecord,
+  settlementDetails,
+  settlementOf,
+} from "../settling/settled.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
@@ -46,8 +52,8 @@ export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
   audit: {
     fields: AUDIT_FIELDS,
     tell: (record, { reservation, reason }) => {
-      const told = toldOfSettlement(record);
-      return told && { ...told, reservation, reason };
+      const details = settlementDetails(record);
+      return details && { ...details, reservation, reason };
     },
   },
 };

@@ -2,7 +2,13 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import type { Refused } from "../refusal.js";
 import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
-import { SETTLED_FIELDS, type Settlement, settledRecord, settlementOf, toldOfSettlement } from "../settling/settled.js";
+import {
+  SETTLED_FIELDS,
+  type Settlement,
+  settledRecord,
+  settlementDetails,
+  settlementOf,
+} from "../settling/settled.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
@@ -30,8 +36,8 @@ export const VOID: CommandKind<Void, Voided, typeof AUDIT_FIELDS> = {
   audit: {
     fields: AUDIT_FIELDS,
     tell: (record, { reason }) => {
-      const told = toldOfSettlement(record);
-      return told && { ...told, reason };
+      const details = settlementDetails(record);
+      return details && { ...details, reason };
     },
   },
 };

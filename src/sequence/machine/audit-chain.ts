@@ -5,7 +5,7 @@ import { Table } from "../../machine/table.js";
 import { WireWriter } from "../../machine/wire-writer.js";
 import type { StateStore } from "../../storage/state-store.js";
 import type { CommandContext } from "../apply-context.js";
-import { instantText, provenText, type ToldCommand } from "../proven-text.js";
+import { type AuditEntry, instantText, provenText } from "../proven-text.js";
 import type { ChainHead } from "../query.js";
 import { auditHeadKey, auditHeadRange, auditKey, prefixOfKey } from "./keys.js";
 import { nextLink } from "./record-chain.js";
@@ -20,7 +20,7 @@ export interface AuditHead {
 }
 
 /** What an entry tells of a prefix. */
-interface Told {
+interface OpenLink {
   /** "": before the first link. */
   readonly previous: string;
   lines: string;
@@ -43,7 +43,7 @@ export class AuditChain {
    * What the entry that is being applied tells of each prefix. Another map for each entry: a cleared one leaves its old tables
    * to the garbage collector as a chain that holds all that came later, until the next whole collection.
    */
-  #told = new Map<string, Told>();
+  #openLinks = new Map<string, OpenLink>();
   #entry = { index: 0, level: 0, instant: "" };
 
   /** @param sequencesKept of so many the heads stay in memory */
@@ -72,30 +72,30 @@ export class AuditChain {
     return rows.map(({ key, value }) => chainHead(prefixOfKey(key), decodeHead(value)));
   }
 
-  add(command: ToldCommand, { index, level, time }: Pick<CommandContext, "index" | "level" | "time">): void {
-    if (this.#told.size === 0) this.#entry = { index, level, instant: instantText(time) };
+  add(command: AuditEntry, { index, level, time }: Pick<CommandContext, "index" | "level" | "time">): void {
+    if (this.#openLinks.size === 0) this.#entry = { index, level, instant: instantText(time) };
     const { prefix } = command;
-    let told = this.#told.get(prefix);
-    if (told === undefined) {
+    let open = this.#openLinks.get(prefix);
+    if (open === undefined) {
       const { link = "", records = 0 } = this.#heads.get(prefix) ?? {};
-      told = { previous: link, lines: "", records };
-      this.#told.set(prefix, told);
+      open = { previous: link, lines: "", records };
+      this.#openLinks.set(prefix, open);
     }
-    told.records++;
-    told.lines += `${provenText(command, { record: told.records, instant: this.#entry.instant })}\n`;
+    open.records++;
+    open.lines += `${provenText(command, { record: open.records, instant: this.#entry.instant })}\n`;
   }
 
   /** Nothing more is told in the entry. */
   endEntry(): void {
-    if (this.#told.size === 0) return;
+    if (this.#openLinks.size === 0) return;
     const { index, level } = this.#entry;
-    for (const [prefix, { previous, lines, records }] of this.#told) {
+    for (const [prefix, { previous, lines, records }] of this.#openLinks) {
       const link = nextLink(previous, lines);
       const row = StoredAuditLink.encode({ link: Buffer.from(link, "hex"), level, records }, this.#writer).finish();
       this.#state.put(auditKey(prefix, index), row);
       this.#heads.put(prefix, { index, link, records });
     }
-    this.#told = new Map();
+    this.#openLinks = new Map();
   }
 
   flush(): void {

@@ -3,10 +3,10 @@ import { StoredAuditLink } from "../../generated/folio/sequence/v1/sequence.js";
 import { type JournalEntry, readJournal } from "../../machine/journal.js";
 import { scanRows } from "../../machine/row-scan.js";
 import type { StateRow, StateStore } from "../../storage/state-store.js";
-import { instantText, provenText, type ToldCommand } from "../proven-text.js";
+import { type AuditEntry, instantText, provenText } from "../proven-text.js";
 import type { ChainHead, ExportAnswer, ExportQuery } from "../query.js";
 import type { Pause, ReadingNode } from "./audit.js";
-import { toldOf } from "./audit-record.js";
+import { auditEntryOf } from "./audit-record.js";
 import { decodeCommand, prefixOfCommand } from "./command-codec.js";
 import { spansOf } from "./journal-walk.js";
 import { auditIndexOf, auditRange } from "./keys.js";
@@ -144,26 +144,26 @@ export class AuditExport {
     { previous, link, records }: { readonly previous: string; readonly link: string; readonly records: number },
     pause: Pause,
   ): Promise<string[]> {
-    const told: ToldCommand[] = [];
+    const audited: AuditEntry[] = [];
     for (const command of entry.commands) {
-      const one = this.#toldOf(command, entry, prefix);
-      if (one !== undefined && told.push(one) % COMMANDS_PER_SLICE === 0) await pause();
+      const one = this.#auditEntryOf(command, entry, prefix);
+      if (one !== undefined && audited.push(one) % COMMANDS_PER_SLICE === 0) await pause();
     }
     const instant = instantText(entry.time);
-    return told.map((one, place) => {
+    return audited.map((one, place) => {
       if (link === "") return provenText(one, { record: 0, instant });
-      const text = provenText(one, { record: records - told.length + place + 1, instant });
-      return place === told.length - 1 ? withLinks(text, { previous, link }) : text;
+      const text = provenText(one, { record: records - audited.length + place + 1, instant });
+      return place === audited.length - 1 ? withLinks(text, { previous, link }) : text;
     });
   }
 
-  #toldOf(
+  #auditEntryOf(
     { machine, ordinal, payload, record }: JournalEntry["commands"][number],
     { index, time }: JournalEntry,
     prefix: string,
-  ): ToldCommand | undefined {
+  ): AuditEntry | undefined {
     if (machine !== this.#machine.id || record.length === 0 || prefixOfCommand(payload) !== prefix) return undefined;
-    return toldOf(decodeCommand(payload), decodeResult(record), { index, ordinal, time }, this.#machine.history);
+    return auditEntryOf(decodeCommand(payload), decodeResult(record), { index, ordinal, time }, this.#machine.history);
   }
 }
 

@@ -5,7 +5,7 @@ import { type AuditKind, type AuditRecord, isOfCluster } from "../audit-trail.js
 import { CLUSTER } from "../cluster-prefix.js";
 import { type Command, kindNamed } from "../command.js";
 import type { History, ResultMessage } from "../command-kind.js";
-import type { ToldCommand } from "../proven-text.js";
+import type { AuditEntry } from "../proven-text.js";
 import { messageIdOf } from "../state/draw-memo.js";
 import { decodeCommand } from "./command-codec.js";
 import { decodeResult } from "./result-codec.js";
@@ -25,20 +25,20 @@ export function auditRecord(
   // Only what is told has a kind of event.
   const kind = result.$case as AuditKind;
   if (kinds === undefined ? isOfCluster(kind) : !kinds.includes(kind)) return undefined;
-  const told = toldOf(decodeCommand(payload), result, { index, ordinal, time }, history);
-  if (told === undefined) return undefined;
-  const { messageId, prefix, provenance, fields } = told;
+  const audited = auditEntryOf(decodeCommand(payload), result, { index, ordinal, time }, history);
+  if (audited === undefined) return undefined;
+  const { messageId, prefix, provenance, fields } = audited;
   const present = Object.fromEntries(Object.entries(fields).filter(([, field]) => field !== undefined));
   return { messageId, time, prefix, ...provenance, kind, ...present };
 }
 
 /** The same of a command that was only just applied. */
-export function toldOf(
+export function auditEntryOf(
   command: Command,
   { $case, value }: ResultMessage,
   place: CommandPlace,
   history: History,
-): ToldCommand | undefined {
+): AuditEntry | undefined {
   if ($case === "refused") return undefined;
   const { result, audit } = kindNamed(command.kind);
   invariant(result === $case, () => `a ${command.kind} comes to what it can come to, not to ${$case}`);

@@ -11,7 +11,7 @@ import { keysAt } from "../state/key-usage.js";
 import type { LastBackup } from "../state/last-backup.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import { AuditChain, CHAIN_LEVEL } from "./audit-chain.js";
-import { toldOf } from "./audit-record.js";
+import { auditEntryOf } from "./audit-record.js";
 import { decodeCommand } from "./command-codec.js";
 import { KeySweep, type Swept } from "./key-sweep.js";
 import { allKeyedDraws } from "./keys.js";
@@ -93,9 +93,9 @@ export class SequenceMachine implements Machine {
     const result = applyCommand(this.tables, command, context);
     const kept = recordOf(result, command);
     const record = encodeResult(kept, this.#writer);
-    const told = context.level < CHAIN_LEVEL ? undefined : toldOf(command, kept, context, this.history);
+    const audited = context.level < CHAIN_LEVEL ? undefined : auditEntryOf(command, kept, context, this.history);
     // What concerns no sequence stands in the chain of all entries only.
-    const linked = told === undefined || told.prefix === CLUSTER ? undefined : told;
+    const linked = audited === undefined || audited.prefix === CLUSTER ? undefined : audited;
     if (linked !== undefined) this.chain.add(linked, context);
     this.tables.endCommand(context.index, linked?.prefix);
     if (command.provenance.traceparent !== undefined) this.onTraced?.(command, context);

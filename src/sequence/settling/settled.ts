@@ -59,6 +59,6 @@ export const SETTLED_FIELDS = {
 } as const;
 
 /** What the audit trail tells of each; undefined where nothing changed. */
-export function toldOfSettlement({ period, epoch, scopeKey, ranges, repeated }: SettledRecord) {
+export function settlementDetails({ period, epoch, scopeKey, ranges, repeated }: SettledRecord) {
   return repeated ? undefined : { period, epoch, scopeKey, ranges };
 }

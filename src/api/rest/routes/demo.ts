@@ -47,10 +47,10 @@ export function demoRoutes(app: RestApp, { backend, administration, demo, author
     await numbers.open();
     return numbers;
   };
-  const shown = (told: DemoReport) => ({
-    ...told,
-    steps: [...told.steps],
-    sequences: [...told.sequences],
+  const shown = (outcome: DemoReport) => ({
+    ...outcome,
+    steps: [...outcome.steps],
+    sequences: [...outcome.sequences],
     timestamp: exactTime(Date.now()),
   });
   const nothing = Type.Object({}, closed);

@@ -69,7 +69,7 @@ export function eventRoutes(
     {
       exposeHeadRoute: false,
       config: { access: "reader", takesTicket: true },
-      onSend: tellPages,
+      onSend: keepBrowsersRetrying,
       schema: {
         operationId: "listEvents",
         tags: ["audit"],
@@ -110,7 +110,7 @@ export function eventRoutes(
 }
 
 /** What an EventSource may come again for is no error to it. */
-async function tellPages(request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> {
+async function keepBrowsersRetrying(request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> {
   const seconds = request.problem?.retryAfterSeconds;
   const stream = seconds === undefined ? undefined : comeAgain(request.headers, seconds);
   if (stream === undefined) return payload;

@@ -344,8 +344,8 @@ class SiteRoutes {
     const known = await this.#port.backend.query({ kind: "definition", prefix }, "local");
     // The trail of one that was deleted stays.
     const definition = known.answer.kind === "definition" ? known.answer.definition : defaultDefinition(prefix, 0);
-    const told = await withSites(this.#port.backend, definition, records);
-    return told.flatMap((record) => siteRecordsOf(record, this.#node, definition.step)).slice(0, limit);
+    const placed = await withSites(this.#port.backend, definition, records);
+    return placed.flatMap((record) => siteRecordsOf(record, this.#node, definition.step)).slice(0, limit);
   }
 
   async #auditOf(request: FastifyRequest, counter: number, reading: ProposeOptions): Promise<object> {

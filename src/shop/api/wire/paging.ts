@@ -30,18 +30,18 @@ export const cursorQuery = {
   ),
 } satisfies TProperties;
 
-interface Asked {
+interface PageParameters {
   readonly page?: string;
   readonly page_size?: string;
   readonly cursor?: string;
 }
 
-function sizeOf({ page_size: size }: Asked): number {
+function sizeOf({ page_size: size }: PageParameters): number {
   return Number(size ?? 0) || PAGE_SIZE;
 }
 
 /** @throws Problem */
-export function windowOf(asked: Asked): Window {
+export function windowOf(asked: PageParameters): Window {
   const { page, cursor } = asked;
   const limit = sizeOf(asked);
   if (cursor === undefined) return { offset: ((Number(page ?? 0) || 1) - 1) * limit, limit };
@@ -53,7 +53,7 @@ export function windowOf(asked: Asked): Window {
 /** A page of a list. @param next the cursor of the next page, if there is one */
 export function sendPage<Item>(
   reply: FastifyReply,
-  asked: Asked,
+  asked: PageParameters,
   { items, total, next }: Pick<Page<Item>, "items" | "total"> & { readonly next?: string | undefined },
   show: (item: Item) => object,
 ): FastifyReply {
@@ -66,7 +66,7 @@ export function sendPage<Item>(
 /** A page, and where those beside it begin: new items move pages, but no cursor. */
 export function sendCursorPage<Item extends { readonly id: number }>(
   reply: FastifyReply,
-  asked: Asked,
+  asked: PageParameters,
   { items, total, newer }: Page<Item>,
   show: (item: Item) => object,
 ): FastifyReply {
@@ -79,7 +79,7 @@ export function sendCursorPage<Item extends { readonly id: number }>(
   });
 }
 
-function sizesOf(asked: Asked, total: number) {
+function sizesOf(asked: PageParameters, total: number) {
   const size = sizeOf(asked);
   return { page_size: size, total_pages: Math.ceil(total / size), total_count: total };
 }
