@@ -8,7 +8,7 @@ import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 const FILE_TO_GENERATE = 1;
 const PROTO_FILE = 15;
 const DESCRIPTOR_NAME = 1;
-/** Comments and positions: nobody asks a server for them. */
+/** Comments and positions, which reflection doesn't need. */
 const DESCRIPTOR_SOURCE_INFO = 9;
 const FEATURE_PROTO3_OPTIONAL = 1;
 

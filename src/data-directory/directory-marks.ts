@@ -59,7 +59,7 @@ export async function refuseFilling(dataDir: string): Promise<void> {
   );
 }
 
-/** For as long as this process has the stores open: nobody else writes the mark then. */
+/** For as long as this process has the stores open: no other process writes the mark then. */
 export async function planKeeperIn(dataDir: string): Promise<PlanKeeper> {
   return {
     interrupted: await readPlan(dataDir),

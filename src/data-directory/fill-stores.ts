@@ -10,7 +10,7 @@ import { storesIn } from "./identity-claim.js";
 import { LOG, openOrMake, runOn, type Stores, type StoresPlace } from "./node-stores.js";
 import { ownNames } from "./own-names.js";
 
-/** LevelDB's own; whoever makes, opens or removes the stores of a directory holds that of the log. */
+/** LevelDB's own; a process that makes, opens or removes the stores of a directory holds that of the log. */
 const LOCK = "LOCK";
 
 /**
@@ -18,8 +18,9 @@ const LOCK = "LOCK";
  * well. When it fails, the directory is as it was before; when the process dies, a mark keeps every start from what is
  * there, and the next run replaces it.
  *
- * The mark is made, and what lies beside it removed, only by who holds the log's lock; who opens the log looks for the
- * mark again once he holds it. So what is marked and not locked is nobody's, and of several runs at once one goes on.
+ * Only the holder of the log's lock makes the mark or removes files beside it, and a process that opens the log checks
+ * for the mark again once it holds the lock. So a marked, unlocked directory is abandoned, and only one of several
+ * concurrent runs continues.
  *
  * @throws RecoveryRefused if the directory is not empty, or in use; then nothing was changed
  * @throws StorageFailure, and what `fill` throws
@@ -105,7 +106,7 @@ async function unmake(dataDir: string, made: readonly string[]): Promise<void> {
   const lock = await lockLog(dataDir);
   if (lock === undefined) return;
   try {
-    // What is marked is nobody's, for as long as the lock is held.
+    // While this process holds the lock, no other uses the marked files.
     if (await isBeingFilled(dataDir)) await removeAll(dataDir, made);
   } finally {
     await lock.release();
@@ -115,7 +116,7 @@ async function unmake(dataDir: string, made: readonly string[]): Promise<void> {
 async function removeAll(dataDir: string, made: readonly string[]): Promise<void> {
   await removeAllButLock(dataDir);
   await unmarkFilling(dataDir);
-  // Last: whoever comes now begins anew.
+  // Last, because it holds the lock: the next run starts from scratch.
   await rm(join(dataDir, LOG), { recursive: true });
   for (const folder of made.toReversed()) await rmdir(folder);
 }

@@ -58,7 +58,7 @@ export async function openToRecover(place: StoresPlace): Promise<Stores> {
   return openOrMake(place, refuseFilling);
 }
 
-/** @param judge throws unless the directory may be opened; asked when the log is: nobody else marks it from then on */
+/** @param judge throws unless the directory may be opened; called once the log is locked, so no other process can mark it */
 export async function openOrMake(place: StoresPlace, judge: (dataDir: string) => Promise<void>): Promise<Stores> {
   await makeDirectory(place.dataDir);
   await keepPrivate(place.dataDir);

@@ -6,8 +6,8 @@ const GROUP_AND_OTHERS = 0o077;
 const OTHERS = 0o007;
 
 /**
- * Nobody but the node's user reads what is in a data directory: numbers, documents, keys. Files that are there already are
- * restricted, and so is whatever this process writes from now on, as LevelDB's files, whose modes nobody can choose.
+ * Only the node's user reads what is in a data directory: numbers, documents, keys. Files that are there already are
+ * restricted, and so is whatever this process writes from now on, including LevelDB's files, whose modes can't be set.
  *
  * A directory of another user, as some containers have it, is reached through its group: that one keeps its access.
  */
@@ -26,7 +26,7 @@ function keepNewFilesFrom(whom: number): void {
   try {
     process.umask(process.umask() | whom);
   } catch {
-    // In a thread of somebody's program, whose mask is its own matter.
+    // Embedded in a worker thread: the umask belongs to the host program.
   }
 }
 
@@ -38,7 +38,7 @@ async function restrictAll(path: string): Promise<void> {
 async function restrict(path: string): Promise<boolean> {
   try {
     const found = await lstat(path);
-    // What a link leads to belongs to somebody else.
+    // A link's target isn't the node's to change.
     if (found.isSymbolicLink()) return false;
     if ((found.mode & GROUP_AND_OTHERS) !== 0) await chmod(path, found.mode & 0o700);
     return found.isDirectory();

@@ -3,7 +3,7 @@ import type { Joining } from "./joining.js";
 const REMIND_MS = 15_000;
 
 export interface Reminder {
-  /** Somebody should look: a sentence. */
+  /** Logs a sentence that needs an operator's attention. */
   readonly warn: (message: string) => void;
   readonly intervalMs?: number;
 }

@@ -30,11 +30,11 @@ export interface Joining {
   readonly leastId?: number;
   /** Why it takes time, in a sentence, whenever that changes. */
   readonly notice: (message: string) => void;
-  /** Aborted when the node is told to stop. */
+  /** Aborted when the node is asked to stop. */
   readonly stopping?: AbortSignal | undefined;
 }
 
-/** The node was told to stop before the cluster let it in. What it has noted by then, the next start goes on with. */
+/** The node was stopped before the cluster let it in. The next start resumes from what it has saved. */
 export class Interrupted extends Error {
   override readonly name = "Interrupted";
 }
@@ -103,7 +103,7 @@ export async function join(joining: Joining, store: OwnStore): Promise<Configura
     address: joining.address,
     level: NEWEST_LEVEL,
   });
-  if (configuration === undefined) throw new Error("the leader let this node in, but told no membership");
+  if (configuration === undefined) throw new Error("the leader let this node in, but sent no membership");
   requireGoingOn(joining.stopping);
   return configuration;
 }
@@ -124,7 +124,7 @@ async function finishLeaving(joining: Joining): Promise<void> {
   joining.notice(`Node ${nodeId ?? ""} has left the cluster before; this directory begins anew.`);
 }
 
-/** By that very store: nobody else is removed, and it is done as well where an operator removed it before. */
+/** Names the store, so that no other node is removed. It also succeeds if an operator has already removed this one. */
 function removalOf(store: OwnStore): ChangeMembersRequest {
   return { kind: "remove", ...store };
 }
@@ -168,7 +168,7 @@ async function askUntilDone(
 }
 
 function requireGoingOn(stopping: AbortSignal | undefined): void {
-  if (stopping?.aborted === true) throw new Interrupted("told to stop before the cluster let this node in");
+  if (stopping?.aborted === true) throw new Interrupted("asked to stop before the cluster let this node in");
 }
 
 export interface Promotion {

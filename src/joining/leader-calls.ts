@@ -20,7 +20,7 @@ export type LeaderAnswer =
 
 export interface LeaderSearch {
   readonly ask: AskNode;
-  /** Where to begin; at least one. Whoever is asked may name the leader. */
+  /** Where to begin; at least one. Any of them may name the leader. */
   readonly addresses: readonly string[];
   /** For all of it. */
   readonly deadlineMs: number;
@@ -32,14 +32,17 @@ export interface LeaderSearch {
 const ATTEMPT_MS_MAX = 5000;
 /** Between two rounds over all addresses; the cluster may be electing. */
 const ROUND_PAUSE_MS = 100;
-/** Nobody is asked with less than this left, or a quarter of all the time: silence would leave open what is certain. */
+/**
+ * No attempt starts with less than this left, or a quarter of the total: a timeout would turn a known outcome into an
+ * unknown one.
+ */
 const LAST_ATTEMPT_MIN_MS = 500;
 /** Two nodes may each take the other for the leader. */
 const REDIRECTS_MAX = 3;
 
 /**
- * Brings a change of the membership to the leader, whoever that is: asks the addresses in turn and follows those who know
- * better. What can be repeated is repeated when its fate is not known; handing leadership over twice would be two moves.
+ * Sends a membership change to the leader, trying the addresses in turn and following redirects. After an unknown outcome
+ * it retries only idempotent changes: a repeated transfer would move leadership twice.
  */
 export async function askLeader(
   request: ChangeMembersRequest,
@@ -48,7 +51,7 @@ export async function askLeader(
   const endsAt = performance.now() + deadlineMs;
   const path = new Path(addresses);
   const lastBeginsAt = endsAt - Math.min(LAST_ATTEMPT_MIN_MS, deadlineMs / 4);
-  let why = "nobody was asked in time";
+  let why = "no node was asked in time";
   /** Why it may have happened, once it may. */
   let doubt: string | undefined;
   while (performance.now() < lastBeginsAt) {

@@ -21,7 +21,7 @@ import { requirePorts } from "./node-ports.js";
 import { type NodeSecurity, openSecurity } from "./node-security.js";
 import { WaitingRoom } from "./waiting-room.js";
 
-/** A node that is told to stop has little time; what is left undone then, the next start does. */
+/** A stopping node has little time. The next start finishes what is left. */
 const LEAVE_MS = 5000;
 
 /** Under which id and store the node starts: as configured, or as the cluster that it joins assigns it. */
@@ -78,16 +78,16 @@ interface Asking {
   readonly config: Config;
   readonly logger: Logger;
   readonly security: NodeSecurity;
-  /** Aborted when the node is told to stop. */
+  /** Aborted when the node is asked to stop. */
   readonly stopping?: AbortSignal | undefined;
 }
 
-/** Whoever looks at the node meanwhile finds it at its REST port, and why it is not ready. */
+/** Meanwhile, the REST port answers probes with the reason why the node isn't ready. */
 async function asking<Result>(
   { config, logger, security, stopping }: Asking,
   work: (joining: Joining) => Promise<Result>,
 ): Promise<Result> {
-  // Without a port that anybody knows nobody can look.
+  // No probe could find a random port.
   const room = config.port === 0 ? undefined : await WaitingRoom.open(config, security.callers);
   const joining = joiningOf(config, logger, security);
   const notice = (message: string): void => {

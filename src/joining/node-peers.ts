@@ -26,7 +26,7 @@ export function ownPeerAddress({ nodeId, peers, advertiseAddress, peerPort }: Pl
   return isItsHost ? named : addressAt(advertiseAddress, peerPort);
 }
 
-/** host:port of everybody beside this node whom PEERS or JOIN names. */
+/** host:port of the other nodes in PEERS or JOIN. */
 export function namedPeers(config: NodeConfig): string[] {
   const { nodeId, peers, join } = config;
   const others = peers.filter(({ id }) => id !== nodeId).map(({ address }) => address);
@@ -43,7 +43,7 @@ export function askNamedPeers(addresses: readonly string[], asking: Asking): { s
 async function askAgainAndAgain(address: string, asking: Asking, signal: AbortSignal): Promise<void> {
   const { calls, replica } = asking;
   for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-    // Whoever keeps a stream says by itself which cluster it belongs to.
+    // A connected peer reports its cluster unasked.
     const clusterId = replica.isHeard(address) ? undefined : await clusterAt(address, calls);
     if (signal.aborted) return;
     if (clusterId !== undefined) replica.told(address, clusterId);
@@ -51,7 +51,7 @@ async function askAgainAndAgain(address: string, asking: Asking, signal: AbortSi
   }
 }
 
-/** Undefined: nobody answers. */
+/** Undefined: no node answers. */
 async function clusterAt(address: string, calls: Pick<PeerCalls, "describe">): Promise<string | undefined> {
   try {
     return (await calls.describe(address, DESCRIBE_MS)).clusterId;

@@ -53,12 +53,12 @@ async function watch(variable: string, options: WatchOptions): Promise<Certifica
 
 const LOOPBACK = /^(localhost|127\.[\d.]+|::1)$/;
 
-/** Nobody else can reach what listens there. */
+/** Whether only this machine can reach the host. */
 export function isLoopback(host: string): boolean {
   return LOOPBACK.test(host);
 }
 
-/** What an operator should know who lets nodes speak beyond this machine without TLS; undefined: nobody does. */
+/** The warning for peer traffic that leaves this machine without TLS; undefined if none does. */
 export function plainPeersDoubt({
   host,
   peerTlsDir,

@@ -33,8 +33,8 @@ export class WaitingRoom {
   }
 
   /**
-   * @param tls undefined: its callers connect without
-   * @throws the system's own error, which names the address, if somebody listens there
+   * @param tls undefined: no TLS
+   * @throws the system's own error, which names the address, if the port is in use
    */
   static async open(
     { host, port }: { readonly host: string; readonly port: number },
@@ -51,7 +51,7 @@ export class WaitingRoom {
     this.#reason = reason;
   }
 
-  /** The port is free again. Whoever is about to be secure goes, too: it would be answered from here as long as it stays. */
+  /** Frees the port. Also drops connections in their TLS handshake, which would otherwise keep getting answers from here. */
   async close(): Promise<void> {
     const closed = once(this.#server, "close");
     this.#server.close();

@@ -10,7 +10,7 @@ export function isMember(configuration: Configuration, id: NodeId): boolean {
   return configuration.members.some((member) => member.id === id);
 }
 
-/** A new leader looks for the place of agreement with everybody, from the end of its own log on. */
+/** A new leader probes where each peer's log agrees with its own, starting from the end. */
 export function newProgress(state: CoreState): Map<NodeId, Progress> {
   const { log, options, now } = state;
   const progress = new Map<NodeId, Progress>();
@@ -49,7 +49,7 @@ export function followConfiguration(state: CoreState, leader: Leader): void {
   }
 }
 
-/** The newest configuration has committed: the next change may come, and who left is told. */
+/** The newest configuration has committed: the next change may come, and removed peers are notified. */
 export function changeCommitted(state: CoreState, leader: Leader): void {
   leader.changeIndex = undefined;
   leader.leaves = !isMember(state.log.configuration, state.options.id);

@@ -12,14 +12,14 @@ export interface Departure {
 /**
  * What the leader knows of one peer's log, built afresh for each leadership and each joining.
  *
- * Invariant: 0 <= matchIndex < nextIndex <= leader's lastIndex + 1. matchIndex never goes back;
- * nextIndex is a guess, optimistic while replicating. Its floor is the leader's base or the entry
- * that made the peer a member, whichever is later.
+ * Invariant: 0 <= matchIndex < nextIndex <= leader's lastIndex + 1. matchIndex never goes back; nextIndex is a guess,
+ * optimistic while replicating. Its floor is the leader's base or the entry that made the peer a member, whichever is
+ * later.
  *
  * - probe: where the logs agree is not known; one empty request at a time finds it.
  * - replicate: they agree; entries are sent without waiting, up to a window of messages in flight.
- * - snapshot: what it needs next lies at or below the floor, so it was told to fetch a snapshot.
- *   Nothing is in flight. A match at or above the floor ends it.
+ * - snapshot: what it needs next lies at or below the floor, so it was asked to fetch a snapshot. Nothing is in flight.
+ *   A match at or above the floor ends it.
  */
 export class Progress {
   mode: "probe" | "replicate" | "snapshot" = "probe";
@@ -33,7 +33,7 @@ export class Progress {
   contactAt: number;
   /** It has answered in this term: before, that it is there is only hoped. */
   hasAnswered = false;
-  /** The newest entry that somebody at the peer waits for: that it has committed is told at once. */
+  /** The newest entry that a caller at the peer waits for. Its commit is announced at once. */
   awaitedIndex: LogIndex = 0;
   /** The commit index and the round of the newest request sent to it. */
   commitSent: LogIndex = 0;

@@ -38,7 +38,7 @@ export function setHardState(state: CoreState, term: Term, votedFor: NodeId | un
   state.pending.hardStateChanged = true;
 }
 
-/** A higher term was seen: whoever this node was, it is a follower of that term (§3.3). */
+/** A higher term was seen: whatever its role, this node becomes a follower of that term (§3.3). */
 export function adoptTerm(state: CoreState, term: Term, why: string): void {
   invariant(term > state.term, "only a higher term is adopted");
   const wasLeader = state.role.name === "leader";

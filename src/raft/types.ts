@@ -102,7 +102,7 @@ export interface VoteRequest extends Addressed {
   readonly preVote: boolean;
   readonly lastLogIndex: LogIndex;
   readonly lastLogTerm: Term;
-  /** The leader told the candidate to stand (§3.10): leader stickiness does not apply. */
+  /** The leader asked the candidate to stand (§3.10): leader stickiness does not apply. */
   readonly leadershipTransfer: boolean;
 }
 
@@ -253,7 +253,7 @@ export type MemberChangeRefusal =
   | "identityTaken"
   /** Of the voters there would be, no majority answers now: the change might never commit, nor anything after it. */
   | "quorumAtRisk"
-  /** Somebody has to decide. */
+  /** A cluster needs at least one voter. */
   | "lastVoter";
 
 /** The answer to `changeMembers`. */

@@ -100,7 +100,7 @@ interface Beginning extends RecoveryPlan {
   readonly base?: LogCut;
   readonly by: "recover" | "restore";
   readonly reason: string;
-  /** Nobody knows here which of them were revoked since. */
+  /** The surviving data can't show which keys were revoked since. */
   readonly revokesKeys: boolean;
 }
 

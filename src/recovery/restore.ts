@@ -30,12 +30,12 @@ const AFTER_ALL_KEYS = "\x7f";
  * sessions of the old cluster are closed.
  *
  * One write of the log puts the backup in force, and the skipping follows: stores in which this failed, or was interrupted,
- * are not started from. Whoever made them removes them, or marks them until this has ended.
+ * are not started from. The caller removes them, or marks them until this has ended.
  *
  * @param stores of a new directory, in which nothing was ever written
  * @param parts of the backup, in order (storage/snapshot-file.ts reads them from a file)
- * @throws RecoveryRefused, SnapshotDamaged and what `parts` throws: nothing of it may be used; StorageFailure when a
- * store fails
+ * @throws RecoveryRefused, SnapshotDamaged and what `parts` throws: nothing of it may be used; StorageFailure when a store
+ * fails
  */
 export async function restore(
   stores: Stores,

@@ -5,7 +5,7 @@ import type { Configuration, LogIndex, NodeId, Position, Term } from "../raft/ty
 import type { LogRecovery } from "../storage/log-store.js";
 import { endOf, RecoveryRefused, type Stores } from "./stores.js";
 
-/** What one node knows of its cluster, without asking anybody. */
+/** What one node knows of its cluster, without asking its peers. */
 export interface Survey {
   readonly nodeId: NodeId;
   readonly storeId: string;

@@ -21,7 +21,7 @@ export interface AppliedEntry {
   readonly previousTime: number;
 }
 
-/** Somebody who looks at the state as it was at certain entries. */
+/** Observes the state at certain entries. */
 export interface ApplyObserver {
   /**
    * The entry was applied; called after each.
@@ -146,7 +146,7 @@ export class Applier {
     return true;
   }
 
-  /** For whoever cannot wait until the turns have brought the entry under way to its end. Returns whether the state is whole. */
+  /** Applies the rest of the current entry now, instead of over the next turns. Returns whether the state is complete. */
   #finish(): boolean {
     if (this.#isBroken) return false;
     try {

@@ -1,6 +1,6 @@
 import type { Clock, Timers } from "./ports.js";
 
-/** Lets so many bytes pass per second, whoever sends them: the first at once, each later one when it is due. */
+/** Limits the bytes per second across all senders. The first chunk passes at once, later ones when they are due. */
 export class ByteRateLimiter {
   readonly #bytesPerSecond: number;
   readonly #clock: Clock;

@@ -13,7 +13,7 @@ export class Compaction {
   readonly #bytesMax: number;
   readonly #tailEntries: number;
   readonly #observer: ReplicaObserver;
-  /** The least index that somebody still needs, of snapshots on their way; undefined: none. */
+  /** The lowest index that a snapshot in transit still needs; undefined: none. */
   readonly #pinnedAt: (core: RaftCore) => LogIndex | undefined;
   /** The checkpoint that was looked at last. */
   #lookedAt: LogIndex = 0;

@@ -11,7 +11,7 @@ export class Life {
   constructor(options: {
     /** Everything that could still be heard or answered is silenced, at once. */
     readonly silence: () => void;
-    /** The process must end: told once. */
+    /** Called once, when the process must exit. */
     readonly fatal: (failure: Error) => void;
   }) {
     this.#silence = options.silence;
@@ -27,7 +27,7 @@ export class Life {
     return this.#phase === "stopped";
   }
 
-  /** It was told to stop, or has. */
+  /** The node is stopping or has stopped. */
   get isStopping(): boolean {
     return this.#isStopping || this.isStopped;
   }
@@ -51,7 +51,7 @@ export class Life {
   #end(): void {
     if (this.isStopped) return;
     this.#phase = "stopped";
-    // Whoever waits may throw as it is told: that must not keep a stop, or a failure, from being heard of.
+    // A waiter's callback may throw. That must not hide the stop or the failure.
     try {
       this.#silence();
     } finally {
@@ -60,8 +60,8 @@ export class Life {
   }
 
   /**
-   * What is half done when something throws must not be gone on with: an entry of which a part was
-   * applied would be applied again. So this node is silent before anybody else runs.
+   * After an exception, continuing would apply a half-applied entry again. So the node goes silent before any other
+   * code runs.
    */
   guarded(run: () => void): void {
     try {

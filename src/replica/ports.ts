@@ -40,7 +40,7 @@ export interface StateDivergence {
   readonly what: "entries" | "rows";
 }
 
-/** A snapshot that was sent to a peer (undefined: to whoever takes a backup), or fetched from one. */
+/** A snapshot that was sent to a peer (undefined: as a backup), or fetched from one. */
 export interface SnapshotMoved {
   readonly direction: "sent" | "fetched";
   readonly peer: NodeId | undefined;
@@ -52,7 +52,7 @@ export interface SnapshotMoved {
   readonly failure: string | undefined;
 }
 
-/** A change of the membership, or of the leader, that this leader has begun because somebody asked for it. */
+/** A change of the membership, or of the leader, that this leader has begun on request. */
 export interface BegunMemberChange {
   readonly action: ChangeMembersRequest["kind"];
   readonly nodeId: NodeId;
@@ -74,7 +74,7 @@ export interface ReplicaObserver {
   /** The log on disk begins after this entry now. */
   logCut(cut: { readonly baseIndex: LogIndex; readonly entries: number }): void;
   snapshotMoved(moved: SnapshotMoved): void;
-  /** Told once per peer and kind, and again after it was mended. */
+  /** Called once per peer and kind, and again if it recurs. */
   stateDiverged(divergence: StateDivergence): void;
   /** Something an operator should read, in a sentence. */
   notice(level: "info" | "warn" | "error", message: string, details?: Readonly<Record<string, unknown>>): void;

@@ -16,7 +16,7 @@ export interface MemberReport {
   readonly lastIndex: LogIndex | undefined;
   readonly commitIndex: LogIndex | undefined;
   readonly appliedIndex: LogIndex | undefined;
-  /** As the leader last told it. */
+  /** As the leader last reported it. */
   readonly matchIndex: LogIndex | undefined;
   /** Of its software, as it last said; "" where it was never heard. */
   readonly version: string;

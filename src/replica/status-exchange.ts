@@ -37,7 +37,7 @@ export class StatusExchange {
     this.#transport.send(peer, [statusOf(core, self, this.#digests.reported)]);
   }
 
-  /** To everybody, now and then. */
+  /** Sends the status to all peers, periodically. */
   tellAllIfDue(now: number, core: RaftCore, selfReport: () => SelfReport): void {
     if (now - this.#sentAt < LIMITS.statusIntervalMs) return;
     this.#sentAt = now;

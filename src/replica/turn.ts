@@ -74,7 +74,7 @@ export class Turn {
     if (core !== undefined) this.#run(core);
   }
 
-  /** Nobody is served: what was never tried certainly did not act, and what is on its way is answered when it is applied. */
+  /** The node isn't serving. Unsent commands fail as not executed; those in flight are answered once applied. */
   #refuse(core: RaftCore | undefined): void {
     const { dispatch, reads, membership } = this.#parts;
     dispatch.refuse(membership.reason);

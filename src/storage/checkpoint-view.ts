@@ -41,7 +41,7 @@ export class CheckpointView implements StateView {
     this.#closed(this);
   }
 
-  /** The store is closed: whoever still reads is told so. */
+  /** The store is closed: further reads fail. */
   end(): void {
     this.#failure ??= new StorageFailure(
       "OPEN_FAILED",

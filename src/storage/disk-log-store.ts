@@ -106,7 +106,7 @@ export class DiskLogStore implements LogStore {
     invariant(!this.#writing, "at most one write of the log is in flight");
   }
 
-  /** After a failed write nobody knows what is on the disk: nothing may be promised any more. */
+  /** After a failed write the disk's content is unknown, so no later write may succeed. */
   #refusedAfterFailure(done: (failure: StorageFailure) => void): boolean {
     const failure = this.#failure;
     if (failure === undefined) return false;

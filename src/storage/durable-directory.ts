@@ -26,7 +26,7 @@ export function makeFolders(folder: string): readonly string[] {
   return missing.filter((each) => make(each, folder));
 }
 
-/** @returns whether it was made here, and not by somebody else meanwhile */
+/** @returns whether it was made here, and not by another process meanwhile */
 function make(each: string, folder: string): boolean {
   try {
     mkdirSync(each);

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 
 /** Keys are hardly longer. */
 const FACTORS_COUNT = 1024;
-/** This process's own, as callers choose parts of keys: nobody can know which ones would meet in a table and make it slow. */
+/** Random per process: callers choose parts of keys, and must not be able to predict collisions that slow a table down. */
 const FACTORS = new Int32Array(new Uint8Array(randomBytes(FACTORS_COUNT * Int32Array.BYTES_PER_ELEMENT)).buffer);
 
 /** 32 bits, of which the high ones are the best. */

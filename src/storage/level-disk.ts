@@ -214,7 +214,7 @@ export async function namesIn(directory: string): Promise<readonly string[]> {
     return await readdir(directory);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // What is no directory is told by whoever opens it.
+    // Opening the store reports a path that isn't a directory.
     if (code === "ENOENT" || code === "ENOTDIR") return [];
     throw openFailure(directory, asError(error));
   }

@@ -78,7 +78,7 @@ async function close(level: Level, folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
 }
 
-/** libuv's UV_FS_O_EXLOCK, which Node hands on without a name for it: nobody else can open the file. */
+/** libuv's UV_FS_O_EXLOCK, which Node hands on without a name for it: no other process can open the file. */
 const EXCLUSIVE = 0x10000000;
 
 /**

@@ -12,7 +12,7 @@ const CHUNK_ROWS = 4096;
 export interface LevelViewOwner {
   /** Does not close the database before the work has ended. */
   follow<Result>(work: Promise<Result>): Promise<Result>;
-  /** Told once. */
+  /** Called once. */
   closed(): void;
 }
 

@@ -71,7 +71,7 @@ export class MemoryDisk {
     return this.#olderValues.get(key) ?? this.#rows.get(key);
   }
 
-  /** `rows` never needs one; whoever reads takes one all the same, as LevelDB's iterators do. */
+  /** `rows` never needs one; readers take one all the same, as LevelDB's iterators do. */
   takeSnapshot(): RowSnapshot {
     const snapshot = { release: () => void this.#snapshots.delete(snapshot) };
     this.#snapshots.add(snapshot);

@@ -5,7 +5,7 @@ import { SEAL_BYTES, seal } from "./sealed-row.js";
 /** A value with room for its seal; "deleted" hides what the layers below hold. */
 export type Change = Buffer | "deleted";
 
-/** Whoever keeps one of its rows keeps all of a block. */
+/** A reference to one row keeps its whole block in memory. */
 const BLOCK_BITS = 14;
 const BLOCK_BYTES = 1 << BLOCK_BITS;
 const FIRST_KEYS_BITS = 8;

@@ -26,10 +26,10 @@ export interface SnapshotHeader {
 
 /** Raised when older code must not read what newer code writes. */
 const FORMAT = 1;
-/** Names a level above the first one: whoever knows no levels must not go on with such a state. */
+/** The format above level 1, so that versions without levels refuse the state. */
 const LEVELLED_FORMAT = 2;
 
-/** One line of JSON: what a file is can be told with the eye. */
+/** One line of JSON, so that a person can identify the file. */
 export function encodeHeader({ position, configuration, ...rest }: SnapshotHeader): Uint8Array {
   const { clusterId, currentTerm, time, nodeId, version, level } = rest;
   const members = Buffer.from(encodeConfiguration(configuration)).toString("base64");

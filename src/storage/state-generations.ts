@@ -14,8 +14,8 @@ export interface StateGenerations {
    */
   create(generation: number, done: (failure: StorageFailure | undefined, disk: Disk | undefined) => void): void;
   /**
-   * Removes a generation whose disk is closed. What cannot be removed is told as a notice and tried
-   * again when the state is opened the next time. Calls `done` once, never synchronously.
+   * Removes a generation whose disk is closed. What cannot be removed is reported as a notice and tried again when the
+   * state is opened the next time. Calls `done` once, never synchronously.
    */
   remove(generation: number, done: () => void): void;
 }

@@ -17,7 +17,7 @@ type ReadableDisk = Pick<Disk, "place" | "get">;
 
 /** What a new store is written in. */
 const FIRST_FORMAT = 1;
-/** A state whose header names the level that apply goes by: whoever knows no levels must not go on with it. */
+/** A state whose header names its level. Versions without levels must refuse it. */
 const LEVELLED_FORMAT = 2;
 
 const IDENTITY_KEY = "!identity";
@@ -48,8 +48,8 @@ export function levelling(disk: Pick<Disk, "get">): DiskOperation | undefined {
 
 /**
  * The id of the store on the disk; undefined if it has none yet.
- * @throws StorageFailure FOREIGN if another node or another log owns it, DAMAGED if it cannot be
- * told, OPEN_FAILED if a newer version wrote it.
+ * @throws StorageFailure FOREIGN if another node or another log owns it, DAMAGED if it cannot be read, OPEN_FAILED if a
+ * newer version wrote it.
  */
 export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): string | undefined {
   const row = disk.get(IDENTITY_KEY);
@@ -73,7 +73,7 @@ export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): str
   return storeId;
 }
 
-/** Which node the disk says it is of; undefined where that cannot be told. */
+/** Which node the disk says it is of; undefined where that cannot be read. */
 export function nodeOf(disk: ReadableDisk): NodeId | undefined {
   const row = disk.get(IDENTITY_KEY);
   if (row === undefined || !isSealed(IDENTITY_KEY, row)) return undefined;

@@ -1,5 +1,5 @@
 const KNOWN: readonly (readonly [RegExp, string])[] = [
-  [/ECONNREFUSED/, "nobody listens there (ECONNREFUSED)"],
+  [/ECONNREFUSED/, "nothing listens there (ECONNREFUSED)"],
   [/EHOSTUNREACH|ENETUNREACH/, "there is no way to that address"],
   [/ETIMEDOUT/, "it does not answer (ETIMEDOUT)"],
   [/^Name resolution failed/, "its name cannot be resolved"],

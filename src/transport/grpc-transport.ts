@@ -28,7 +28,7 @@ export interface GrpcTransportOptions {
   /** Uniform in [0, 1). */
   readonly random: () => number;
   readonly notice: Notice;
-  /** Default: whoever reaches the port is believed. */
+  /** Default: peers aren't authenticated. */
   readonly security?: PeerSecurity;
   /** How long the receiver of a snapshot waits for a chunk, and its sender for one to be taken; for tests. */
   readonly snapshotIdleMs?: number;
@@ -41,7 +41,7 @@ export class GrpcTransport implements Transport {
   readonly #security: PeerSecurity;
   readonly #listener: PeerListener;
   readonly #links = new Map<NodeId, PeerLink>();
-  /** Of the peers, whoever dials: snapshots are fetched there. */
+  /** The addresses of all peers, whichever side dials: snapshots are fetched there. */
   #addresses: ReadonlyMap<NodeId, string> = new Map();
   readonly #served: ServedSnapshots;
   readonly #questions = new PeerQuestions(() => this.#events);

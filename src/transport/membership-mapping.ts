@@ -43,7 +43,7 @@ function changeToWire(request: ChangeMembersRequest): NonNullable<WireRequest["c
   }
 }
 
-/** @throws MalformedFrame with a sentence for whoever asked */
+/** @throws MalformedFrame with a sentence for the caller */
 export function decodeChangeRequest(bytes: Uint8Array): ChangeMembersRequest {
   const { change, by } = readable(() => WireRequest.decode(bytes));
   const wanted = changeFromWire(change);

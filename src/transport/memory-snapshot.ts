@@ -20,8 +20,8 @@ export interface MemorySnapshotOptions {
 }
 
 /**
- * One snapshot on its way between two nodes of a network in memory: a chunk at a time, and each step's
- * delay and fate are the network's to decide. Both ends are told what they would be told by a real one.
+ * One snapshot on its way between two nodes of a network in memory: a chunk at a time, and each step's delay and fate
+ * are the network's to decide. Both ends see the same events as with a real transfer.
  */
 export class MemorySnapshot implements SnapshotFetch {
   readonly #options: MemorySnapshotOptions;
@@ -59,7 +59,7 @@ export class MemorySnapshot implements SnapshotFetch {
     if (!this.#isSinkDone) this.#options.noticed(() => this.#end(this.#options.failure(reason)));
   }
 
-  /** The receiving node is gone: nobody is there to hear more. */
+  /** The receiving node is gone, and gets no more events. */
   receiverGone(): void {
     this.#endSink();
     this.#endSource();

@@ -112,7 +112,10 @@ export class MemoryNetwork {
     };
   }
 
-  /** How a caller asks nodes by their address. @param from whose links the calls go over; 0: nobody's, never cut */
+  /**
+   * How a caller asks nodes by their address. @param from whose links the calls go over; 0: an outside caller, whose
+   * links are never cut
+   */
   calls(from: NodeId | 0): PeerCalls {
     return this.#calls.of(from);
   }
@@ -173,7 +176,7 @@ export class MemoryNetwork {
   }
 
   /**
-   * The node with the higher id dials those it has as peers; whoever is called answers. Where it does not know the other, that
+   * The node with the higher id dials those it has as peers; the other side accepts. Where it does not know the other, that
    * one dials when it has waited for long.
    */
   #connectWanted(): void {

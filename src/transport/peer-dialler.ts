@@ -6,7 +6,10 @@ import type { PeerSecurity } from "./peer-security.js";
 
 /** An attempt that has not come up by then is given up: a new one gets through sooner than TCP's retries. */
 const CONNECT_TIMEOUT_MS = 2_000;
-/** Where both dialled, the peer's own stream is here before so many refusals; else somebody else speaks under this node's id. */
+/**
+ * If both sides dialled, the peer's stream arrives within this many refusals. More mean that another process uses this node's
+ * id.
+ */
 const REFUSALS_IN_PASSING_MAX = 2;
 
 /** A stream that this node opened, and the channel that carries nothing else. */
@@ -31,8 +34,8 @@ export interface PeerDiallerOptions {
 }
 
 /**
- * Opens streams to one peer. Every attempt has a channel of its own, so that gRPC's caches of names
- * and its own backoff stay out of the way. It dials when told to, and goes on until it is through.
+ * Opens streams to one peer. Every attempt has a channel of its own, so that gRPC's caches of names and its own backoff
+ * stay out of the way. It dials on request, and retries until it connects.
  */
 export class PeerDialler {
   readonly #options: PeerDiallerOptions;

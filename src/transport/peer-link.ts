@@ -61,7 +61,7 @@ export class PeerLink {
   #dialler: PeerDialler | undefined;
   #openedAtMs = 0;
   readonly #taken = new TakenStreams();
-  /** Why no stream came up: told once, until the reason changes. */
+  /** Why no stream came up: reported once, until the reason changes. */
   #lastFailure: string | undefined;
 
   constructor(options: PeerLinkOptions) {
@@ -116,7 +116,7 @@ export class PeerLink {
     if (this.#wanting) this.#dialler?.dial();
   }
 
-  /** Takes a stream into use that the peer opened. It replaces an older one: whoever opened it had a reason to. */
+  /** Takes a stream into use that the peer opened. It replaces an older one, which the peer must have given up on. */
   accept(call: FrameCall, endCall: (end: StreamEnd) => void): void {
     const isTaken = this.#isSound && !this.#isOutbound;
     if (isTaken && this.#taken.taken(performance.now() - this.#openedAtMs)) this.#reportDuplicate(this.peer, "here");
@@ -159,7 +159,7 @@ export class PeerLink {
     queueMicrotask(() => this.#announce());
   }
 
-  /** On the stream that `connected` was told of: what is an answer there would be none on another. */
+  /** Sends on the stream that `connected` announced: an answer is only valid on the stream of its request. */
   send(messages: readonly PeerMessage[]): void {
     if (this.#stream === undefined || this.#stream !== this.#announced) this.#options.counters.framesDropped += 1;
     else this.#stream.send(messages);

@@ -20,7 +20,7 @@ export interface PeerListenerEvents {
   readonly snapshotWanted: (from: NodeId, least: LogIndex, call: SnapshotCall) => void;
 }
 
-/** A connection ends when the other side has heard so; for one that hears nothing, nobody waits longer than this. */
+/** A graceful close needs the peer's acknowledgement. This limits the wait for it. */
 const CLOSE_LIMIT_MS = 1000;
 
 /** Takes what other nodes open: streams, transfers of snapshots, and questions. */

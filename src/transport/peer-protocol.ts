@@ -51,7 +51,7 @@ const SIZES = {
   "grpc.enable_channelz": 0,
 } as const;
 
-/** Whoever connects calls at once. */
+/** A real peer makes a call right after connecting. */
 const IDLE_MS = 2_000;
 
 export const LISTENER_OPTIONS: ChannelOptions = {

@@ -11,8 +11,8 @@ const NOT_RUNNING = { code: status.ABORTED, details: "this node is not running" 
 const STOPPING = { code: status.UNAVAILABLE, details: "the node is stopping" };
 
 /**
- * Answers what anybody on the peer network may ask. The host is asked in a microtask of its own:
- * grpc-js would swallow what it throws.
+ * Answers what any machine on the peer network may ask. The host is asked in a microtask of its own: grpc-js would
+ * swallow what it throws.
  */
 export class PeerQuestions {
   readonly #events: () => TransportEvents | undefined;

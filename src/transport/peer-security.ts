@@ -23,7 +23,7 @@ export interface PeerSecurity {
   onAuthorities(listener: () => void): void;
 }
 
-/** Whoever reaches the port is believed. */
+/** No TLS: peers aren't authenticated. */
 export const PLAIN_PEERS: PeerSecurity = {
   open: (address, options) => new Client(`dns:${address}`, credentials.createInsecure(), options),
   tried: () => undefined,
@@ -32,7 +32,7 @@ export const PLAIN_PEERS: PeerSecurity = {
 };
 
 const MIN_VERSION = "TLSv1.3";
-/** Asked for where nobody knows yet who answers. */
+/** The server name to request when the peer's id isn't known yet. */
 const ANY_NODE = "node.folio";
 
 /** Both sides show a certificate of this cluster's authority that names them. */

@@ -33,7 +33,7 @@ export function encodeChunk(data: Uint8Array): Buffer {
   return writer.finish();
 }
 
-/** A view of the bytes, which nobody else keeps. @throws MalformedFrame */
+/** A view of the bytes, not a copy: no other code keeps them. @throws MalformedFrame */
 export function decodeChunk(bytes: Uint8Array): Uint8Array {
   const reader = new WireReader(bytes);
   let data: Uint8Array = EMPTY;

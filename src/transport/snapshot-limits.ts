@@ -1,4 +1,4 @@
-/** Snapshots that one node sends at once, at the very most: which of them it sends is for whoever reads the state to say. */
+/** The hard limit of concurrent snapshots per node. The replica decides which ones to send. */
 export const SNAPSHOTS_SERVED_MAX = 4;
 
 /** How long a receiver waits for the next chunk before it gives the transfer up. */

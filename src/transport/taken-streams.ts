@@ -1,6 +1,6 @@
 /** In a row: one or two may cross when both sides dial. */
 const TAKEN_MAX = 3;
-/** Whoever had the stream for so long has it to itself. */
+/** A stream that lasted this long shows that only one process uses the id. */
 const UNDISPUTED_MS = 10_000;
 
 /** Notices two processes of one id: they take a peer's stream from each other, again and again. */
@@ -8,7 +8,7 @@ export class TakenStreams {
   #inARow = 0;
 
   /**
-   * A stream was replaced by one that somebody else opened.
+   * A stream was replaced by one that another process opened.
    * @returns whether it is time to say so: once, until the id is undisputed again
    */
   taken(afterMs: number): boolean {

@@ -47,7 +47,7 @@ export interface StateDigest {
   readonly hash: Uint8Array;
 }
 
-/** How a node is doing: told to every peer now and then, so that each node can show the whole cluster. */
+/** How a node is doing: sent to every peer now and then, so that each node can show the whole cluster. */
 export interface PeerStatus {
   readonly type: "status";
   readonly role: RoleName;
@@ -127,7 +127,7 @@ type WantedMembers =
   | { readonly kind: "promote"; readonly nodeId: NodeId }
   /** With a store: only while that one is the member. Done where it is not any more. */
   | { readonly kind: "remove"; readonly nodeId: NodeId; readonly storeId?: string }
-  /** Hands leadership over; undefined: to whoever is furthest. */
+  /** Hands leadership over; undefined: to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly nodeId: NodeId | undefined };
 
 export interface ChangeMembersReply {
@@ -176,9 +176,9 @@ export interface TransportEvents {
    * later; a source that is handed over is closed in any case, also when the asking node has gone meanwhile.
    */
   readonly snapshotRequested: (from: NodeId, least: LogIndex, done: (answer: SnapshotAnswer) => void) => void;
-  /** Anybody on the peer network may ask. `done` once, at once or later. */
+  /** Any machine on the peer network may ask. `done` once, at once or later. */
   readonly membersChangeRequested: (request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void) => void;
-  /** Anybody on the peer network may ask. */
+  /** Any machine on the peer network may ask. */
   readonly describeRequested: () => Description;
 }
 
@@ -223,7 +223,7 @@ export interface PeerCalls {
 
 export class PeerCallFailure extends Error {
   override readonly name = "PeerCallFailure";
-  /** unreachable: it did not get there. unanswered: nobody knows whether it did. refused: the node would not hear it. */
+  /** unreachable: it did not get there. unanswered: it may have. refused: the node would not hear it. */
   readonly kind: "unreachable" | "unanswered" | "refused";
 
   constructor(kind: PeerCallFailure["kind"], message: string) {

@@ -166,7 +166,7 @@ t.test("a snapshot that nobody takes any more ends by itself, and its place is f
   cluster.time.advance(LIMITS.snapshotStallMs + 200);
   open();
   cluster.time.until(() => sources.length === 3);
-  t.match(leader.snapshots[0], { direction: "sent", peer: undefined, failure: /nobody asked/ });
+  t.match(leader.snapshots[0], { direction: "sent", peer: undefined, failure: /did not ask for the next part/ });
   for (const source of sources) source.close();
   t.equal(leader.snapshots.length, 3);
 });

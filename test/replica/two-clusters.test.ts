@@ -152,7 +152,7 @@ t.test("a lone directory of another cluster serves nobody, and says whose it is 
   cluster.time.advance(10_000);
   t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster/ });
   t.equal(node.replica?.appliedIndex, applied, "nothing is proposed");
-  t.match(node.notices.join("\n"), /belongs to cluster .* serves nobody/);
+  t.match(node.notices.join("\n"), /belongs to cluster .* serves no calls/);
   node.replica?.told("node-2:7070", "");
   cluster.time.until(() => node.isReady, 1000);
 });
@@ -198,7 +198,7 @@ t.test("a lone founder whose directory was lost stands back when those call who 
   const late = lost.propose("late");
   cluster.time.until(() => late.failure === "NOT_EXECUTED", 100);
   t.match(late.reason, `node-2:7070 belongs to cluster ${clusterId}`);
-  t.match(lost.notices.join("\n"), /belongs to cluster .* serves nobody/);
+  t.match(lost.notices.join("\n"), /belongs to cluster .* serves no calls/);
   const answer = others[0]?.propose("the cluster goes on");
   cluster.time.until(() => answer?.result !== undefined);
 });

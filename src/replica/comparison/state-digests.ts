@@ -5,7 +5,7 @@ import type { ReplicaObserver, StateDivergence } from "../ports.js";
 
 type Kind = StateDivergence["what"];
 
-/** Digests of one kind, the newest of each index: this node's own, and what peers told of places it has not reached. */
+/** Digests of one kind, the newest of each index: this node's own, and what peers reported for indices it has not reached. */
 class Ledger {
   readonly #kept: number;
   readonly #own = new Map<LogIndex, Uint8Array>();
@@ -18,7 +18,7 @@ class Ledger {
     this.#kept = kept;
   }
 
-  /** Returns which peers told of this very place before, and whether it was the same. */
+  /** Returns the peers that already reported a digest for this index, and whether theirs matches. */
   taken(digest: StateDigest): { readonly peer: NodeId; readonly isSame: boolean }[] {
     this.newest = digest;
     keep(this.#own, digest, this.#kept);
@@ -67,9 +67,9 @@ function isEqual(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 /**
- * Compares this node's state with its peers', at the same entries: two nodes that applied the same and do
- * not hold the same are an alarm. It cannot be told from two alone which of them is wrong; a node that
- * does not agree with a majority of those it was compared with calls itself not ready.
+ * Compares this node's state with its peers', at the same entries: two nodes that applied the same and do not hold the
+ * same are an alarm. Two nodes alone can't show which of them is wrong; a node that does not agree with a majority of
+ * those it was compared with calls itself not ready.
  */
 export class StateDigests {
   readonly #observer: ReplicaObserver;

@@ -5,8 +5,8 @@ import type { ReplicaObserver } from "../ports.js";
 
 /**
  * A leader whose own disk is all that its callers wait for hands over. It packs no entry while a write is in flight, and
- * applies only what it holds durably: a disk that takes seconds for a write, but fails none, would hold up everybody, though
- * a majority holds without it what it writes.
+ * applies only what it holds durably: a disk that takes seconds for a write, but fails none, would hold up all callers, even
+ * though a majority already has the entries.
  */
 export class DiskGuard {
   readonly #peers: PeerBook;
@@ -14,7 +14,7 @@ export class DiskGuard {
   readonly #patienceMs: number;
   /** The write that others have overtaken: where this node's durable log ends meanwhile, and since when, monotonic ms. */
   #overtaken: { readonly durableIndex: LogIndex; since: number } | undefined;
-  /** Hand-overs that were begun since another node led: whoever did not take over, or won no votes, lets the next one have a try. */
+  /** Hand-overs begun since another node led. After a failed one, the next voter gets a turn. */
   #attempts = 0;
 
   constructor(options: {

@@ -67,8 +67,8 @@ export class SkewGuard {
       const voterOffsetMs = voter === this.#nodeId ? undefined : this.#clocks.offsetOf(voter, at);
       return voterOffsetMs !== undefined && Math.abs(voterOffsetMs - offsetMs) <= this.#skewMaxMs;
     });
-    // One that was heard lately may be deaf or gone by now: the one that holds most of the log is
-    // likeliest to hear, and whoever did not take over lets the others have a try.
+    // A voter heard recently may be gone by now. Prefer the longest log, and try the others before retrying one that
+    // failed to take over.
     const attemptsOf = (voter: NodeId) => this.#attempts.get(voter) ?? 0;
     const matchOf = (voter: NodeId) => core.matchIndexOf(voter) ?? 0;
     const steadier = steady.sort((a, b) => attemptsOf(a) - attemptsOf(b) || matchOf(b) - matchOf(a))[0];

@@ -3,8 +3,8 @@ import type { Clock, ReplicaObserver } from "../ports.js";
 const DAY_MS = 86_400_000;
 
 /**
- * Entry time never goes back by itself: after all clocks were ahead, or with a clock that is behind here, numbers go on
- * with a date that is yet to come. Whoever runs the node hears of it, and it serves on.
+ * Entry time never goes back by itself: after all clocks were ahead, or with a clock that is behind here, numbers get a
+ * future date. The node warns its operator and keeps serving.
  */
 export class TimeAhead {
   readonly #toleranceMs: number;

@@ -14,14 +14,14 @@ export class Bootstrap {
   readonly #failed: (failure: StorageFailure) => void;
   #state: "open" | "founding" | "settled" = "open";
   #reason = "The node has not looked for its cluster yet.";
-  /** Hellos are repeated; what an operator was told once need not be. */
+  /** Hellos repeat, but each refusal is logged only once. */
   readonly #refusals = new Map<NodeId, string>();
 
   constructor(options: {
     readonly identities: Identities;
     readonly log: LogStore;
     readonly observer: ReplicaObserver;
-    /** The node was told to stop. */
+    /** The node is stopping. */
     readonly isEnding: () => boolean;
     /** Called once, with the configuration at the log's base. */
     readonly settled: (baseConfiguration: Configuration) => void;
@@ -40,7 +40,7 @@ export class Bootstrap {
     return this.#state === "settled" && this.#identities.membershipState().kind === "member" ? "" : this.#reason;
   }
 
-  /** The id is another store's, or nobody's: nobody who asks this node need wait. */
+  /** The id belongs to another store or to no member, so calls can fail at once. */
   get isOutside(): boolean {
     return this.#state !== "founding" && this.#identities.membershipState().kind === "foreign";
   }
@@ -109,11 +109,11 @@ export class Bootstrap {
       reason = `The cluster is starting: ${state.waitingFor.join("; ")}.`;
     } else if (state.kind === "joining") reason = "Waiting until the cluster lets this node in.";
     else if (state.kind === "removed") {
-      reason = `This node was removed from the cluster: it follows nobody and serves nobody. ${this.#identities.wayBack}`;
+      reason = `This node was removed from the cluster: it follows no leader and serves no calls. ${this.#identities.wayBack}`;
     } else if (state.kind === "foreign") reason = `This node stays out of the cluster: ${state.why}.`;
     if (reason === this.#reason) return;
     this.#reason = reason;
-    // It leaves the cluster, as it was told to: nobody need do anything about it.
+    // The node is leaving on purpose: no warning is needed.
     if (state.kind === "removed" && this.#isEnding()) return;
     const level = { founding: "info", joining: "info", member: "info", removed: "warn", foreign: "error" } as const;
     this.#observer.notice(level[state.kind], reason);

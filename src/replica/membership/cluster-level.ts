@@ -54,7 +54,7 @@ export class ClusterLevel {
     }
   }
 
-  /** The level that nobody shall raise the cluster's above, as long as this node wants it; undefined: none. */
+  /** The highest level that this node allows the cluster; undefined: no limit. */
   get heldAt(): number | undefined {
     return this.#isHeld ? this.inForce : undefined;
   }
@@ -69,7 +69,7 @@ export class ClusterLevel {
     const { inForce } = this;
     if (this.#isHeld || inForce >= this.newest || this.#isUnderway(core)) return undefined;
     let level = this.newest;
-    // Whoever was removed gets entries for a moment more: it holds no seat, so nothing it knows counts.
+    // A removed peer still gets entries for a moment, but its level no longer counts.
     for (const peer of core.peers) {
       level = Math.min(level, this.toldBy(peer) ?? FIRST_LEVEL, this.#heldBy(peer) ?? level);
     }
@@ -99,7 +99,7 @@ export class ClusterLevel {
     return { reason: "The leader does not know yet which level the cluster goes by.", isPassing: true };
   }
 
-  /** Something was applied: whoever runs the cluster reads when an upgrade has come to its end. */
+  /** Logs for the operator when an applied entry completes an upgrade. */
   applied(): void {
     const { inForce } = this;
     if (inForce === this.#announced) return;

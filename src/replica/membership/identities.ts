@@ -10,9 +10,9 @@ export type MembershipState =
   | { readonly kind: "joining" }
   /** This store is a member in that configuration. */
   | { readonly kind: "member"; readonly configuration: Configuration }
-  /** It was a member, and nobody is now: it follows, should the cluster take it back, and does nothing else. */
+  /** It was a member, and its id is now unused. It only follows, in case the cluster takes it back. */
   | { readonly kind: "removed" }
-  /** The node's id belongs to another store, or to nobody: neither votes nor counts. */
+  /** The node's id belongs to another store, or to no member: neither votes nor counts. */
   | { readonly kind: "foreign"; readonly why: string };
 
 type SeenStore = Hello["seen"][number];
@@ -41,13 +41,13 @@ export function isDisplaced(
 }
 
 /**
- * Who may speak: a member's id belongs to the store that first had it. A voter whose disk was wiped must
- * not vote as if it remembered, so a node with an empty or a foreign directory stays out.
+ * Who may speak: a member's id belongs to the store that first had it. A voter whose disk was wiped must not vote as if
+ * it remembered, so a node with an empty or a foreign directory stays out.
  *
- * Founding takes two rounds: a node founds the cluster only when every founder says that it is
- * empty, counts the same founders and has heard of exactly the same stores. Two different sets can so
- * never both be founded. A founder that is alone has nobody to ask: it waits for a call, because the
- * cluster that it once founded may have grown since, and its disk may have been wiped.
+ * Founding takes two rounds: a node founds the cluster only when every founder says that it is empty, counts the same
+ * founders and has heard of exactly the same stores. Two different sets can so never both be founded. A founder that is
+ * alone has no peer to ask: it waits for a call, because the cluster that it once founded may have grown since, and its
+ * disk may have been wiped.
  */
 export class Identities {
   readonly #self: {
@@ -83,7 +83,7 @@ export class Identities {
       readonly version: string;
       /** The newest level that this node knows (machine/levels.ts). */
       readonly level: number;
-      /** The level that nobody shall raise the cluster's above; undefined: none. */
+      /** The highest level that this node allows the cluster; undefined: no limit. */
       readonly heldAt?: number | undefined;
       /** Says which sequences this founder begins with; "" or absent: none. */
       readonly sequencesHash?: string;
@@ -103,14 +103,14 @@ export class Identities {
   }
 
   /**
-   * The founding configuration is being written: from now on this node is not empty, also while the
-   * disk is slow. Who asks is told the configuration as soon as it stands.
+   * The founding configuration is being written: from now on this node is not empty, also while the disk is slow. Peers
+   * get the configuration once it is written.
    */
   found(): void {
     this.#empty = false;
   }
 
-  /** The node has listened for long enough that whoever knows it would have called. */
+  /** The node has listened for long enough that any peer that knows it would have called. */
   waitedForCalls(): void {
     this.#isUncalled = true;
   }
@@ -175,7 +175,7 @@ export class Identities {
   /** Once this store is a member, only `adopt` changes that. */
   membershipState(): MembershipState {
     if (this.#configuration !== undefined) return this.#stateIn(this.#configuration);
-    // A configuration as it was told, but named only if its name has committed: what a node founds on, it is bound by.
+    // The configurations that peers reported, with the cluster id only if it has committed: adopting an id binds this node.
     const reported = [...this.#hellos.values()].flatMap(({ configuration, clusterId }) =>
       configuration === undefined ? [] : [{ ...configuration, clusterId }],
     );
@@ -212,15 +212,15 @@ export class Identities {
   }
 
   /**
-   * Whether a message of the peer is heard; README.md, Identity, says why that is safe. What counts is
-   * heard from the store that the peer has in this configuration, and from nobody else. What asks is heard from
-   * any store of the same committed cluster as well, unless it knows itself displaced: a leader may be
-   * outside of this node's configuration, which may be old (§4.1).
+   * Whether a message of the peer is heard; README.md, Identity, says why that is safe. Answers that count towards a
+   * majority are heard only from the peer's store in this configuration. Requests are heard from any store of the same
+   * committed cluster as well, unless it knows itself displaced: a leader may be outside of this node's configuration,
+   * which may be old (§4.1).
    */
   admits(peer: NodeId, type: PeerMessage["type"]): boolean {
     const hello = this.#hellos.get(peer);
     if (hello === undefined || this.#configuration === undefined || this.#isOfAnotherCluster(hello)) return false;
-    // It would decide otherwise than everybody else what it applies.
+    // A node below the cluster's level would apply entries differently.
     if (hello.level < this.#levelInForce()) return false;
     // The name is not asked where none has committed: a founding entry that never did may still stand in
     // one of the two logs, and only messages can mend that.

@@ -17,7 +17,7 @@ interface Pending {
   readonly done: (reply: ChangeMembersReply) => void;
   /** Monotonic ms. */
   readonly deadline: number;
-  /** Since when too few voters answer, monotonic ms: a leader that is new has not heard everybody yet. */
+  /** Since when too few voters answer, monotonic ms: a leader that is new has not heard all of them yet. */
   atRiskSince: number | undefined;
   /** The node it is about; 0 until it is known. */
   nodeId: NodeId | 0;
@@ -56,7 +56,7 @@ export class MemberChanges {
     readonly clock: Clock;
     readonly electionTimeoutMs: number;
     readonly level: ClusterLevel;
-    /** Told of each, once. */
+    /** Called once for each change. */
     readonly begun: ((change: BegunMemberChange) => void) | undefined;
     readonly wake: () => void;
   }) {
@@ -102,7 +102,7 @@ export class MemberChanges {
       else settled.push({ pending, outcome });
     }
     this.#pending = waiting;
-    // Told last: who is told may ask again at once.
+    // Answer last, because a callback may submit another change at once.
     for (const { pending, outcome } of settled) this.#answer(pending, outcome);
   }
 
@@ -137,10 +137,10 @@ export class MemberChanges {
     }
   }
 
-  /** Another node leads, or nobody does (yet). */
+  /** Another node leads, or none does (yet). */
   #without(core: RaftCore, { request, successor }: Pending): Outcome | undefined {
     if (successor === undefined) return { outcome: "notLeader", reason: "This node does not lead." };
-    // Leadership was on its way: until somebody leads, nobody can be named.
+    // A hand-over is in progress: there is no leader to redirect to yet.
     if (core.leader === undefined) return undefined;
     if (request.kind !== "transfer") return { outcome: "notLeader", reason: "This node does not lead any more." };
     if (core.leader === successor) return DONE;
@@ -178,7 +178,7 @@ export class MemberChanges {
     return this.#change(core, pending, { kind: "remove", id }, now);
   }
 
-  /** A leader that is to go hands over first, so that nobody waits for an election; if it can. */
+  /** A leader that is being removed hands over first if it can, so that callers don't wait for an election. */
   #handsOverFirst(core: RaftCore, pending: Pending, now: number): boolean {
     if (pending.successor !== undefined) return !core.acceptsProposals;
     const successor = this.#peers.bestSuccessor(core);
@@ -218,7 +218,7 @@ export class MemberChanges {
     this.#begun?.({ action, nodeId, address: request.kind === "add" ? request.address : "", by });
   }
 
-  /** The same store has the same id, however often it asks; another one gets an id that nobody has had. */
+  /** The same store has the same id, however often it asks; another one gets an id that was never used. */
   #idOf(core: RaftCore, storeId: string, leastId: NodeId | undefined): NodeId {
     const { members } = core.configuration;
     const known = members.find((member) => member.storeId === storeId)?.id;
@@ -286,7 +286,7 @@ export class MemberChanges {
 function fateOf(core: RaftCore, { index, term }: Position): Outcome | undefined {
   if (core.commitIndex < index) return undefined;
   const found = core.termAt(index);
-  // Cut away meanwhile; while the term lasts, nobody can have replaced it.
+  // Cut away meanwhile; while the term lasts, no other leader can have replaced it.
   if (found === term || core.term === term) return DONE;
   if (found === undefined) return { outcome: "unknown", reason: "This node was behind while the change was decided." };
   return { outcome: "notLeader", reason: "Another leader took over before the change could commit." };

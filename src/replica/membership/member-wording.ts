@@ -42,7 +42,7 @@ export function refusalReason(
     case "identityTaken":
       return identityTaken(core, change);
     case "lastVoter":
-      return `Node ${id} is the last voter: without it nobody could decide anything.`;
+      return `Node ${id} is the last voter: without it the cluster could not decide anything.`;
     case "quorumAtRisk":
       return quorumAtRisk(core, id);
   }

@@ -35,7 +35,7 @@ export class Membership {
       readonly peers: PeerBook;
       readonly appliedIndex: () => LogIndex;
       readonly level: Pick<ClusterLevel, "newest" | "heldAt" | "inForce">;
-      /** The node was told to stop. */
+      /** The node is stopping. */
       readonly isEnding: () => boolean;
       /** The node is a member, and its core is open. */
       readonly opened: (core: RaftCore) => void;
@@ -85,7 +85,7 @@ export class Membership {
     return this.#core;
   }
 
-  /** Why the node is no member, or serves nobody as one, in a sentence; "" while it serves. */
+  /** Why the node isn't a member or rejects calls, in a sentence; "" while it serves. */
   get reason(): string {
     const { reason } = this.#bootstrap;
     return reason === "" ? this.#serviceState().reason : reason;

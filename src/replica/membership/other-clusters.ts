@@ -16,11 +16,10 @@ export interface ServiceState {
 const OPEN: ServiceState = { service: "open", reason: "" };
 
 /**
- * What those whom PEERS or JOIN name, and those who call this node as their member, say of their cluster. A data
- * directory that came from another cluster, or was founded where one was lost, believes itself, and a lone voter in it
- * leads at once: all that speaks against it are those beside whom it was started and those who miss it. They may be the
- * strangers as well (an address was given away, a process strayed), so a node that others answer, as its leader or its
- * followers, goes on and only says so; one that stands for itself serves nobody.
+ * Tracks which cluster the nodes in PEERS or JOIN, and those that call this node as a member, belong to. A lone voter
+ * leads at once, even if its directory came from another cluster or replaced a lost one, so these peers are the only
+ * evidence of a mix-up. But they may be the wrong ones, for example after an address was reassigned. So a node with a
+ * leader or followers only warns, and a node that is alone rejects calls.
  */
 export class OtherClusters {
   readonly #nodeId: NodeId;
@@ -31,7 +30,7 @@ export class OtherClusters {
   readonly #counts: (peer: NodeId) => boolean;
   /** What was last said at each address; "": to belong to none. */
   readonly #told = new Map<string, string>();
-  /** Who belongs to which other cluster than `than`; "": nobody that is known of. Asked for in every turn. */
+  /** Which peers belong to a cluster other than `than`; "": none. Cached, because every turn needs it. */
   #others = { than: "", text: "" };
   /** When the core was first asked for, monotonic ms. */
   #openedAt: number | undefined;
@@ -92,7 +91,7 @@ export class OtherClusters {
     if (others === "") return "";
     return (
       `${others}. Others of its own answer, so it serves on; check DATA_DIR there, and PEERS or JOIN here. ` +
-      "Once nobody speaks for the other cluster any more, start this node again: alone, it would still believe them."
+      "Once no node of the other cluster answers any more, start this node again: alone, it would still believe them."
     );
   }
 
@@ -103,13 +102,13 @@ export class OtherClusters {
     if (others === "" && !isListening) return OPEN;
     if (this.#isAccompanied(core) || now - this.#accompaniedAt < this.#listenMs) return OPEN;
     const isLone = voterIds(core.configuration).every((id) => id === core.id);
-    // The others of several voters need their time to answer, and without them nobody is served.
+    // With several voters, no call succeeds until the others answer anyway.
     if (isListening && !isLone) return OPEN;
     if (others !== "") return { service: "refused", reason: this.#whyRefused(others) };
     return this.#unheard().length > 0 ? { service: "held", reason: this.#whyHeld() } : OPEN;
   }
 
-  /** Leads and is answered, or follows whoever leads: its cluster is not this directory alone. */
+  /** Whether this node has followers that answer, or a leader. */
   #isAccompanied(core: RaftCore): boolean {
     const { leader, configuration, id: self } = core;
     if (leader === undefined || !core.hasQuorum) return false;
@@ -118,7 +117,7 @@ export class OtherClusters {
 
   #whyRefused(others: string): string {
     return (
-      `${others}. Nobody else of its own answers, so it serves nobody. Check DATA_DIR: if the directory is not this node's, ` +
+      `${others}. No other node of its own cluster answers, so it serves no calls. Check DATA_DIR: if the directory is not this node's, ` +
       "put its own back, or stop it and let it begin anew with `folio repair --rejoin`. If it is, correct PEERS or JOIN, " +
       "or stop those who run there, and start this node again."
     );

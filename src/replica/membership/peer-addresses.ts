@@ -20,7 +20,7 @@ export class PeerAddresses {
   readonly #known: readonly PeerAddress[];
   readonly #places = new Map<NodeId, Place>();
 
-  /** @param options.known of PEERS, or of whoever let this node in */
+  /** @param options.known from PEERS, or from the leader that let this node in */
   constructor(options: { readonly patienceMs: number; readonly known: readonly PeerAddress[] }) {
     this.#patienceMs = options.patienceMs;
     this.#known = options.known;
@@ -37,7 +37,7 @@ export class PeerAddresses {
     }
   }
 
-  /** Tries another address of whoever has been dialled in vain for long. */
+  /** Tries another address for each peer that has been unreachable for too long. */
   rotate(now: number, isConnected: (peer: NodeId) => boolean): void {
     for (const [peer, place] of this.#places) {
       if (isConnected(peer)) place.since = now;

@@ -88,7 +88,7 @@ export class Dispatch {
     return true;
   }
 
-  /** This node serves nobody: what was never tried, or certainly refused each time, ends. */
+  /** This node isn't serving: fails the commands that were never sent or were rejected every time. */
   refuse(message: string): void {
     this.#proposals.failQueued(message);
   }
@@ -228,7 +228,7 @@ export class Dispatch {
     }
   }
 
-  /** The leader's clock cannot stamp: nothing is proposed, and everybody is told. */
+  /** The leader's clock is too far off to stamp entries: proposes nothing, and fails the waiting commands. */
   refuseForSkew(core: RaftCore): void {
     for (const { from: to, forwardId } of this.#inbox.takeAll()) {
       this.#reject(core, { to, forwardId, reason: "clockSkew" });

@@ -1,11 +1,11 @@
 /** How many turns of the event loop callers have to ask again: by then their sockets were read. */
 const TURNS_MAX = 5;
-/** Past this nobody is waited for, however few turns there were. */
+/** The longest wait for more callers, however few turns have passed. */
 const WAIT_MAX_MS = 2;
 
 /**
  * Callers that have just been answered often ask again at once. An entry costs nearly the same however much is in it, so
- * the leader lets them come in before it packs the next one. Whoever calls alone waits for nobody.
+ * the leader lets them come in before it packs the next one. A single caller never waits.
  */
 export class Gathering {
   #expected = 0;

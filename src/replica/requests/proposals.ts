@@ -197,7 +197,7 @@ export class Proposals {
     this.#queueIsStale = true;
   }
 
-  /** Whoever was to execute them is gone: all that is on its way goes again, under the same tags. */
+  /** The leader is gone: resends all commands in flight, under the same tags. */
   repeatAll(): void {
     for (const pending of this.#waiting.values()) this.#requeue(pending);
   }
@@ -216,10 +216,9 @@ export class Proposals {
   }
 
   /**
-   * Entries were passed over, with a snapshot in their place: of what waits, some acted in them. What
-   * acted is answered with its very result; what did not, and still may, goes again under its tag. Where
-   * that cannot be told (the session was closed meanwhile), what may have acted ends as unknown, and
-   * what certainly did not waits on for another tag.
+   * A snapshot replaced entries that may contain pending commands. Executed ones get their original result, and the
+   * others are resent under their tags. If the session was closed meanwhile, commands that may have run end as unknown,
+   * and the rest wait for a new tag.
    */
   recall(recollect: (request: number) => Recollection): void {
     for (const pending of [...this.#waiting.values()]) {
@@ -250,7 +249,7 @@ export class Proposals {
       this.#fail(pending, message, 1000);
     }
     if (expired.length === 0) return;
-    // Without a leader nobody packs: what has ended would stay in the queue, with all that it carries.
+    // Without a leader the queue isn't drained, so finished commands and their payloads would stay in it.
     this.#queueIsStale = true;
     this.#refreshQueue();
   }
@@ -275,8 +274,8 @@ export class Proposals {
   }
 
   /**
-   * Whoever waited is yet to be told. The garbage collector takes what a map held once for alive until its next whole collection,
-   * with all that hangs on it: a call with its request and its answer.
+   * Returns the waiter for the caller to notify, and drops the reference. The garbage collector keeps a map's former entries
+   * alive until its next full collection, which would include the call's request and answer.
    */
   #finish(pending: Pending): Waiter {
     const { waiter } = pending;

@@ -98,7 +98,7 @@ export class Reads {
       ...batch,
       waiting: stillWaiting(batch.waiting, now, expired),
     }));
-    // Told last: a reader may ask again at once.
+    // Answered last: a reader may ask again at once.
     this.#count -= expired.length;
     for (const { waiter } of expired) waiter.fail("No read index was confirmed by a majority before the deadline.");
   }

@@ -15,9 +15,9 @@ const REPORT_EVERY_MS = 5000;
 const FORGOTTEN_MS = LIMITS.snapshotRetryMs * 2 ** LIMITS.snapshotRetryDoublingsMax;
 
 /**
- * Fetches a snapshot when the leader says that this node needs one: one at a time, built aside while this
- * node's own state goes on, and handed over when all of it is durable. A transfer that fails is begun
- * anew, from whoever leads then: the leader says again and again what is needed.
+ * Fetches a snapshot when the leader says that this node needs one: one at a time, built aside while this node's own
+ * state goes on, and handed over when all of it is durable. A transfer that fails is begun anew, from the current
+ * leader: the leader says again and again what is needed.
  */
 export class SnapshotFetching {
   readonly #options: SnapshotFetchingOptions;
@@ -61,8 +61,8 @@ export class SnapshotFetching {
   }
 
   /**
-   * Another leads than whoever sends, and that one says nothing: it may stand still, or be cut off. Without
-   * this node the new leader may have no majority, and would wait for as long as a sender may be silent.
+   * The sender is no longer the leader and is silent: it may stand still, or be cut off. Without this node the new
+   * leader may have no majority, and would wait for as long as a sender may be silent.
    */
   #leaveSilentSender(leader: NodeId, now: number): void {
     const transfer = this.#transfer;
@@ -102,7 +102,7 @@ export class SnapshotFetching {
       const { from, startedAt, bytes } = transfer;
       const { index } = snapshot.header.position;
       if (outcome === "overtaken") {
-        // It came whole: nothing speaks against whoever sent it.
+        // The snapshot arrived intact, so earlier failures no longer count.
         this.#failures = 0;
         this.#failed(from, { index, bytes, startedAt, reason: "this node caught up without it" });
         this.#clear(snapshot.builder);
@@ -150,7 +150,7 @@ export class SnapshotFetching {
     this.#reportProgress(now);
   }
 
-  /** Whoever waits for a node that joins reads its log. */
+  /** Logs progress for an operator who is waiting for the node to join. */
   #reportProgress(now: number): void {
     const transfer = this.#transfer;
     if (transfer === undefined) return;

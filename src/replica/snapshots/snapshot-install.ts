@@ -85,7 +85,7 @@ export interface SnapshotInstallOptions {
   readonly entries: EntryCache;
   readonly life: Life;
   readonly clock: Clock;
-  /** The new state is in force: whoever waits for what happened in it is to be told. */
+  /** The new state is in force: commands that it contains can be answered. */
   readonly adopted: () => void;
   readonly wake: () => void;
 }

@@ -44,7 +44,7 @@ export class SnapshotServing {
    */
   open(peer: NodeId | undefined, least: LogIndex, done: (answer: SnapshotAnswer) => void): void {
     const kind = peer === undefined ? "backup" : "peer";
-    // Nobody makes room for what could not be answered anyway.
+    // Don't evict another transfer for a request that would be refused anyway.
     if (this.#isVoter(peer) && this.#inability(least) === undefined) this.#makeRoom();
     const refusal = this.#levelRefusal(peer) ?? this.#refusal(kind, least);
     if (refusal !== undefined) {
@@ -56,7 +56,7 @@ export class SnapshotServing {
     life.guarded(() =>
       applier.checkpoint(() => {
         this.#preparing[kind]--;
-        // The state may have been replaced, or the node told to stop, while this waited for its checkpoint.
+        // The state may have been replaced, or the node asked to stop, while this waited for its checkpoint.
         const reason = this.#refusal(kind, least);
         if (reason === undefined) done({ source: this.#openSource(peer) });
         else done({ refusal: reason });
@@ -64,7 +64,7 @@ export class SnapshotServing {
     );
   }
 
-  /** Who is not heard now is told by the snapshot itself: its header names the level. */
+  /** A peer whose level is unknown finds the required one in the snapshot's header. */
   #levelRefusal(peer: NodeId | undefined): string | undefined {
     const { level } = this.#options;
     const known = peer === undefined ? undefined : level.toldBy(peer);
@@ -114,7 +114,7 @@ export class SnapshotServing {
       rateLimiter,
       clock,
       over: (ended, failure) => this.#ended(ended, failure),
-      // A leader that went on would keep everybody out who needs a snapshot.
+      // If this node kept leading, no peer that needs a snapshot could catch up.
       unreadable: (failure) => life.fail(failure),
     });
     this.#open.set(source, peer);
@@ -142,10 +142,10 @@ export class SnapshotServing {
     return wanted.length === 0 ? undefined : Math.min(...wanted);
   }
 
-  /** Ends what nobody asks for any more. */
+  /** Ends transfers whose receiver has stalled. */
   housekeep(now: number): void {
     for (const source of [...this.#open.keys()]) {
-      if (source.isStalled(now)) source.end("nobody asked for the next part for too long");
+      if (source.isStalled(now)) source.end("the receiver did not ask for the next part in time");
     }
     const core = this.#options.core();
     for (const pin of this.#pins) {

@@ -21,7 +21,7 @@ export class CheckpointSource implements SnapshotSource {
   readonly #encoder = new SnapshotEncoder();
   #stage: "header" | "rows" | "ended" = "header";
   #bytes = 0;
-  /** Whoever waits for a chunk. */
+  /** The pending request for a chunk. */
   #asking: Answer | undefined;
   /** When the last chunk was handed out: monotonic ms. */
   #handedOutAt: number;
@@ -98,7 +98,7 @@ export class CheckpointSource implements SnapshotSource {
     asking?.(failure, chunk);
   }
 
-  /** Whether nobody has asked for the next chunk for long. */
+  /** Whether the receiver has stopped asking for chunks. */
   isStalled(now: number): boolean {
     return this.#asking === undefined && now - this.#handedOutAt >= LIMITS.snapshotStallMs;
   }
@@ -107,7 +107,7 @@ export class CheckpointSource implements SnapshotSource {
     this.#finish("the receiver gave it up");
   }
 
-  /** Ends it from this side; whoever waits for a chunk is told why. */
+  /** Ends the transfer from this side. A pending request gets the reason. */
   end(reason: string): void {
     if (this.#isOver) return;
     this.#finish(reason);

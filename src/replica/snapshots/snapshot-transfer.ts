@@ -40,7 +40,7 @@ export class SnapshotTransfer implements SnapshotSink {
     readonly from: NodeId;
     readonly least: LogIndex;
     readonly builder: StateBuilder;
-    /** Whose snapshot it must be; "": whoever this node follows names it. */
+    /** The cluster it must come from; "": that of this node's leader. */
     readonly clusterId: string;
     /** The newest level that this node knows (machine/levels.ts). */
     readonly newestLevel: number;

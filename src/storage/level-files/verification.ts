@@ -25,8 +25,8 @@ export interface Verified {
 export type Pause = () => Promise<void>;
 
 /**
- * Every file of a directory that has a CURRENT, before LevelDB opens it. A last record that is not
- * whole is let pass: a crash within a write that nobody was told about leaves the same.
+ * Every file of a directory that has a CURRENT, before LevelDB opens it. A last record that is not whole is let pass: a
+ * crash within an unacknowledged write leaves the same.
  * @throws StorageFailure DAMAGED, or OPEN_FAILED if another process works in it
  */
 export async function verifyLevel(directory: string): Promise<Verified> {

@@ -51,7 +51,7 @@ export interface RaiseLevel {
 export interface RegisterSession {
   nodeId: number;
   storeId: string;
-  /** Random per start of a process: a repeated registration is told from a new one. */
+  /** Random per process start, to distinguish a repeated registration from a new one. */
   nonce: string;
 }
 

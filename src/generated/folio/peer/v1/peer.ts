@@ -57,7 +57,7 @@ export interface RemoveMember {
 }
 
 export interface TransferLeadership {
-  /** 0: to whoever is furthest. */
+  /** 0: to the voter with the most complete log. */
   nodeId: number;
 }
 
@@ -167,7 +167,7 @@ export interface VoteRequest {
   preVote: boolean;
   lastLogIndex: number;
   lastLogTerm: number;
-  /** The candidate was told by the leader to stand (dissertation 3.10): stickiness does not apply. */
+  /** The candidate was asked by the leader to stand (dissertation 3.10): stickiness does not apply. */
   leadershipTransfer: boolean;
 }
 
@@ -276,7 +276,7 @@ export enum ForwardRejected_Reason {
   UNRECOGNIZED = -1,
 }
 
-/** How a node is doing: told to every peer now and then, so that each node can show the whole cluster. */
+/** How a node is doing: sent to every peer now and then, so that each node can show the whole cluster. */
 export interface NodeStatus {
   role: NodeStatus_Role;
   term: number;
