@@ -10,8 +10,8 @@ type Word = "serves with it" | "serves without it" | "may serve without it" | "n
 const pollMs = 100;
 
 /**
- * Nodes that serve decide. As long as none does it is open, unless all that run count the node as a member: whatever
- * they come to, it is not without it. Where nobody has anything to say it stays what it was, a member.
+ * The serving nodes decide. While none serves, the answer stays open, unless all running nodes count this one as a
+ * member. If no node answers, it remains a member.
  */
 export async function belongingOf(id: number, others: readonly NodeAccess[]): Promise<Belonging> {
   const words = await Promise.all(others.map((other) => wordOf(other, id)));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { CONTROL_FILE } from "./founding.js";
 import { LaunchError, NoSuchNode } from "./launch-error.js";
 
-/** What a running `folio cluster` can be told. */
+/** The requests that a running `folio cluster` accepts. */
 export type ControlRequest = { readonly kind: "add" } | { readonly kind: "remove"; readonly id: number };
 
 /** Carries a request out. @returns a sentence that says what was done; @throws LaunchError */
@@ -19,7 +19,7 @@ const answerMsMax = 120_000;
 
 interface Door {
   readonly port: number;
-  /** Whoever can read the data can change the cluster. */
+  /** Any user who can read the data can change the cluster. */
   readonly token: string;
   /** A file: the authority of the nodes' certificates; absent: they speak without TLS. */
   readonly ca?: string | undefined;
@@ -130,7 +130,7 @@ export async function askLauncher(dataDir: string, wanted: ControlRequest): Prom
     throw new LaunchError(message);
   } catch (error) {
     if (error instanceof LaunchError) throw error;
-    throw new LaunchError(`the folio cluster of ${dataDir} cannot be told: ${(error as Error).message}`);
+    throw new LaunchError(`the folio cluster of ${dataDir} cannot be reached: ${(error as Error).message}`);
   }
 }
 

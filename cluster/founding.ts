@@ -18,7 +18,7 @@ export interface Members {
 
 const fileName = "cluster.json";
 
-/** Of a launcher that runs on the folder: how it can be told something. */
+/** Says how to reach the launcher that runs on the folder. */
 export const CONTROL_FILE = "control.json";
 
 /**
@@ -39,7 +39,7 @@ export function foundingIn(dataDir: string): (Founding & Members) | undefined {
     const shape = (JSON.parse(text) ?? {}) as Partial<Founding & Members>;
     const { nodes, portOffset } = shape;
     if (Number.isInteger(nodes) && Number.isInteger(portOffset)) {
-      // Nobody has come or gone as long as nothing is noted about it.
+      // Without a note, the members are still the founders.
       const { ids = foundersOf(nodes as number), joined = [] } = shape;
       if (isListOfIds(ids) && isListOfIds(joined)) return { nodes, portOffset, ids, joined } as Founding & Members;
     }
@@ -57,7 +57,7 @@ export function foundersOf(nodes: number): readonly number[] {
   return Array.from({ length: nodes }, (_, place) => place + 1);
 }
 
-/** Atomically: whoever stops this process finds the old or the new shape. */
+/** Atomic: a killed process leaves either the old shape or the new one. */
 function writeShape(dataDir: string, shape: Founding & Partial<Members>): void {
   const path = join(dataDir, fileName);
   writeFileSync(`${path}.partial`, `${JSON.stringify(shape)}\n`);

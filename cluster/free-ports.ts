@@ -3,7 +3,7 @@ import { listen, type NodePorts, whyPortIsTaken } from "./ports.js";
 
 /**
  * Below the ports that systems give to outgoing connections (from 32 768 on Linux, 49 152 elsewhere): there, one that
- * is free now may be somebody's a moment later, while its node is down.
+ * is free now may be taken a moment later, while its node is down.
  */
 const lowest = 10_240;
 const highest = 32_767;
@@ -14,7 +14,7 @@ const attemptsMax = 1000;
 let next = 0;
 let end = 0;
 
-/** Ports that nobody uses, for each node 1 to `nodes`: for tests and benchmarks, several of which may run at once. */
+/** Unused ports for each node 1 to `nodes`: for tests and benchmarks, several of which may run at once. */
 export async function freePorts(nodes: number, host: string): Promise<(id: number) => NodePorts> {
   const ports: number[] = [];
   while (ports.length < nodes * 3) ports.push(await freePort(host));
@@ -40,7 +40,7 @@ async function takeBlock(host: string): Promise<void> {
     try {
       (await listen(first, host)).unref();
     } catch {
-      // Somebody has it, or holds its block: another one, then.
+      // Another process has the port or its block: try the next.
       continue;
     }
     next = first + 1;

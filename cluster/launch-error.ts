@@ -2,7 +2,7 @@
 export class LaunchError extends Error {
   override readonly name: string = "LaunchError";
 
-  /** @param lastLines of the node's log, where it is about one: for whoever looks at a test that failed */
+  /** @param lastLines the end of the node's log, if any, to explain a failed test */
   constructor(
     message: string,
     readonly lastLines: readonly string[] = [],
@@ -16,5 +16,5 @@ export class NoSuchNode extends LaunchError {
   override readonly name = "NoSuchNode";
 }
 
-/** Somebody listens where one of its ports would be. */
+/** Another process listens on one of the node's ports. */
 export class PortTaken extends LaunchError {}

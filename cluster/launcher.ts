@@ -44,10 +44,10 @@ export class LocalCluster {
   readonly #joined: Set<number>;
   /** Since the last start or restart: nothing may be spawned any more. */
   #stopRequested = false;
-  /** Processes that were told to end: their end is no surprise. */
+  /** Processes that the launcher has asked to exit. */
   readonly #expected = new WeakSet<NodeRun>();
 
-  /** Others than these may have been let in by hand: they are nobody's to judge. */
+  /** Members that an operator added by hand aren't the launcher's, so they never count as down. */
   readonly #isDown = (id: number): boolean => this.#ids.has(id) && !this.#running.has(id);
 
   /** Whatever ends this process, the nodes do not outlive it (SIGKILL excepted). */
@@ -103,9 +103,9 @@ export class LocalCluster {
   }
 
   /**
-   * Starts all nodes and goes on with a majority: the others can be told to let go of one whose data are damaged or lost.
-   * Founding takes all of them. Whoever does not serve is a member still, and may run; who is no member any more, as after
-   * `folio recover`, is left out.
+   * Starts all nodes and continues once a majority serves, so that a node with damaged or lost data can be removed. The
+   * first start needs all of them. A node that doesn't serve stays a member and may keep running. Former members, as after
+   * `folio recover`, are left out.
    * @returns those that do not serve
    * @throws LaunchError after stopping what was started, if too few serve
    */
@@ -147,7 +147,7 @@ export class LocalCluster {
    * Starts another node, which joins the running cluster, and waits until it serves and is a voter.
    *
    * @returns its id, the least that is free
-   * @throws LaunchError if nobody could let it in, or after stopping it, and removing it if it was let in
+   * @throws LaunchError if no member could let it in, or after stopping it, and removing it if it was let in
    */
   async addNode(): Promise<number> {
     let id = 1;
@@ -161,7 +161,7 @@ export class LocalCluster {
       await this.rejoin(id);
       return id;
     } catch (error) {
-      // Whoever stops the cluster meanwhile finds it in there the next time.
+      // If the cluster is stopped meanwhile, the node is still part of it at the next start.
       if (this.#stopRequested || !(error instanceof LaunchError)) throw error;
       throw new LaunchError(`${error.message}\n${await this.#withdraw(id)}`);
     }
@@ -225,7 +225,7 @@ export class LocalCluster {
       return await free();
     } catch (error) {
       if (!(error instanceof LaunchError)) throw error;
-      // Somebody else failed meanwhile. Its vote may be what is missing now.
+      // Another node failed meanwhile, so the majority may need this one's vote.
       const again = await this.#startNode(id)
         .then(() => this.ready(id))
         .then(
@@ -250,7 +250,8 @@ export class LocalCluster {
   /**
    * One that is no member (after `folio recover`, or `folio members remove`) would never serve: once nodes that serve say
    * so, it is stopped and left out from now on. What is in its folder stays there. A founder is found out while it is
-   * waited for; who joined may be on its way in, and is asked about like anybody that has ended or is late.
+   * waited for; a node that joined may still be on its way in, so the others are only asked once it has exited or is
+   * late.
    *
    * @throws LaunchError if it belongs to the cluster, as far as is known, and does not serve
    */
@@ -349,14 +350,14 @@ export class LocalCluster {
       logPath: this.logPath(id),
     });
     this.#running.set(id, node);
-    // Never rejects; whoever waits for the end sees the same exit.
+    // Never rejects, and all waiters see the same exit.
     void node.exited.then((exit) => {
       this.#running.delete(id);
       if (!this.#expected.has(node)) this.#options.onUnexpectedExit?.(exit);
     });
   }
 
-  /** What an earlier node of this id had must not be taken for the next one's, and is nobody's to delete. */
+  /** A new node must not inherit the data of an earlier one with its id. Deleting that is up to the operator. */
   #setAside(id: number): void {
     const dataDir = this.#nodeDir(id);
     if (!existsSync(dataDir)) return;

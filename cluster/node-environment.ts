@@ -46,7 +46,7 @@ export function nodeEnvironment(
     GRPC_PORT: String(grpc),
     PEER_PORT: String(peer),
     ...introduction,
-    // The nodes share the machine; whoever has other plans for it says so to all of them.
+    // The nodes share this machine's processors, unless the user sets a count for all of them.
     FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(frontCountFor(ownProcessors() / nodes)),
     DATA_DIR: nodeFolder(dataDir, id),
     ...(typeof env === "function" ? env(id) : env),

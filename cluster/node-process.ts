@@ -13,7 +13,7 @@ export interface NodeProcessOptions {
   readonly within?: readonly string[];
   /** The whole environment of the process. */
   readonly env: NodeJS.ProcessEnv;
-  /** stdout and stderr are appended here: a node never waits for whoever started it to read. */
+  /** stdout and stderr are appended here: a node never waits for its launcher to read. */
   readonly logPath: string;
 }
 
@@ -90,7 +90,7 @@ export class NodeProcess {
       const child = spawn(program, parameters, {
         env: options.env,
         stdio: ["ignore", log, log],
-        // A group of its own: Ctrl-C in the terminal must reach whoever stops the nodes in order, not the nodes.
+        // Its own process group: Ctrl-C must reach only the launcher, which stops the nodes in order.
         detached: true,
         // Windows would give each group a window.
         windowsHide: true,
@@ -119,7 +119,7 @@ export class NodeProcess {
   }
 }
 
-/** Windows has few signals: no process stands still there that had to be told to go on. */
+/** Windows has few signals. It can't pause a process, so there is none to resume. */
 export function send(child: Pick<ChildProcess, "kill">, signal: NodeJS.Signals): void {
   try {
     child.kill(signal);

@@ -14,13 +14,13 @@ export interface LocalClusterOptions {
   readonly env?: NodeJS.ProcessEnv | ((id: number) => NodeJS.ProcessEnv);
   /** The nodes speak TLS with their callers, with certificates of this authority, in PEM. */
   readonly ca?: string;
-  /** Called whenever somebody comes or goes, early enough that a later start with them goes on where this one was. */
+  /** Called when a node joins or leaves, early enough for a later start to resume with the same members. */
   readonly onMembers?: (members: Members) => void;
   /** Called when a node does not run any more that was started, and that the cluster does not count as a member. */
   readonly onLeftOut?: (id: number) => void;
   /** Called now and then while a node that was started does not serve yet; `why` is its own answer. */
   readonly onWaiting?: (id: number, why: string) => void;
-  /** Called when a node ends that nobody told to; nothing restarts it. */
+  /** Called when a node exits unexpectedly. Nothing restarts it. */
   readonly onUnexpectedExit?: (exit: NodeExit) => void;
   /** How long a node may take until it serves. Default 30 000. */
   readonly readyMs?: number;

@@ -42,7 +42,7 @@ function close(server: Server): Promise<void> {
   });
 }
 
-/** Whether somebody could listen there now: the reason why not, else undefined. */
+/** Why the port can't be listened on now; undefined if it is free. */
 export async function whyPortIsTaken(port: number, host: string): Promise<string | undefined> {
   try {
     await close(await listen(port, host));
@@ -52,7 +52,7 @@ export async function whyPortIsTaken(port: number, host: string): Promise<string
   }
 }
 
-/** @param what wants it @throws LaunchError, and PortTaken where somebody else listens */
+/** @param what needs the port @throws LaunchError, or PortTaken if another process listens there */
 export async function requireFreePort(port: number, what: string, host: string): Promise<void> {
   const reason = await whyPortIsTaken(port, host);
   if (reason === undefined) return;
@@ -60,7 +60,7 @@ export async function requireFreePort(port: number, what: string, host: string):
   throw new LaunchError(`port ${port}, for ${what}, cannot be used (${reason})`);
 }
 
-/** @throws LaunchError naming the first port that somebody has, and the node that wants it */
+/** @throws LaunchError naming the first port in use, and the node that wants it */
 export async function requireFreePorts(
   ids: readonly number[],
   ports: (id: number) => NodePorts,

@@ -5,7 +5,7 @@ import { peersOf } from "../src/transport/peer-security.js";
 import { LaunchError } from "./launch-error.js";
 import type { KnownCluster, KnownMember } from "./readiness.js";
 
-/** How long the others may take to remove a node that did not get as far as serving: somebody waits already. */
+/** How long the others may take to remove a node that did not get as far as serving: the user is waiting. */
 const withdrawalMs = 5000;
 
 /**
@@ -60,7 +60,7 @@ function nodes(ids: readonly number[]): string {
   return `node${ids.length === 1 ? "" : "s"} ${ids.join(", ")}`;
 }
 
-/** Whoever may answer for a cluster. */
+/** The members that can answer for the cluster. */
 export interface OtherMembers {
   /** Of their peer ports. */
   readonly addresses: readonly string[];

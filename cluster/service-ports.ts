@@ -40,7 +40,7 @@ export class ServicePorts {
     return this.#first.map(([variable, port]) => [variable, port + (id - 1) * this.#step]);
   }
 
-  /** For whoever looks for them. */
+  /** The node's ports, for the start banner. */
   description(id: number): string {
     return this.of(id)
       .map(([variable, port]) => `   ${variable} ${port}`)
@@ -52,7 +52,7 @@ export class ServicePorts {
     return { ...this.#others, ...Object.fromEntries(this.of(id).map(([variable, port]) => [variable, String(port)])) };
   }
 
-  /** @throws LaunchError naming the first port that somebody has or another node is to have */
+  /** @throws LaunchError naming the first port that is in use or planned for another node */
   async require(ids: readonly number[], ports: (id: number) => NodePorts, host: string): Promise<void> {
     const taken = new Map(ids.flatMap((id) => Object.values(ports(id)).map((port) => [port, id] as const)));
     for (const id of ids) {

@@ -56,7 +56,7 @@ export class LocalStores {
     return Array.from({ length: this.#options.count }, (_, place) => place + 1);
   }
 
-  /** @throws LaunchError naming the first port that somebody has, and who wants it */
+  /** @throws LaunchError naming the first port in use, and what needs it */
   async requirePorts(): Promise<void> {
     for (const place of this.#places) {
       const { store, page, ...node } = this.#options.ports(place);

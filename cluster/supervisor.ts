@@ -24,7 +24,7 @@ export class Supervisor {
   /** Starts since the node served last. */
   readonly #starts = new Map<number, number>();
   readonly #pauses = new Map<number, NodeJS.Timeout>();
-  /** Nodes that somebody else starts and stops now, and those of them that have ended meanwhile. */
+  /** Nodes that are being added or removed, and which of them have exited meanwhile. */
   readonly #holds = new Set<{ readonly concerns: (id: number) => boolean; readonly ended: Set<number> }>();
   #isStopped = false;
 
@@ -38,7 +38,7 @@ export class Supervisor {
     return this.#starts.size > 0;
   }
 
-  /** To be called whenever a node has ended that nobody told to. */
+  /** Call this when a node exits unexpectedly. */
   ended(id: number, how: string): void {
     if (this.#isStopped) return;
     const holds = [...this.#holds].filter(({ concerns }) => concerns(id));
@@ -55,13 +55,13 @@ export class Supervisor {
     this.#startIn(pauseMs, id, starts + 1);
   }
 
-  /** For a node that has ended at the start of the cluster, and of which that has told. */
+  /** For a node whose exit during the cluster's start was already reported. */
   retry(id: number): void {
     const [pauseMs] = this.#pausesMs;
     if (!this.#isStopped && pauseMs !== undefined) this.#startIn(pauseMs, id, 1);
   }
 
-  /** Leaves nodes to whoever adds or removes them, for as long as the work takes. */
+  /** Suspends restarts of these nodes while `work` adds or removes them. */
   async hold<Result>(concerns: (id: number) => boolean, work: () => Promise<Result>): Promise<Result> {
     const hold = { concerns, ended: new Set([...this.#pauses.keys()].filter((id) => concerns(id))) };
     for (const id of hold.ended) this.#forget(id);

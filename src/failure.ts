@@ -21,7 +21,7 @@ export class OperatingFailure extends Error {
   }
 }
 
-/** An address cannot be listened on: a sentence that names it, for whoever configured it. Nobody needs the stack. */
+/** An address can't be listened on. The message names it for the operator, who doesn't need the stack. */
 export class ListenFailure extends Error {
   override readonly name = "ListenFailure";
 }

@@ -79,7 +79,7 @@ spec:
             # API_KEYS and ADMIN_API_KEYS.
             - secretRef: { name: folio, optional: true }
           env:
-            # Who may draw is for you to say: "" for whoever reaches the nodes.
+            # Required, so that open access is a choice: "" lets any client draw.
             - name: API_KEYS
               valueFrom: { secretKeyRef: { name: folio, key: API_KEYS } }
             - name: NODE_ID
@@ -96,7 +96,7 @@ spec:
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 10, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 3, failureThreshold: 2 }
-          # Services lead callers here for a moment longer: it serves them until then, and is told to stop afterwards.
+          # Services keep routing here for a moment, so keep serving before SIGTERM arrives.
           lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
           resources:
             requests: { cpu: 250m, memory: 512Mi }
@@ -128,7 +128,7 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: folio, app.kubernetes.io/component: voter }
 ---
-# Whoever reaches the peer port without TLS can change everything: only nodes may.
+# Without TLS, the peer port gives full control, so only nodes may reach it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -28,7 +28,7 @@ spec:
             - configMapRef: { name: folio }
             - secretRef: { name: folio, optional: true }
           env:
-            # Who may draw is for you to say: "" for whoever reaches the nodes.
+            # Required, so that open access is a choice: "" lets any client draw.
             - name: API_KEYS
               valueFrom: { secretKeyRef: { name: folio, key: API_KEYS } }
             - { name: NODE_ID, value: auto }
@@ -46,7 +46,7 @@ spec:
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 10, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 3, failureThreshold: 2 }
-          # Services lead callers here for a moment longer: it serves them until then, and is told to stop afterwards.
+          # Services keep routing here for a moment, so keep serving before SIGTERM arrives.
           lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
           resources:
             requests: { cpu: 250m, memory: 512Mi }

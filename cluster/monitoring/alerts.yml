@@ -1,4 +1,4 @@
-# When somebody should look; docs/operations/alerts.md says what to do. alerts.test.yml shows for each the situation that it is for, and one in which it stays quiet.
+# Alert rules; docs/operations/alerts.md says what to do. alerts.test.yml shows for each the situation that it is for, and one in which it stays quiet.
 groups:
   - name: folio
     rules:
@@ -7,7 +7,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: Nobody gets a number
+          summary: All draws fail
           description: No node knows a leader that has a majority. Start the nodes that are down; see docs/troubleshooting.md.
           runbook: docs/operations/alerts.md#folionoleader
 
@@ -141,5 +141,5 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Lines are missing in the log of {{ $labels.instance }}"
-          description: Whoever reads the log is too slow, or its disk is full.
+          description: The log's reader is too slow, or its disk is full.
           runbook: docs/operations/alerts.md#foliologlinesdropped

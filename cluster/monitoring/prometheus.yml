@@ -14,7 +14,7 @@ scrape_configs:
       # Of five nodes name folio-4 and folio-5, too.
       - targets: ["folio-1:8080", "folio-2:8080", "folio-3:8080"]
 
-  # Of the profile `stores`. Without it nobody has these names, and nobody is asked.
+  # For the profile `stores`. Without it these names don't resolve, and nothing is scraped.
   - job_name: stores
     dns_sd_configs:
       - { names: [stock, store-s1, store-s2, store-s3, store-s4], type: A, port: 8080 }

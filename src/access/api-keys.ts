@@ -66,7 +66,7 @@ interface ClusterKey {
 export interface ClusterKeys {
   /** Of all who have one. */
   readonly roles: ReadonlySet<string>;
-  /** Nobody calls without a key any more. */
+  /** API keys are mandatory. */
   readonly isClosed: boolean;
   /** @param digest SHA-256, in hexadecimal */
   find(digest: string): FoundKey | undefined;
@@ -113,8 +113,8 @@ export class ApiKeys {
   readonly #ownCalls: FixedWindowLimiter;
 
   /**
-   * @param cluster default: it holds none
-   * @param tokens default: nobody's count
+   * @param cluster default: no cluster keys
+   * @param tokens default: no token is accepted
    * @param now milliseconds that never go back
    */
   constructor(keys: KeySettings, cluster: ClusterKeys = NO_KEYS, tokens?: KnownTokens, now = () => performance.now()) {
@@ -127,7 +127,7 @@ export class ApiKeys {
   /** From now on these are the keys of this node's settings. */
   replace(keys: KeySettings): void {
     const all = [...keys.clients, ...keys.admins];
-    // Whoever needs a key now may have called without one before there were any. Where others still do, that was them.
+    // A client may have called anonymously before keys became mandatory. While they aren't, anonymous calls belong to others.
     const before = keys.clients.length === 0 ? [] : [ANONYMOUS];
     this.#clients = keys.clients.map((key) => held(key, all, before));
     this.#admins = keys.admins.map((key) => {
@@ -137,8 +137,8 @@ export class ApiKeys {
   }
 
   /**
-   * Without keys for readers and drawers, their calls are open to everybody; without any for operators and administrators,
-   * theirs are refused. Whoever may do more may do less, too.
+   * Without keys for readers and drawers, their calls are open to all callers; without any for operators and
+   * administrators, theirs are refused. Each role includes the lower ones.
    * @param key as presented; undefined or empty when there is none
    * @param bearer of a token: then no key counts
    */
@@ -158,7 +158,7 @@ export class ApiKeys {
     return this.#compare(key, needed, open);
   }
 
-  /** Nobody calls without a key any more, since the cluster holds some. */
+  /** Whether the cluster's keys have made API keys mandatory. */
   get isClosed(): boolean {
     return this.#cluster.isClosed;
   }
@@ -216,7 +216,7 @@ export class ApiKeys {
     const authorisation: Authorisation = {
       ok: true,
       principal: name,
-      // As with settings: whoever needs a key now may have called without one.
+      // As with keys from settings: this client may have called anonymously before.
       earlierPrincipals: [...formerNames, ...(open ? [] : [ANONYMOUS])],
       keyId: held.id,
       ...(limits.callsPerMinute === 0 ? {} : { callsPerMinute: limits.callsPerMinute }),

@@ -17,7 +17,7 @@ export class EventTickets {
   readonly #now: () => number;
 
   /**
-   * @param secret nodes that share it take each other's tickets; "": nobody else's count here
+   * @param secret nodes that share it take each other's tickets; "": only this node's are valid
    * @param now ms since the epoch
    */
   constructor(secret: string, now: () => number = Date.now) {

@@ -10,7 +10,7 @@ export interface LoginSettings {
   readonly lifetimeMinutes: number;
   readonly clientId: string;
   readonly clientSecret: string;
-  /** What whoever logs in may be. */
+  /** The roles of a client that logs in. */
   readonly clientRoles: readonly string[];
   /** As whom this node calls others, and what it is there. */
   readonly serviceSubject: string;
@@ -31,7 +31,7 @@ export type LoginOutcome =
 
 export type TokenBearer =
   | { readonly subject: string; readonly roles: readonly string[] }
-  /** `hasEnded`: it was given out here, so that nobody else knows better. */
+  /** `hasEnded`: the token was issued here and has expired, so no other verifier need be tried. */
   | { readonly fault: string; readonly hasEnded?: boolean };
 
 const ALGORITHM = "HS256";

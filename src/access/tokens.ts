@@ -27,7 +27,7 @@ export type Bearer =
   | { readonly fault: string };
 
 export interface KnownTokens {
-  /** From now on nobody calls without a key or a token. */
+  /** Every call needs a key or a token. */
   readonly areNeeded: boolean;
   bearer(token: string): Promise<Bearer>;
 }
@@ -40,11 +40,11 @@ const TOKEN_LENGTH_MAX = 8192;
 const SUBJECT_LENGTH_MAX = 200;
 /** Keys that the provider has taken back count no longer than this, and the time that it takes to answer. */
 const REFRESH_MS = 300_000;
-/** Whoever invents names of keys has them looked up no more often than this. */
+/** Tokens with unknown key ids trigger a lookup at most this often. */
 const LOOKUP_MS = 30_000;
 /** Of the provider's whole answer, in bytes. */
 const KEYS_LENGTH_MAX = 512 * 1024;
-/** What only ID tokens have: they say who somebody is, and not what he may do (RFC 8725 §3.11). */
+/** Claims that only ID tokens have. Those identify a user but grant no access (RFC 8725 §3.11). */
 const ID_TOKEN_CLAIMS = ["at_hash", "c_hash"];
 
 /** Keycloak says in the payload what a token is; older versions put a nonce into access tokens, too. */
@@ -105,7 +105,7 @@ export class Tokens implements KnownTokens {
     const roles = (typeof claimed === "string" ? claimed.split(" ") : [claimed].flat()).map(String).filter(isRole);
     const role = ROLES.findLast((one) => roles.includes(one));
     if (role === undefined) return { fault: `its claim ${rolesClaim} has none of ${ROLES.join(", ")}` };
-    // A name of its own kind: nobody chooses a subject that is somebody's who has a key.
+    // The prefix keeps a token's subject from colliding with the name of a key's owner.
     return { principal: `token:${sub}`, role };
   }
 }
@@ -123,7 +123,7 @@ async function fetchShort(url: string, options: RequestInit): Promise<Response> 
   return new Response(Buffer.concat(parts), { status: response.status });
 }
 
-/** The provider's keys, kept for as long as it cannot be reached. Nobody waits for it whose token names a key that is known. */
+/** The provider's keys, kept for as long as it cannot be reached. A token with a known key never waits for a fetch. */
 class ProviderKeys {
   readonly #provider: ReturnType<typeof createRemoteJWKSet>;
   readonly #now: () => number;

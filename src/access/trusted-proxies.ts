@@ -2,7 +2,7 @@ import { BlockList, isIP, isIPv4 } from "node:net";
 
 const FAMILY = { 4: "ipv4", 6: "ipv6" } as const;
 
-/** Stands for whoever connects by a socket in the file system, whose address is empty: a node's own front processes. */
+/** Stands for connections over a Unix socket, which have no address: the node's own front processes. */
 export const BY_FILE = "unix:";
 
 /** Proxies whose word counts for who is calling. Both edges of a node ask one of these. */
@@ -41,7 +41,7 @@ export class TrustedProxies {
     let caller = peer;
     while (this.has(caller)) {
       const before = way.pop();
-      // "unknown" and the like name nobody.
+      // "unknown" and the like are not addresses.
       if (before === undefined || isIP(withoutPort(before)) === 0) break;
       caller = before;
     }

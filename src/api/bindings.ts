@@ -18,7 +18,7 @@ export interface Bindings {
 /**
  * Listens at every address of a host name that this machine can listen at. A name may stand for addresses that it does not
  * have (localhost for ::1 where there is no IPv6), or that need more than themselves (a link-local one its link): those are
- * left out. An address at which another process has the port is not: whoever came by it would reach that process.
+ * left out. An address at which another process has the port is an error: clients using it would reach that process.
  *
  * @returns the port
  * @throws the system's own error, the first one where no address is left

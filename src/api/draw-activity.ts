@@ -4,13 +4,13 @@ import type { Backend } from "./port.js";
 import { answerOf } from "./wire/results.js";
 
 const PAGE = 1000;
-/** What one caller waits for; whoever asks again gets more. */
+/** Limits the work per call. The next call continues from there. */
 const PAGES_PER_READING = 20;
 const DRAWS: AuditFilter = { kinds: ["drawn"] };
 
 /**
- * How much was drawn lately, counted from the journal: only while somebody asks, and no record twice. It begins with the newest and
- * goes back for a day, while what is drawn meanwhile is added.
+ * Counts recent draws from the journal, on demand and reading each record once. It works back a day from the newest record, and
+ * adds new draws as they come.
  */
 export class DrawActivity {
   readonly #backend: Backend;

@@ -5,7 +5,7 @@ import type { Backend, Consistency } from "./port.js";
 import { invalidField, Problem } from "./wire/problem.js";
 import { answerOf } from "./wire/results.js";
 
-/** How often the node looks whether its journal has grown, while anybody waits for that: what came together is read together. */
+/** How often the journal is checked while a client waits. Events of one interval are read together. */
 const LOOK_EVERY_MS = 25;
 /** Each holds a connection, and on a busy cluster every one of them reads all that is drawn. */
 const FOLLOWERS_MAX = 250;
@@ -56,7 +56,7 @@ export class EventFeed {
     }
   }
 
-  /** Whoever follows goes on at another node. */
+  /** Ends all feeds. Their clients continue at another node. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -73,7 +73,7 @@ export class EventFeed {
     let { after } = query;
     let isMore = true;
     let appliedIndex = 0;
-    // Now and then, so that nobody waits for ever at a node that hears of nothing.
+    // Checked periodically, so that clients don't wait forever at a node that is cut off.
     let isDue = true;
     return async () => {
       const quietAt = performance.now() + quietMs;
@@ -95,7 +95,7 @@ export class EventFeed {
     if (answer.kind === "foreignCursor") throw invalidField("after", KNOWN_EXPECTED);
     const page = answerOf(answer, "events", query.prefix ?? "");
     const isToCome = query.after !== LATEST && Number.parseInt(query.after, 10) > page.appliedIndex;
-    // Of a node that has caught up nobody can know a later event: whoever waited for it would miss all before it.
+    // This node is up to date, so a later cursor can't be valid. Waiting for it would skip the events before it.
     if (isToCome && consistency === "linearizable") throw invalidField("after", KNOWN_EXPECTED);
     return page;
   }

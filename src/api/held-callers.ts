@@ -54,7 +54,7 @@ export function heldProblem(caller: HeldCaller, { named, preset, kind, isChange 
   return OF_CLUSTER.has(kind) ? clusterProblem(caller) : undefined;
 }
 
-/** Records of keys and members say who has which, as only administrators are told elsewhere. */
+/** Records of keys and members reveal who has which key, so they are for administrators only. */
 function clusterProblem({ principal, isAdministrator = false }: HeldCaller): Problem | undefined {
   if (isAdministrator) return undefined;
   const code = principal === ANONYMOUS ? "UNAUTHENTICATED" : "FORBIDDEN";

@@ -59,12 +59,12 @@ export async function namedNumber(
     throw others(found, "message_id", owner, `${what}: send message_id ${owner} if you mean that one`);
   }
   const { period, scopeKey } = found;
-  // So nobody else's number is meant, should it be drawn again before the command is applied.
+  // Pins this draw of the number, in case another caller draws it again before the command is applied.
   const named = { prefix, period, scopeKey, counter: found.counter, fullNumber: found.fullNumber, messageId: owner };
   return { ...named, reservation: "" };
 }
 
-/** Whoever has the number, and whoever had it before. */
+/** The number's current draw and the one before. */
 const DRAWS_MOST = 2;
 
 /** Of the last draws of the number, oldest first. */
@@ -98,7 +98,7 @@ function others({ fullNumber }: FoundNumber, field: string, expected: string, wh
   return new Problem("CONFLICT", message, { errors: [{ field, expected, message }] });
 }
 
-/** Whoever says whose number it is means no other's. */
+/** A site, partition or type in the request must match the number's. */
 function requirePlace(found: FoundNumber, given: NamingFields): void {
   const { site, partition, documentType } = found.draw;
   const places = { site, partition, document_type: documentType, period: found.period };
@@ -114,8 +114,7 @@ export function isEqual(one: string, other: string): boolean {
 }
 
 /**
- * A release that looks like the one by which the number came to whoever has it now may be its repetition, since the first answer was
- * lost: then the number is somebody else's.
+ * Whether this looks like a retry of the release that freed the number for its current holder, who must not lose it.
  */
 function isAskedAgain(lives: readonly FoundNumber[], asked: Provenance & { readonly reason: string }): boolean {
   const [before, now] = [lives.at(-2)?.changes.at(-1), lives.at(-1)];

@@ -55,7 +55,7 @@ export interface PlainCall<Name extends RpcName, Fields extends TProperties, Ans
   /** 200 if absent. */
   readonly status?: 201;
   readonly answer: Answer;
-  /** For whoever reads the documentation; without the fields of the path. */
+  /** For the OpenAPI document; without path parameters. */
   readonly example: {
     readonly fields?: Partial<Static<TObject<Fields>>>;
     readonly answer: Static<Answer>;

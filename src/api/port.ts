@@ -7,7 +7,7 @@ export type Consistency = "linearizable" | "local";
 export interface ProposeOptions {
   /** Milliseconds from now; at most REQUEST_DEADLINE_MS, which is also the default. */
   readonly deadlineMs?: number;
-  /** Nobody waits for the answer any more: a read ends soon after. */
+  /** Whether the caller has disconnected. A read then ends early. */
   readonly hasLeft?: (() => boolean) | undefined;
 }
 
@@ -68,9 +68,9 @@ export interface ClusterView {
   readonly timeAheadMs: number;
   /** What an operator should see to although the node may serve, in a sentence; "": nothing. */
   readonly warning: string;
-  /** Of sequences that nobody gives one; "": UTC, and nobody chose it. */
+  /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;
-  /** The last one that somebody made and found whole; undefined: nobody told of any. */
+  /** The last verified backup; undefined if none was reported. */
   readonly lastBackup: LastBackup | undefined;
 }
 
@@ -90,7 +90,7 @@ export interface Backend {
 /** The part of it that draws need. */
 export type DrawBackend = Pick<Backend, "propose" | "isLeader">;
 
-/** Something that whoever answers for a node may want to change before others rely on it. */
+/** A risk that the operator should fix before production. */
 export interface SafetyNote {
   readonly about: "draws" | "stock" | "administration" | "orders" | "demonstrations" | "callers" | "peers" | "backups";
   /** A sentence without its full stop. */
@@ -122,7 +122,7 @@ export type MembershipChange =
   /** A learner that has caught up becomes a voter. */
   | { readonly kind: "promote"; readonly id: number }
   | { readonly kind: "remove"; readonly id: number }
-  /** Leadership is handed over; undefined: to whoever is furthest. */
+  /** Leadership is handed over; undefined: to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly id: number | undefined };
 
 export interface ClusterMember {

@@ -2,11 +2,11 @@ import type { FastifyRequest } from "fastify";
 import type { Logger } from "pino";
 import type { Role } from "../access/roles.js";
 
-/** Of each role that is needed: whoever floods a node with refused draws hides no attempt at its keys. */
+/** Per required role, so that a flood of rejected draws can't hide an attempt to change keys. */
 const LINES_PER_WINDOW = 20;
 const WINDOW_MS = 60_000;
 
-/** A change that somebody was not allowed to make. */
+/** A change that a caller was not allowed to make. */
 export interface RefusedChange {
   /** What the call needs. */
   readonly role: Role;
@@ -18,7 +18,7 @@ export interface RefusedChange {
   readonly method: string;
   readonly url?: string | undefined;
   readonly code: string;
-  /** Why, as the caller was told. */
+  /** The reason that the caller got. */
   readonly detail: string;
 }
 

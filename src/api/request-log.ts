@@ -44,7 +44,7 @@ const FAULTS: ReadonlySet<string | number> = new Set([
   ...["UNKNOWN", "DEADLINE_EXCEEDED", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS"],
 ]);
 
-/** undefined: whoever called made the mistake, if there was one, and the span is no error. */
+/** undefined if the call succeeded or the caller was at fault: the span is then not an error. */
 function faultOf({ status, problem }: AnsweredCall): string | undefined {
   const isFault = typeof status === "number" ? status >= 500 : FAULTS.has(status);
   return isFault ? (problem ?? String(status)) : undefined;
@@ -82,7 +82,7 @@ export class RequestLog {
     return this.#tracing?.begin(name, traceparent);
   }
 
-  /** Whoever may not make a change has a line, unless the log shows no warnings. */
+  /** Logs an unauthorised change, if warnings are enabled. */
   refused({ method }: Pick<AnsweredCall, "method">, describe: () => LoggedCall, refused: RefusedCall): void {
     const { role, problem } = refused;
     const { code, message: detail, principal = refused.principal } = problem;

@@ -9,11 +9,11 @@ import { Problem } from "./wire/problem.js";
 import { answerOf } from "./wire/results.js";
 
 /**
- * Two sequences may write the same text. Whoever defines the second one is told.
+ * Rejects a definition that could produce the same text as another sequence.
  *
  * @param field what the edge calls the template
  * @param options those of the definition's own call
- * @param caller is told of the other sequence only what it may know
+ * @param caller learns about the other sequence only if it may read it
  * @throws Problem CONFLICT with a number that both would write
  */
 export async function requireOwnNumbers(
@@ -28,7 +28,7 @@ export async function requireOwnNumbers(
   const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", options);
   const current = answer.kind === "absent" ? undefined : answerOf(answer, "definition", prefix).definition;
   const next = changeDefinition(prefix, current, change, 0);
-  // What is wrong with the definition by itself is said by whoever applies it.
+  // Apply reports a definition that is invalid in itself.
   if ("kind" in next) return;
   const [message] = await sharedNumbers(backend, [next], caller);
   if (message === undefined) return;
@@ -36,7 +36,7 @@ export async function requireOwnNumbers(
 }
 
 /**
- * The same of many definitions, one after the other. Whoever asks has brought this node up to date.
+ * The same for many definitions, in order. The caller must have brought this node up to date.
  * @returns for each a sentence if another sequence could write its numbers
  */
 export async function sharedNumbers(

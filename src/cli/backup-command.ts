@@ -67,7 +67,7 @@ async function backUpFor(folder: string, everyMs: number, options: BackupOptions
   }
 }
 
-/** Each backup listens to signals while it is made. One that comes just as it ceases to would reach nobody. */
+/** Each backup handles signals while it runs. Without this, a signal arriving just as it finishes would be lost. */
 function exitOnSignal(): void {
   const end = (signal: NodeJS.Signals): void => {
     for (const one of stopSignals) process.off(one, end);
@@ -90,13 +90,13 @@ async function backup(path: string, options: BackupOptions): Promise<Readonly<Re
   }
 }
 
-/** Metrics of the nodes then say how old the last good backup is. It is good, too, where nobody hears of it. */
+/** Reports the backup, so that metrics show its age. The backup is valid even if this fails. */
 async function note({ index, bytes }: Readonly<Record<string, unknown>>, options: BackupOptions): Promise<void> {
   const call = { method: "POST", path: "/cluster/backups", body: { index, bytes }, repeatability: "read" } as const;
   await connect(options)
     .call(call)
     .catch((error: Error) => {
-      process.stderr.write(`folio: the backup is good, but the cluster was not told of it: ${error.message}\n`);
+      process.stderr.write(`folio: the backup is good, but could not be reported to the cluster: ${error.message}\n`);
     });
 }
 

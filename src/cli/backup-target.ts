@@ -19,7 +19,7 @@ export class BackupTarget {
   readonly #path: string;
   readonly #partial: string;
   readonly #replaces: boolean;
-  /** Whoever stops the command wants to find nothing of it. */
+  /** An interrupted backup must leave no partial file. */
   readonly #signalled = (signal: NodeJS.Signals): void => {
     rmSync(this.#partial, { force: true });
     this.#forgetSignals();
@@ -66,12 +66,12 @@ export class BackupTarget {
     this.#forgetSignals();
   }
 
-  /** A rename would replace what somebody made meanwhile. */
+  /** A rename would overwrite a file created in the meantime. */
   async #takeName(): Promise<void> {
     try {
       await link(this.#partial, this.#path).catch(async (error: NodeJS.ErrnoException) => {
         if (!NO_LINKS.includes(error.code)) throw error;
-        // The name is taken by an empty file, which nobody else has made, and that one is replaced.
+        // Claim the name with an exclusively created empty file, then replace that.
         await (await open(this.#path, "wx", 0o600)).close();
         await rename(this.#partial, this.#path);
       });
@@ -87,7 +87,7 @@ export class BackupTarget {
   }
 }
 
-/** A file has its name once it is whole and verified; whoever reads from a pipe has used it before that is known. */
+/** A file only gets its name once it is verified. A pipe's reader would use the data before that. */
 const NO_STDOUT =
   "- is not the name of a file, and a backup is not written to stdout: it is verified before it counts. " +
   "GET /api/v1/cluster/backup streams the same bytes; ./- is a file of that name";

@@ -1,5 +1,5 @@
-/** Whoever reads the output may have seen enough (`folio audit SG --all | head`): the process ends, and that is no failure. */
-export function endWhenNobodyReads(): void {
+/** Exits successfully when the reader closes the pipe, as in `folio audit SG --all | head`. */
+export function exitOnClosedOutput(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code !== "EPIPE") throw error;
     process.exit(0);

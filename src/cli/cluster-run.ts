@@ -116,7 +116,7 @@ class ClusterRun {
   readonly #stores: LocalStores | undefined;
   readonly #services: ServicePorts;
   readonly #control: ControlServer;
-  /** The nodes are not to wait, or to end, for whoever reads what this says. */
+  /** A slow or closed stdout must not block or stop the cluster. */
   readonly #output = new LineOutput(lineDescriptor(process.stdout), (dropped) =>
     this.#say(`(${dropped} messages were dropped.)`),
   );

@@ -1,6 +1,6 @@
 import type { ExitCode } from "./exit-code.js";
 
-/** A command that works on files could not do what it was asked for: a sentence for whoever asked. */
+/** A command that works on files failed. The message is for the user. */
 export class CommandFailure extends Error {
   override readonly name = "CommandFailure";
   constructor(

@@ -1,6 +1,6 @@
 import type { CommandWords } from "./command-words.js";
 
-/** Each shell gets a script that knows all words, so that no process starts when somebody presses Tab. */
+/** Each shell gets a script that knows all words, so that no process starts when the user presses Tab. */
 
 export const COMPLETION_SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 

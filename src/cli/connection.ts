@@ -63,7 +63,7 @@ export function namedNodes(options: Pick<ConnectionOptions, "server" | "ca">): N
   return { servers, ca: ca === undefined ? undefined : authorityIn(ca) };
 }
 
-/** @param presetMs how long calls may take where nobody says so */
+/** @param presetMs the timeout if the user sets none */
 export function connect(options: ConnectionOptions, presetMs: number = defaultRetryLimits.deadlineMs): FolioRestClient {
   const { servers, ca } = namedNodes(options);
   return new FolioRestClient({

@@ -67,7 +67,7 @@ function machine(): object {
   };
 }
 
-/** Nodes' variables alone: whatever else is in the environment is nobody's business. */
+/** Only Folio's variables: the rest of the environment may be private. */
 function configurationOf(env: NodeJS.ProcessEnv): Readonly<Record<string, string>> {
   const given = variableNames.flatMap((name) => {
     const value = env[name];

@@ -104,9 +104,7 @@ function ofMajority(cluster: unknown): readonly Finding[] {
   const away = list(cluster, "nodes").filter((node) => property(node, "reachable") !== true);
   const names = away.map((node) => `${property(node, "id")} (${property(node, "address")})`).join(", ");
   const remedy = `start the nodes that are down${names === "" ? "" : `: ${names}`}, and see that they reach each other`;
-  return [
-    { about: CLUSTER, problem: "no majority is in touch, and nobody gets a number", remedy, alert: "FolioNoLeader" },
-  ];
+  return [{ about: CLUSTER, problem: "no majority is in touch, and all draws fail", remedy, alert: "FolioNoLeader" }];
 }
 
 function readiness(look: NodeLook): readonly Finding[] {
@@ -230,7 +228,7 @@ function ofMetrics(look: NodeLook): readonly Finding[] {
     });
   }
   if ((largestOf(metrics, "log_lines_dropped_total") ?? 0) > 0) {
-    const remedy = "see that the disk of its log has space, and that whoever reads the log keeps up";
+    const remedy = "check that the disk of its log has space, and that the log's reader keeps up";
     findings.push({ about, problem: "lines are missing in its log", remedy, alert: "FolioLogLinesDropped" });
   }
   return findings;

@@ -25,7 +25,7 @@ async function timeZoneOf(client: Reader, prefix: string): Promise<string> {
   return String(property(config, "time_zone"));
 }
 
-/** The day of a document, which is the one on which its number was drawn if nobody said otherwise. */
+/** A document's date, which defaults to the day of the draw. */
 type DayOf = (record: object) => number | undefined;
 
 function dayReader(timeZone: string): DayOf {

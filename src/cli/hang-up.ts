@@ -4,7 +4,7 @@ import { exitCode } from "./exit-code.js";
 const writesToTerminal = isatty(1) || isatty(2);
 
 /**
- * The signals by which this process is asked to end. Windows has SIGBREAK, by Ctrl-Break, and tells nobody of SIGTERM. SIGHUP says that a terminal was closed. Under nohup it is to be
+ * The signals by which this process is asked to end. Windows has SIGBREAK, by Ctrl-Break, and never delivers SIGTERM. SIGHUP says that a terminal was closed. Under nohup it is to be
  * ignored, but Node forgets that as it starts; what is left of nohup is that no output goes to a terminal.
  */
 export const stopSignals: readonly NodeJS.Signals[] = [
@@ -14,7 +14,7 @@ export const stopSignals: readonly NodeJS.Signals[] = [
   ...(writesToTerminal ? (["SIGHUP"] as const) : []),
 ];
 
-/** Whoever stops a service, or types Ctrl-C, tells all of its processes. A front process answers until its node says so. */
+/** Ctrl-C and service managers signal the whole process group. A front process keeps serving until its node stops it. */
 export function outliveStops(): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => undefined);
 }
@@ -25,9 +25,9 @@ export function outliveTerminal(): void {
 }
 
 /**
- * Ends this process by a signal that it has listened to, so that whoever started it can tell.
+ * Ends this process by a signal that it has listened to, so that its parent sees the cause.
  *
- * @param own this process; Windows refuses to send most of the signals that it tells of
+ * @param own this process; Windows refuses to send most of the signals that it delivers
  */
 export function endBy(signal: NodeJS.Signals, own: Pick<NodeJS.Process, "pid" | "kill" | "exit"> = process): void {
   try {

@@ -14,7 +14,7 @@ export const SERIES: Listing = {
 
 export interface Done {
   readonly isWritten: boolean;
-  /** Of a dry run, what would be; undefined: nobody asked the cluster. */
+  /** In a dry run, what would be imported; undefined if the cluster wasn't asked. */
   readonly counts: Counts | undefined;
   /** Periods. */
   readonly closed: readonly string[];

@@ -13,7 +13,7 @@ export async function numbersIssuedTwice(options: ConnectionOptions): Promise<re
     return list(page, "series").map((series) => ({
       about: `sequence ${property(series, "prefix")}`,
       problem: list(series, "problems").join("; "),
-      remedy: "folio find NUMBER names both documents: give one of them another number, and tell whoever has it",
+      remedy: "folio find NUMBER names both documents: give one of them another number, and inform its recipient",
     }));
   } catch (error) {
     // A node of an earlier version does not know.

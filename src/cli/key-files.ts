@@ -13,7 +13,7 @@ interface Taker {
   readonly notice: (level: "info" | "warn", message: string) => void;
 }
 
-/** Files that API_KEYS_FILE and ADMIN_API_KEYS_FILE name: read again and again, since mounts swap links where nobody would notice. */
+/** Polls API_KEYS_FILE and ADMIN_API_KEYS_FILE, because mounts swap symlinks without triggering a file watcher. */
 export class KeyFiles {
   readonly #env: NodeJS.ProcessEnv;
   readonly #taker: Taker;

@@ -138,7 +138,7 @@ function listed(names: string | undefined): readonly string[] | undefined {
   return names === undefined ? undefined : plainList(names).filter((name) => name !== "");
 }
 
-/** Of doubtful fate it is not repeated: whoever asked for it looks at the list first. */
+/** Not retried after an unknown outcome: the user should check the list first. */
 function change(options: ConnectionOptions, call: Pick<RestCall, "method" | "path" | "body">): Promise<unknown> {
   return connect(options).call({ ...call, repeatability: "once" });
 }

@@ -5,7 +5,7 @@ import { CONTROL_FILE, foundingIn } from "../../cluster/founding.js";
 import { LaunchError } from "../../cluster/launch-error.js";
 import { localPorts } from "../../cluster/ports.js";
 
-/** Where `folio cluster` keeps its data unless told otherwise. */
+/** The default data folder of `folio cluster`. */
 export const CLUSTER_FOLDER = "./data/cluster";
 
 /** REST addresses of the cluster that runs on that folder, with whatever ports it was started; else those of a cluster without an offset. */

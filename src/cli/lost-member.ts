@@ -60,7 +60,7 @@ export async function requireLost(
     throw refused(`node ${nodeId} is no member; members are ${[...ids].sort((a, b) => a - b).join(", ")}`);
   }
   for (const member of known) await requireDown(member, calls);
-  // Whoever is behind may not have heard of a promotion yet.
+  // A node that is behind may not have heard of a promotion yet.
   return { member: known.find(({ kind }) => kind === "voter") ?? known[0], isAssigned };
 }
 
@@ -74,7 +74,7 @@ async function requireDown({ id, storeId, address }: Member, calls: PeerCalls): 
   throw refused(`node ${id} is up at ${address}, with the very store that the cluster knows: it is not lost`);
 }
 
-/** Of whoever answers and belongs to a cluster. */
+/** The configurations of the nodes that answer and belong to a cluster. */
 async function configurationsAt(addresses: readonly string[], calls: PeerCalls): Promise<readonly Configuration[]> {
   const found = await Promise.all(addresses.map((address) => describe(address, calls)));
   const reported = found.flatMap((answer) =>

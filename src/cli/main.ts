@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { readFileSync } from "node:fs";
 import { FRONT_MARK } from "../front/messages.js";
-import { endWhenNobodyReads } from "./closed-output.js";
+import { exitOnClosedOutput } from "./closed-output.js";
 import { exitCode } from "./exit-code.js";
 import { outliveStops, outliveTerminal } from "./hang-up.js";
 
@@ -9,7 +9,7 @@ import { outliveStops, outliveTerminal } from "./hang-up.js";
 const packagePath = new URL("../../../package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
 
-endWhenNobodyReads();
+exitOnClosedOutput();
 if (process.env[FRONT_MARK] === undefined) outliveTerminal();
 else outliveStops();
 const parameters = process.argv.slice(2);

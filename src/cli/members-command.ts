@@ -122,7 +122,7 @@ async function change(
   call: Pick<RestCall, "method" | "path" | "body">,
   presetMs?: number,
 ): Promise<void> {
-  // Nothing makes a change of doubtful fate safe to repeat unseen: whoever asked for it looks first.
+  // Not retried after an unknown outcome: the operator should check the members first.
   const body = await connect(options, presetMs).call({ ...call, repeatability: "once" });
   writeListing(options.output, body, MEMBERS, (members) => {
     writeLine(String(property(body, "message")));

@@ -61,7 +61,7 @@ export function writeSeries(report: ReturnType<typeof clusterReport>): void {
   ]);
 }
 
-/** Whoever copies the events has to know what is gone. */
+/** Programs that follow events need to know where to resume. */
 export function eventsNotice({ lastCursor }: Pick<RecoveryReport, "lastCursor">): string {
   if (lastCursor === undefined) return "";
   return `

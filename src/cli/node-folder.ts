@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { ConfigError, quoted } from "../config/config-values.js";
 import { ownNames } from "../data-directory/own-names.js";
 
-/** Only a shell replaces ~, $HOME and %APPDATA%, and leaves out a comment; what cannot be seen is nobody's wish. */
+/** Only a shell expands ~, $HOME and %APPDATA% or strips comments, and invisible characters are never intended. */
 const MEANT_OTHERWISE = /^~|\$\{?\w|%\w+%|\s#|^["'“‘]|["'”’]$|\p{C}/u;
 
 /**
@@ -42,7 +42,7 @@ function hasData(folder: string): boolean {
   try {
     return ownNames(readdirSync(folder)).length > 0;
   } catch {
-    // Missing, or not to be read: whoever opens it says so.
+    // Missing or unreadable: opening it reports that.
     return false;
   }
 }

@@ -8,7 +8,7 @@ export interface NodeLook {
   readonly health: unknown;
   /** GET /metrics, as Prometheus reads it; "" where there are none to be had. */
   readonly metrics: string;
-  /** What it answered instead of metrics: a status; undefined where it told them, or nothing at all. */
+  /** The status it returned instead of metrics; undefined if it sent them or didn't answer. */
   readonly metricsRefusal?: number | undefined;
   /** Why there is no `cluster`, in a sentence; "" where there is one. */
   readonly failure: string;

@@ -27,9 +27,9 @@ const GRACE_MS = 10_000;
 const CLOSE_DEADLINE_MS = 20_000;
 
 /**
- * What close-with-grace would take besides SIGTERM, SIGINT and SIGHUP. Those of a fault, such as
- * a read of a mapped table that the disk cannot give, must end the process where they are raised: for a listener in
- * JavaScript the failed instruction runs again, and so for ever. The others are nobody's way to stop a node.
+ * What close-with-grace would take besides SIGTERM, SIGINT and SIGHUP. Those of a fault, such as a read of a mapped
+ * table that the disk cannot give, must end the process where they are raised: for a listener in JavaScript the failed
+ * instruction runs again, and so for ever. The others aren't used to stop a node.
  */
 const LEFT_TO_THE_SYSTEM: closeWithGrace.Signals[] = [
   ...(["SIGBUS", "SIGSEGV", "SIGILL", "SIGFPE", "SIGTRAP", "SIGABRT"] as const),
@@ -79,10 +79,7 @@ function isListenFailure(failure: Error): boolean {
   return failure instanceof ListenFailure || (failure as NodeJS.ErrnoException).syscall === "listen";
 }
 
-/**
- * In the log; where that is silent or not taken by anybody, in a sentence on stderr: nobody must have to guess why a node
- * ended.
- */
+/** Logs why the node exited. If the log is silent or blocked, the reason goes to stderr. */
 function logEnd(failure: Error, logger: Logger, output: LineOutput): void {
   const { message } = failure;
   const { sentence, details } = endOf(failure);
@@ -99,14 +96,14 @@ function endOf(failure: Error): { readonly sentence: string; readonly details: o
   if (isListenFailure(failure) || failure instanceof FolderFailure || failure instanceof ConfigError) {
     return { sentence: `this node cannot start: ${message}`, details: {} };
   }
-  // What was found, where and the way out; whence it was noticed helps nobody.
+  // The message has the finding, the place and the remedy. A stack wouldn't help the operator.
   if (failure instanceof StorageFailure) {
     return { sentence: `this node ends: ${message}`, details: { code: failure.code } };
   }
   return { sentence: "this node can no longer be trusted and ends", details: { err: failure } };
 }
 
-/** What grpc-js would write to stderr comes as an error, too, to whoever asked; GRPC_VERBOSITY brings it back. */
+/** grpc-js writes to stderr what its callers get as errors anyway. GRPC_VERBOSITY turns that back on. */
 function quietenGrpc(): void {
   if (process.env["GRPC_VERBOSITY"] === undefined) setLogVerbosity(logVerbosity.NONE);
 }
@@ -120,7 +117,7 @@ async function runNode(version: string): Promise<void> {
   const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
   process.once("exit", () => output.flushSync());
   let logger = createLogger({ level, nodeId: config.nodeId }, output);
-  // Node itself would wait for whoever reads stderr.
+  // Node's default handler would block on a slow stderr.
   process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));
   // Never their values: one of them may be a key.
   for (const { given, meant } of misspeltVariables(env)) {

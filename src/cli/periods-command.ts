@@ -47,7 +47,7 @@ const CLOSINGS: Listing = {
 function closeCommand(): Command {
   const command = aboutPeriod("close")
     .description("allow only administrators to draw numbers for the period (administrators)")
-    .option("--hard", "for nobody, permanently");
+    .option("--hard", "close it permanently, for administrators too");
   return talksToServer(command, [
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026-11 --reason 'month-end closing'",
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026 --hard --reason 'audited'",

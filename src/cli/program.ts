@@ -45,7 +45,7 @@ export async function runProgram(program: Command, parameters: readonly string[]
   }
 }
 
-/** Names the code, the field where the sentence does not, and the request for whoever reads the node's logs. */
+/** Names the code, the field where the sentence does not, and the request id to search for in the node's logs. */
 function sentenceOf(error: FolioError): string {
   const field = error.field === "" || error.message.includes(error.field) ? "" : `${error.field}: `;
   const hint = error.code === "UNAUTHENTICATED" ? "; set FOLIO_API_KEY to your key" : "";

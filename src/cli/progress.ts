@@ -5,7 +5,7 @@ const MINUTE_S = 60;
 
 interface ProgressOptions {
   readonly title: string;
-  /** Of all that will come; absent: nobody knows yet. */
+  /** The expected total; absent if unknown. */
   readonly bytesTotal?: number;
   /** Where no bytes are counted but document numbers. */
   readonly numbersTotal?: number;
@@ -51,7 +51,7 @@ export class Progress {
     this.#rows += count;
   }
 
-  /** Where nobody knows how many bytes there are. @param share 0 to 1, as well as one can tell */
+  /** For when the total size is unknown. @param share an estimate from 0 to 1 */
   reached(share: number): void {
     this.#share = share;
   }

@@ -66,7 +66,7 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
   return runOn(await openToRecover({ dataDir, nodeId, notice }), async (stores) => {
     const keeper = await planKeeperIn(dataDir);
     const known = survey(stores, nodeId);
-    // Nobody confirms a loss for nothing.
+    // Check this first, so that the operator doesn't confirm a recovery that can't work.
     const { address: own } = requireMember(known);
     writeSurvey(known);
     if (keeper.interrupted !== undefined) writeInterrupted(keeper.interrupted, safetyDistance);
@@ -77,7 +77,7 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
   });
 }
 
-/** On stderr: it is for whoever decides, not for whoever reads the result. */
+/** Written to stderr: it is for the operator's decision, not part of the result. */
 function writeSurvey(known: Survey): void {
   const { nodeId, kind, configuration, term, logEnd, applied, newestTime } = known;
   const lines = [
@@ -104,7 +104,10 @@ function writeInterrupted(interrupted: RecoveryPlan, safetyDistance: number): vo
 
 async function confirm(): Promise<void> {
   if (!process.stdin.isTTY) {
-    throw new CommandFailure(exitCode.usage, "nothing was changed: confirm with --yes, since nobody can be asked here");
+    throw new CommandFailure(
+      exitCode.usage,
+      "nothing was changed: confirm with --yes, since there is no terminal to ask at",
+    );
   }
   if ((await ask('Go on alone with what this node knows? Type "yes": ')) === "yes") return;
   throw new CommandFailure(exitCode.usage, "nothing was changed: that was not a yes");

@@ -5,7 +5,7 @@ export const HIDDEN = "[hidden]";
 /** Shorter ones stand in any text by chance. */
 const SECRET_LENGTH_MIN = 4;
 
-/** What looks like a secret, whoever wrote it: Folio's own log holds none. */
+/** Patterns of secrets that other programs may have written. Folio's own log has none. */
 const SHAPES: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g, HIDDEN],
   [/\bfolio_[\w-]{20,}/g, HIDDEN],

@@ -37,7 +37,7 @@ export function refreshZonesCommand(): Command {
           method: "POST",
           path: `/config/${segment(String(property(definition, "prefix")))}`,
           body: { time_zone: property(definition, "time_zone"), client_id: options.clientId },
-          // Somebody else may be giving it another zone.
+          // Another operator may be giving it another zone.
           headers: { "if-match": `"${version}"` },
           repeatability: "once",
         });

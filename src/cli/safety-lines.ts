@@ -37,7 +37,7 @@ export function safetyText(lines: readonly SafetyLine[]): string {
     ? "No:"
     : lines.length === 0
       ? "Yes: every call needs a key of your own."
-      : "Nobody else can reach it. Before others do:";
+      : "Only this machine can reach it. Before others do:";
   const bullets = lines.map(({ nodes, problem, remedy }) => {
     const where = nodes === "" ? "" : `node ${nodes}: `;
     return `\n  - ${where}${problem}. To change that: ${remedy}.`;

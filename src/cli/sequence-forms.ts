@@ -50,7 +50,7 @@ async function earlierDefinitions(client: Reader, prefix: string): Promise<Defin
   for await (const record of auditRecords(client, prefix, { kind: "configured" })) {
     const version = Number(property(record, "version"));
     const before = last !== undefined && !deletedVersions.has(version - 1) ? last : undefined;
-    // What nobody configured had come to life by a draw, with the defaults.
+    // A version without a configure record was created by a draw, with the defaults.
     const isFounded = version === 1 || deletedVersions.has(version - 1);
     const base = before ?? (isFounded ? undefined : { ...defaultDefinition(prefix, 0), version: version - 1 });
     if (base !== undefined && before === undefined) definitions.push(base);

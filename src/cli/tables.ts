@@ -89,7 +89,7 @@ export function writeCells(values: readonly unknown[]): void {
   process.stdout.write(`${values.map(shown).join("  ").trimEnd()}\n`);
 }
 
-/** On a terminal that has colours, unless NO_COLOR says that nobody wants them. */
+/** Only on a colour terminal, and not with NO_COLOR. */
 function emphasized(text: string): string {
   const { isTTY } = process.stdout;
   return isTTY && !process.env["NO_COLOR"] && process.stdout.hasColors() ? styleText("bold", text) : text;

@@ -26,7 +26,7 @@ const TRIED: Readonly<Record<string, readonly [purpose: string, command: string]
   nodes: ["to see the nodes", "members"],
 };
 
-/** Says which command does what somebody had in mind, instead of one that is only spelt like it. */
+/** Says which command does what the user had in mind, instead of one that is only spelt like it. */
 export function withHint(message: string): string {
   const [, name = ""] = /^error: unknown command '(.*?)'/.exec(message) ?? [];
   if (!Object.hasOwn(TRIED, name)) return message;
@@ -34,7 +34,7 @@ export function withHint(message: string): string {
   return `error: there is no command '${name}'; ${purpose}: ${OWN_CALL} ${command}\n`;
 }
 
-/** Of all commands those that may be run by mistake; a new one is left out until somebody has thought of it. */
+/** Commands that are safe to run by mistake. New commands count as unsafe until they are added here. */
 const HARMLESS: ReadonlySet<string> = new Set([
   ...["next", "batch", "preview", "status", "find", "gaps", "validate", "audit", "events", "export", "checkpoints"],
   ...["verify", "reconcile", "config", "members", "periods", "node", "cluster", "backup", "list", "get", "set"],
@@ -46,7 +46,7 @@ const DANGEROUS_OPTIONS: ReadonlySet<string> = new Set([
 ]);
 const SUGGESTION = /\n\(Did you mean (?:one of )?(.*)\?\)/;
 
-/** Whoever mistypes a command may copy what is suggested instead: nothing is that changes what was, or ends something. */
+/** Users copy suggestions, so never suggest a destructive command for a typo. */
 export function withoutDanger(message: string): string {
   return message.replace(SUGGESTION, (_, names: string) => {
     const kept = names

@@ -24,7 +24,7 @@ export function verifyCommand(): Command {
   const command = new Command("verify")
     .description("check that an export is unchanged and every number accounted for; needs no running node")
     .argument("<file>", "what `folio export` wrote (NDJSON), or a backup; - for an export on standard input")
-    .option("--checkpoint <file>", "what `folio checkpoints` told and was kept elsewhere; may be repeated", added, [])
+    .option("--checkpoint <file>", "the saved output of `folio checkpoints`; may be repeated", added, [])
     .option("--part", "the export was made with --from or --period: it need not begin with the first record")
     .option("--key <public-key>", "only accept checkpoints signed with this key");
   return choosesOutput(command)
@@ -80,12 +80,9 @@ function writeVerdict(found: {
 }): void {
   const { what, unit, provenTo, last } = found;
   writeLine(`${what}, complete up to ${unit} ${last}; only a newer checkpoint can show whether more followed.`);
-  if (provenTo === undefined) writeLine("No checkpoint: had somebody written all of them anew, this would not show.");
+  if (provenTo === undefined) writeLine("No checkpoint: a rewrite of all records would go unnoticed.");
   else if (provenTo === last) writeLine("The checkpoint proves them.");
-  else
-    writeLine(
-      `The checkpoint proves those up to ${provenTo}. Had somebody written the later ones anew, this would not show.`,
-    );
+  else writeLine(`The checkpoint proves those up to ${provenTo}. A rewrite of the later ones would go unnoticed.`);
 }
 
 async function isBackup(path: string): Promise<boolean> {

@@ -26,7 +26,7 @@ export function namedNumber(
   return { reservationId: number, fullNumber, ...(counter === undefined ? {} : { counter }) };
 }
 
-/** What was done before is answered as if it had been done now, save where the call could concern somebody else's number. */
+/** A retry gets the original answer, so it is safe unless it could affect another caller's number. */
 export function settling(number: string | NumberName, options: CallOptions): Call {
   const isOwn = typeof number === "string" || number.messageId !== undefined;
   return { repeatability: isOwn ? "read" : "once", options };

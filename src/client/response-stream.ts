@@ -39,7 +39,7 @@ export class ResponseStream<Response extends object> {
     this.#call = call;
     this.#signal = signal;
     signal?.addEventListener("abort", this.#cancel);
-    // Also once nobody reads any more: an error without a listener would end the process.
+    // Stays after the reader has left: an error without a listener would end the process.
     call.on("error", () => {});
     this.#responses = call[Symbol.asyncIterator]();
     this.#failure = failure;

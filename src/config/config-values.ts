@@ -30,7 +30,7 @@ export function isPeerAddress(text: string): boolean {
 
 const hostName = /^[A-Za-z0-9._-]+$/;
 
-/** What was probably meant where an address of IPv6 has no brackets: nobody can tell its end from the port. */
+/** Suggests brackets for an IPv6 address, whose port is ambiguous without them. */
 function bracketed(text: string): string {
   const { host = "", port = "" } = /^(?<host>.+):(?<port>\d{1,5})$/.exec(text)?.groups ?? {};
   return isIPv6(host) ? `; an IPv6 address needs brackets: [${host}]:${port}` : "";

@@ -39,7 +39,7 @@ export function requireAlone(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt
   );
 }
 
-/** What a founder's configuration may mean well, and is told to whoever did not mean it. */
+/** Warnings about a founder's settings that are valid but may be a mistake. */
 export function founderDoubts(
   config: {
     readonly nodeId: number | "auto";

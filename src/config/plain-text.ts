@@ -1,8 +1,8 @@
 const QUOTED = /^(?:"([^"]*)"|'([^']*)'|“([^“”]*)”|‘([^‘’]*)’)$/;
 
 /**
- * What a value means that comes as somebody has typed it: Docker, systemd and others hand on the quotes, the blanks and
- * the carriage returns (of a file that was saved on Windows) that a shell would have taken away.
+ * Cleans up a value: Docker, systemd and others hand on the quotes, the blanks and the carriage returns (of a file that
+ * was saved on Windows) that a shell would have taken away.
  */
 export function plainText(written: string): string {
   const text = written.trim();

@@ -3,7 +3,7 @@ import { variableNames } from "./config.js";
 import { ConfigError, quoted } from "./config-values.js";
 import { plainText } from "./plain-text.js";
 
-/** What nobody may read who may read the other variables. By their names, so that none is forgotten. */
+/** Variables that hold secrets. Selected by name, so that new ones are covered too. */
 export const secretVariables: readonly string[] = variableNames.filter((name) => /(KEYS?|SECRET|PASSWORD)$/.test(name));
 
 const BYTES_MAX = 65_536;
@@ -44,7 +44,7 @@ function textIn(variable: string, path: string): string {
   }
   const lines = text.split("\n").map((line) => line.trim());
   const filled = lines.filter((line) => line !== "");
-  // Empty, it would leave a door open that somebody meant to close.
+  // An empty file would silently turn authentication off.
   if (filled.length === 0) throw new ConfigError(variable, `${variable} is ${quoted(path)}, which is empty.`);
   return filled.join(",");
 }

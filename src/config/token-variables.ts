@@ -25,7 +25,7 @@ export const tokenVariables = {
 
 const together = Type.Object(tokenVariables);
 
-/** undefined: nobody's tokens count. */
+/** undefined: no identity provider is configured. */
 export function tokenConfig(variables: Static<typeof together>): TokenSettings | undefined {
   const { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl, JWT_ROLES_CLAIM: rolesClaim } = variables;
   const needed = { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl };

@@ -25,7 +25,7 @@ export interface Cluster {
   readonly serves_orders: boolean;
   /** They have no page here: another service has them. */
   readonly users_elsewhere: boolean;
-  /** null: nobody told the cluster of any; absent: its version does not tell. */
+  /** null: no backup was reported; absent: the node is too old to say. */
   readonly last_backup?: { readonly time: string; readonly bytes: number } | null;
   readonly nodes: readonly Member[];
 }

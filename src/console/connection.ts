@@ -86,7 +86,7 @@ export class Connection {
     return (await this.#call("GET", path, options, READ_TIMEOUT_MS)).json() as Promise<Answer>;
   }
 
-  /** With the version that it has, for whoever changes it. */
+  /** Also returns the version, for a later If-Match. */
   async versioned<Answer>(path: string, options: CallOptions = {}): Promise<Answer & { readonly etag: string }> {
     const response = await this.#call("GET", path, options, READ_TIMEOUT_MS);
     return { ...((await response.json()) as Answer), etag: response.headers.get("etag") ?? "*" };

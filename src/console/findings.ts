@@ -4,7 +4,7 @@ import type { NodeLook } from "../cli/node-look.js";
 import { safetyLines } from "../cli/safety-lines.js";
 import type { Connection } from "./connection.js";
 
-/** What somebody should see to, as `folio doctor` finds it. */
+/** Problems that need attention, as `folio doctor` finds them. */
 export interface Findings {
   /** The worst first. */
   readonly findings: readonly Attention[];

@@ -8,7 +8,7 @@ export interface DrawnSoFar {
 
 const LINE = /^(\w+)\{([^}]*)\} (\S+)/;
 
-/** The Prometheus text format, as far as it is needed here: whoever draws is counted by sequence. */
+/** Parses just enough of the Prometheus text format to add up the draws of all sequences. */
 export function drawnSoFar(text: string): DrawnSoFar {
   const sums = { numbers: 0, calls: 0, seconds: 0 };
   for (const line of text.split("\n")) {

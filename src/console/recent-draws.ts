@@ -57,7 +57,7 @@ export function useRecentDraws(connection: Connection): RecentDraws {
 }
 
 function eventsAfter(after: string, connection: Connection, signal: AbortSignal): Promise<EventsAnswer> {
-  // Whoever asks for the latest only wants to know the place to follow from.
+  // The call with `latest` only fetches the cursor to start from, so it needn't wait.
   const wait = after === "latest" ? {} : { wait_seconds: WAIT_SECONDS };
   const query = { kind: "drawn", after, limit: PAGE, ...wait };
   return connection.get<EventsAnswer>("api/v1/events", { query, signal });

@@ -9,9 +9,9 @@ const POINTS = 120;
 export interface Point {
   /** Seconds since 1970. */
   readonly time: number;
-  /** null: no node told. */
+  /** null: no node reported metrics. */
   readonly numbersPerSecond: number | null;
-  /** What a call took on average; null: nobody drew. */
+  /** What a call took on average; null: there were no draws. */
   readonly latencyMs: number | null;
 }
 

@@ -13,7 +13,7 @@ export type ToNode =
   | { readonly kind: "open"; readonly id: number; readonly rpc: string; readonly request: unknown }
   /** Of a stream: the next response; none is read ahead. */
   | { readonly kind: "more"; readonly id: number }
-  /** Of a stream: nobody reads on. */
+  /** The caller has stopped reading a stream. */
   | { readonly kind: "leave"; readonly id: number }
   | { readonly kind: "stop" };
 

@@ -50,7 +50,7 @@ async function start(): Promise<{ readonly node: RunningNode; readonly rpcs: Own
   const node = await startNode({
     config: { ...config, nodeId },
     ...{ store, version, logger, opens, fatal: end },
-    // Nobody can reach it, so there is nobody to listen for.
+    // Without a peer port, no existing cluster could call, so don't wait for one.
     ...(opens.peers ? {} : { loneFounderMs: 0 }),
   });
   const signer = new CheckpointKey(config.dataDir);

@@ -46,7 +46,7 @@ export class CarriedCredentials implements CallerAccess {
 
   #seal({ kind, text }: Credentials): Authorisation & { readonly ok: true } {
     if (kind === "none") return { ok: true, principal: kind };
-    // A text of its own each time, or whoever sees two could tell what they differ by.
+    // A fresh nonce each time, or an observer of two sealed texts could work out their difference.
     this.#sealed += 1n;
     const counter = Buffer.alloc(COUNTER_BYTES);
     counter.writeBigUInt64BE(this.#sealed);

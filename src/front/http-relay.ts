@@ -10,7 +10,7 @@ const OF_ONE_CONNECTION: ReadonlySet<string> = new Set([
 ]);
 /** Only proxies that are trusted may say how they were called. */
 const OF_PROXIES: ReadonlySet<string> = new Set(["x-forwarded-host", "x-forwarded-proto", "x-forwarded-port"]);
-/** Nobody has read a request that ended so. */
+/** After these errors, the node certainly hasn't read the request. */
 const UNREACHED: ReadonlySet<string | undefined> = new Set(["ECONNREFUSED", "ENOENT"]);
 
 /**
@@ -48,7 +48,7 @@ function passBack(onward: ClientRequest, request: IncomingMessage, response: Ser
     answer.once("error", () => response.destroy());
   });
   onward.on("error", (error: NodeJS.ErrnoException) => {
-    // As if there were nobody between: where the node broke off, so does this.
+    // The relay is transparent: if the node broke the connection, so does this.
     if (response.headersSent || !UNREACHED.has(error.code)) response.destroy();
     else refuse(request, response);
   });

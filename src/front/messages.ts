@@ -24,7 +24,7 @@ export interface CarriedProblem {
   readonly code: ProblemCode;
   readonly message: string;
   readonly errors: readonly FieldError[];
-  /** Whom it was told to, as far as the node knows. */
+  /** The caller that got the answer, as far as the node knows. */
   readonly principal: string;
   readonly retryAfterMs: number | undefined;
 }
@@ -40,7 +40,7 @@ export interface InnerPorts {
 }
 
 export type ToNode =
-  /** It hears what it is told from now on. */
+  /** The front process is ready for messages. */
   | { readonly kind: "starts" }
   /** Callers may connect. */
   | { readonly kind: "listens" }

@@ -60,7 +60,7 @@ export class CheckpointKey implements CheckpointSigner {
     throw new OperatingFailure("NOT_EXECUTED", `This node cannot sign: its ${FILE} holds no Ed25519 key in PEM.`);
   }
 
-  /** It has its name once it is whole; whoever was first stays. */
+  /** The file gets its name only once it is complete. In a race, the first key wins. */
   async #make(path: string): Promise<void> {
     const { privateKey } = generateKeyPairSync("ed25519");
     const partial = `${path}.${systemRandomness.id()}.partial`;

@@ -34,7 +34,7 @@ export class Founding {
     this.#logger = options.logger;
   }
 
-  /** Resolves once the cluster has them, whoever brought them, or this was stopped. */
+  /** Resolves once the cluster has them, whichever node proposed them, or this was stopped. */
   async run(): Promise<void> {
     while (!this.#isOver) {
       const obstacle = await this.#bring();

@@ -27,7 +27,7 @@ interface FrontProcessesOptions extends FrontDesk {
   readonly count: number;
   /** Where the logger's lines go, for those of the front processes. */
   readonly writeLine: (line: string) => void;
-  /** Where they and the node meet: nobody but this user reaches the sockets there. */
+  /** The folder of the sockets between them and the node, accessible only to this user. */
   readonly folder: string;
 }
 
@@ -36,7 +36,7 @@ export function frontsFor({
   logger,
   ...options
 }: Pick<FrontProcessesOptions, "count" | "logger" | "writeLine">): ((desk: FrontDesk) => FrontProcesses) | undefined {
-  // A worker of somebody else's cluster has no workers of its own.
+  // A worker of the host program's node:cluster can't fork its own workers.
   if (cluster.isWorker) return undefined;
   try {
     const folder = mkdtempSync(join(tmpdir(), "folio-fronts-"));
@@ -174,13 +174,13 @@ export class FrontProcesses {
   }
 }
 
-/** Whoever stops a service, or types Ctrl-C, tells all of its processes, and one that has just begun does not know better. */
+/** Ctrl-C and service managers signal the whole process group, and a process that is just starting doesn't ignore that yet. */
 function earlyEnd({ code, signal }: Ending): Error {
   if (signal === "SIGINT" || signal === "SIGTERM") return new Interrupted();
   return new ListenFailure(`a front process ended before it listened (${signal ?? `code ${code}`})`);
 }
 
 function post(worker: Worker, message: ToFront): void {
-  // It may end at any moment, and its end is told.
+  // A worker can exit at any moment. Its exit event reports that, so send errors are ignored.
   if (worker.isConnected()) worker.send(message, () => undefined);
 }

@@ -32,7 +32,7 @@ export interface AdministeredNode {
 const DESCRIBE_MS = 3000;
 /** Between two looks for a node that does not listen yet. */
 const DESCRIBE_PAUSE_MS = 250;
-/** Of the caller's time: who is found later could not be let in any more, nor the caller be told why. */
+/** The share of the deadline spent looking for the new node. The rest is needed to add it, or to report why not. */
 const SEARCH_SHARE = 0.75;
 /** Callers may give a node that is added more time than other calls have: it may be starting just now. */
 const ADDING_MS_MAX = 120_000;
@@ -53,7 +53,7 @@ export class NodeAdministration implements Administration {
   constructor(options: {
     readonly node: AdministeredNode;
     readonly calls: PeerCalls;
-    /** For one change, whoever carries it out; callers may want it sooner. */
+    /** The time limit for one change, on any node. Callers can set a shorter one. */
     readonly deadlineMs: number;
   }) {
     this.#node = options.node;
@@ -114,7 +114,7 @@ export class NodeAdministration implements Administration {
     return found;
   }
 
-  /** Waits for it: whoever starts a node and adds it at once is faster than the node. */
+  /** Waits for the node, which an operator may add before it has finished starting. */
   async #whoListens(address: string, endsAt: number): Promise<Description | PeerCallFailure> {
     for (;;) {
       try {
@@ -135,7 +135,7 @@ export class NodeAdministration implements Administration {
   ): Promise<MembershipOutcome> {
     while (performance.now() < endsAt) {
       const answer = await this.#answerOf(promotion, endsAt);
-      // Whatever else came of it: the member was added, and that must not be told as a failure.
+      // Whatever else came of it: the member was added, and that must not be reported as a failure.
       if (answer.kind === "done") return doneAs(answer.reply);
       await pause(Math.min(PROMOTION_PAUSE_MS, Math.max(0, endsAt - performance.now())));
     }

@@ -4,7 +4,7 @@ import type { Drawn } from "../sequence/result.js";
 import { scopeKeyOf } from "../sequence/state/series-identity.js";
 import type { RangeMetrics } from "../telemetry/range-metrics.js";
 
-/** Whoever is not told again after so many other counters can bear it. */
+/** After this many counters the set is cleared, so a warning may repeat. */
 const REPORTED_MAX = 1000;
 
 /**

@@ -12,7 +12,7 @@ type Seeds = Pick<NodeConfig, "autoCreate" | "idempotencyRetentionHours" | "idem
 
 /**
  * The environment only seeds what apply reads; the first seed that is applied counts for ever.
- * @param isSeeded by now nothing of it counts, and a time zone that nobody knows keeps no node from starting
+ * @param isSeeded by now nothing of it counts, and an unknown time zone doesn't keep the node from starting
  * @throws ConfigError
  */
 export function seedOf(config: Seeds, isSeeded: boolean): SeedSettings {
@@ -43,7 +43,7 @@ function zoneOf(name: string): ExpandedZone {
  */
 export function tellZone(configured: string, cluster: { readonly timeZone: string }, logger: Logger): void {
   const { timeZone } = cluster;
-  const sentence = `sequences without a time zone of their own go by ${timeZone === "" ? "UTC, which nobody chose" : timeZone}`;
+  const sentence = `sequences without a time zone of their own go by ${timeZone === "" ? "UTC, the default" : timeZone}`;
   if (configured === "" || configured.toLowerCase() === timeZone.toLowerCase()) logger.info(sentence);
   else logger.warn(`${sentence}: TIME_ZONE is ${configured}, but counts only where a cluster is founded`);
 }

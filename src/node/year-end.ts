@@ -9,7 +9,7 @@ const DAY_MS = 86_400_000;
 /** A log line is to be read. */
 const NAMED_MAX = 20;
 
-/** Warns each day in the month before a year ends by a time zone that nobody chose, or before the last day of a range. */
+/** Warns each day in the month before a year ends in the default time zone, or before the last day of a range. */
 export async function watchYearEnd(
   backend: Pick<Backend, "query">,
   options: { readonly logger: Logger; readonly now: () => number; readonly signal: AbortSignal },
@@ -38,7 +38,7 @@ export async function warnOfYearEnd(
   };
   warn(
     doubtful,
-    "sequences end their year soon, at midnight in UTC, and nobody chose that: set their time_zone, to UTC if you mean it",
+    "sequences end their year soon, at midnight in UTC, which is only the default: set their time_zone, to UTC if you mean it",
   );
   warn(ending, "the valid_until of sequences is near or over: have their next ranges ready, or change it");
   return [...doubtful, ...ending];

@@ -10,7 +10,7 @@ const NAMED_MAX = 20;
 
 /**
  * Definitions carry the table of their time zone as it was known where they were configured. When governments change their
- * clocks, a newer Node.js knows it, and they do not: that is told, once for each start, since no process gets other tables.
+ * clocks, a newer Node.js knows it, and they do not: that is logged once per start, since no process gets other tables.
  * @param pause lets the node do whatever else is due: to expand a zone takes some 30 ms
  * @returns the sequences whose table is not this node's
  */

@@ -15,7 +15,7 @@ export interface ImportPlan {
   readonly misfits: readonly Misfit[];
   /** Documents whose numbers do not follow each other, which no draw would give them. */
   readonly scattered: readonly ScatteredDocument[];
-  /** Of rows without any number: a sum below the list, a remark, or a cell that somebody forgot. */
+  /** Of rows without any number: a sum below the list, a remark, or a forgotten cell. */
   readonly emptyLines: readonly Line[];
   /** Sites that may be one, but are written otherwise: each will have numbers of its own. */
   readonly similarScopes: readonly (readonly string[])[];

@@ -1,6 +1,6 @@
 import type { Line } from "./rows.js";
 
-/** A list that cannot be read as it is. The message is a sentence without the file's name: whoever named the file adds that. */
+/** A list that cannot be read as it is. The message is a sentence without the file's name: the caller adds that. */
 export class ListFault extends Error {
   override readonly name = "ListFault";
   readonly #what: string;

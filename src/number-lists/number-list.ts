@@ -141,7 +141,7 @@ interface Days {
   readonly fault?: string;
 }
 
-/** @throws ListFault where numbers need their dates, and they cannot be told */
+/** @throws ListFault where numbers need their dates, and they cannot be determined */
 function daysIn(lists: readonly ListSheet[], options: ListOptions & { readonly hasCounters: boolean }): Days {
   const { hasCounters, countersNeedDates, isChronological = false, dateOrder } = options;
   const isNeeded = hasCounters && countersNeedDates;

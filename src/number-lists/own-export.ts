@@ -1,4 +1,4 @@
-/** What Folio's own exports say of a row's numbers: reserved ones are told by their counters only, and a batch may have gaps. */
+/** What Folio's own exports say of a row's numbers: reserved ones appear with their counters only, and a batch may have gaps. */
 export interface OwnRow {
   readonly ranges: string;
   readonly prefix: string;
@@ -8,7 +8,7 @@ export interface OwnRow {
 }
 
 const NAMES = ["ranges", "period", "time", "kind", "first_full_number"] as const;
-/** Their numbers are told by the rows that handed them out. */
+/** Their numbers are listed by the rows that handed them out. */
 const ENDED = ["released", "voided"];
 
 /** @returns undefined for a list of another program */

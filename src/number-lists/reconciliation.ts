@@ -14,11 +14,11 @@ export interface Issue {
   readonly firstFullNumber: string;
   readonly lastFullNumber: string;
   readonly count: number;
-  /** "" where nobody told it. */
+  /** "" if none was given. */
   readonly documentRef: string;
   /** RFC 3339. */
   readonly time: string;
-  /** The document's, in days since 1970-01-01; undefined where nobody knows it. */
+  /** The document's, in days since 1970-01-01; undefined if unknown. */
   readonly day?: number | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface Finding {
   readonly documentRef: string;
   /** When it was handed out; "" for what never was. */
   readonly time: string;
-  /** Why the number cannot be one of the sequence, or was given up; "" where nobody knows. */
+  /** Why the number cannot be one of the sequence, or was given up; "" if unknown. */
   readonly reason: string;
 }
 
@@ -81,8 +81,8 @@ interface Absent {
 }
 
 /**
- * Holds a list against what was handed out. The list is kept; what was handed out is told one after the other, and only what
- * is absent in the list is kept of it.
+ * Compares a list with the issued numbers. The list stays in memory. Issued numbers are streamed in, and kept only if the
+ * list lacks them.
  */
 export class Reconciliation {
   readonly #forms: readonly Definition[];
@@ -148,7 +148,7 @@ export class Reconciliation {
     return documents === undefined ? agreeing >= differing : documents === "always";
   }
 
-  /** Before anything is told that was handed out; ascending in each series. */
+  /** Call this before adding any issued number, in ascending order per series. */
   end(ended: Ended): void {
     const series = `${ended.period}/${ended.scopeKey}`;
     const known = this.#ended.get(series);

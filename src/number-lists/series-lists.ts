@@ -9,7 +9,7 @@ export interface SeriesList {
   readonly numbers: readonly PlacedNumber[];
   /** Numbers that stand in several rows, for one document. */
   readonly twice: readonly Repeated[];
-  /** Numbers that stand there for several documents: it cannot be told whose they are. */
+  /** Numbers listed for several documents, so their document is ambiguous. */
   readonly disputed: readonly Repeated[];
   /** Between its first and its last number. */
   readonly missing: number;

@@ -31,7 +31,7 @@ const audited = Object.values(COMMANDS).filter(({ audit }) => audit !== undefine
 
 export const AUDIT_KINDS = audited.map(({ result }) => result) as readonly AuditKind[];
 export const AUDIT_FIELDS = Object.assign({}, ...audited.map(({ audit }) => audit?.fields)) as AllFields;
-/** Of the cluster itself, and of no sequence: shown to whoever asks for them. */
+/** Records about the cluster, not a sequence. They are only listed on request. */
 export const CLUSTER_KINDS = ["keyChanged", "memberChanged", "clockSetBack"] as const satisfies readonly AuditKind[];
 
 export function isOfCluster(kind: AuditKind): boolean {

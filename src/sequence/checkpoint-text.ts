@@ -1,4 +1,4 @@
-/** How far the chain of a sequence had come: whoever keeps it can tell later whether anything up to there was changed. */
+/** The head of a sequence's chain. With it, an auditor can later detect any change up to that record. */
 export interface Checkpoint {
   readonly clusterId: string;
   readonly prefix: string;

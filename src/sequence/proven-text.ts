@@ -24,9 +24,9 @@ export interface RecordPlace {
 }
 
 /**
- * A record of the audit trail as a line of JSON: what its sequence's chain hashes, and what an export holds. An old record is told
- * again whenever it is read, so what was written once stays as it is, letter by letter: a later field is left out where it is
- * empty, and whatever else changes asks for the level that the audit row names.
+ * A record of the audit trail as a line of JSON: what its sequence's chain hashes, and what an export holds. An old record is
+ * rendered again whenever it is read, so what was written once stays as it is, letter by letter: a later field is left out where
+ * it is empty, and whatever else changes asks for the level that the audit row names.
  */
 export function provenText(
   { messageId, kind, prefix, provenance, fields }: AuditEntry,

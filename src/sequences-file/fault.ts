@@ -1,4 +1,4 @@
-/** A file of sequences that cannot be used. The message is a sentence without the file's name: whoever named it adds that. */
+/** A file of sequences that cannot be used. The message is a sentence without the file's name: the caller adds that. */
 export class SequencesFileFault extends Error {
   override readonly name = "SequencesFileFault";
 

@@ -31,7 +31,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const timeAhead = gauge("cluster_time_ahead_seconds", "How far the cluster's time is ahead of this node's clock.");
   const backup = gauge(
     "backup_timestamp_seconds",
-    "When a backup was last made and found whole, since the epoch; 0 where nobody told the cluster of any.",
+    "When a backup was last made and found whole, since the epoch; 0 if none was reported.",
   );
   const match = perMember("raft_member_match_index", "Up to here the member's durable log equals the leader's.");
   const lag = perMember("raft_member_lag_entries", "Entries that the member is behind the leader's last one.");

@@ -5,7 +5,7 @@ export type DrawStatus = "success" | "replayed" | "refused" | "not_executed" | "
 
 export interface DrawOutcome {
   readonly prefix: string;
-  /** Somebody configured the sequence; undefined when the draw ended before that was known. */
+  /** The sequence was defined explicitly; undefined when the draw ended before that was known. */
   readonly explicit: boolean | undefined;
   readonly status: DrawStatus;
   /** Numbers handed out; counted for "success" and "replayed", else one request is counted. */
@@ -14,7 +14,7 @@ export interface DrawOutcome {
 }
 
 const STATUSES: readonly DrawStatus[] = ["success", "replayed", "refused", "not_executed", "outcome_unknown", "failed"];
-/** Anybody can make prefixes: only those that somebody configured get a label, and only so many. */
+/** Any caller can create prefixes, so only explicitly defined ones get a label, up to this many. */
 const LABELLED_PREFIXES_MAX = 100;
 const OTHER = "other";
 export const DURATION_BUCKETS_SECONDS: readonly number[] = [

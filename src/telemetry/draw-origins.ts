@@ -1,6 +1,6 @@
 import { Counter, type Registry } from "prom-client";
 
-/** Whoever calls may name as many as he likes: only the first get a label of their own. */
+/** Callers can send any number of names, so only the first ones get their own label. */
 const LABELLED_MAX = 100;
 const OTHER = "other";
 

@@ -32,7 +32,7 @@ export function lineDescriptor(
   const kind = isTTY ? undefined : kindOf(fd, stat);
   if (!isTTY && kind?.isFIFO() !== true) return { fd, isSlow: kind?.isFile() ?? true };
   try {
-    // Opened anew, it is nobody else's to change: a terminal waits after Ctrl-S, and who shares a pipe may make it wait.
+    // Reopened, so that no other process can make it blocking: a terminal blocks after Ctrl-S, and a shared pipe shares its mode.
     const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = constants;
     return { fd: openSync(`/proc/self/fd/${fd}`, O_WRONLY | O_NONBLOCK | O_NOCTTY), isSlow: false };
   } catch {
@@ -57,8 +57,8 @@ interface Chunk {
 }
 
 /**
- * Takes lines and never holds up who writes them, whatever the descriptor does: what it does not take waits, and what is
- * too much for that is dropped and counted. Once all that waited is written, `told` is called with how many were lost.
+ * Writes lines without ever blocking. Lines that the descriptor doesn't accept are queued, and the overflow is dropped.
+ * Once the queue is empty, `onDropped` gets the count.
  */
 export class LineOutput {
   readonly #to: LineDescriptor;
@@ -69,7 +69,7 @@ export class LineOutput {
   #chunk: Chunk | undefined;
   /** Another thread writes the chunk. */
   #isAside = false;
-  /** Somebody writes, or will: whoever adds a line need not. */
+  /** A write is in progress or scheduled, so a new line needn't start one. */
   #isBusy = false;
   #dropped = 0;
   #unreported = 0;

@@ -24,8 +24,5 @@ export function createLogger(options: LoggerOptions, destination?: DestinationSt
 export function logDropped(logger: Logger, dropped: number): void {
   logger
     .child({}, { level: "warn" })
-    .warn(
-      { dropped },
-      `${dropped} lines are missing here: whoever reads this log was too slow, or had no room for them`,
-    );
+    .warn({ dropped }, `${dropped} lines are missing here: the log's reader was too slow, or had no room for them`);
 }

@@ -7,7 +7,7 @@ import {
 } from "@opentelemetry/sdk-trace";
 
 /**
- * What OpenTelemetry's specification has everybody set by variables, and its libraries for Node leave to whoever starts them:
+ * Variables that OpenTelemetry specifies but its Node libraries leave to the application:
  * https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/
  */
 export interface OpenTelemetrySettings {

@@ -22,7 +22,7 @@ import type { CallSpan, FinishedSpan, Tracing } from "./tracing.js";
 /** W3C Trace Context, version 00. */
 const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/;
 
-/** For whoever takes what is left when a node stops. */
+/** How long a stopping node waits for the collector to accept the remaining data. */
 const LAST_WORDS_MS_MAX = 2000;
 
 export interface OpenTelemetryOptions {
@@ -64,7 +64,7 @@ export function startOpenTelemetry(options: OpenTelemetryOptions): Tracing | und
   });
 }
 
-/** Resolves once nobody listens there, and never where somebody does. */
+/** Resolves if nothing listens at the endpoint, otherwise never. */
 function isGone(endpoint: string): Promise<void> {
   const { protocol, hostname, port } = new URL(endpoint);
   return new Promise((resolve) => {

@@ -59,11 +59,11 @@ export class RequestMetrics {
     });
     this.#refused = new Counter({
       name: "requests_refused_total",
-      help: "Calls of both edges that were refused or failed, by the code that their caller was told.",
+      help: "REST and gRPC calls that were rejected or failed, by the code that the caller got.",
       labelNames: ["edge", "reason"],
       registers,
     });
-    // Whoever is to be told of the first one needs to see that there was none.
+    // Start at 0, or an alert on the increase would miss the first error.
     for (const edge of ["rest", "grpc"]) this.#refused.labels(edge, "INTERNAL_ERROR").inc(0);
   }
 

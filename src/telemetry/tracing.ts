@@ -9,7 +9,7 @@ export interface Tracing {
 }
 
 export interface CallSpan {
-  /** For whoever is called next; undefined: nobody keeps this trace. */
+  /** To pass on to the next node; undefined if this trace isn't sampled. */
   readonly traceparent: string | undefined;
   end(attributes: SpanAttributes, failure?: string): void;
 }

@@ -45,7 +45,7 @@ export class Authority {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
     const certificate = await X509CertificateGenerator.createSelfSigned({
       serialNumber: serial(),
-      // Its own, so that two clusters' authorities are told apart.
+      // Random, so that the authorities of two clusters have different names.
       name: `CN=Folio cluster ${randomBytes(4).toString("hex")}`,
       keys,
       signingAlgorithm: ALGORITHM,

@@ -17,7 +17,7 @@ export class CertificateWatch implements CertificateSource {
   readonly #listeners: ((certificates: Certificates, before: Certificates) => void)[] = [];
   readonly #timer: NodeJS.Timeout;
   #current: Certificates;
-  /** Told once, until it changes. */
+  /** Logged once, until it changes. */
   #fault = "";
 
   private constructor(options: WatchOptions, current: Certificates) {
@@ -71,7 +71,7 @@ export interface WatchOptions {
   readonly notice: (level: "info" | "warn", message: string) => void;
   /** How often the files are read; default one minute. */
   readonly rereadMs?: number;
-  /** Whose certificate alone may serve; "auto": its id is to be assigned; undefined: anybody's. */
+  /** The node that the certificate must name; "auto": a joiner without an id yet; undefined: any. */
   readonly nodeId?: number | "auto" | undefined;
 }
 

@@ -39,7 +39,7 @@ export async function readCertificates(folder: string): Promise<Certificates> {
     throw new CertificateFault(`${join(folder, FILES.key)} is not the key of the certificate in ${FILES.cert}`);
   }
   try {
-    // Whoever serves with them does the same: what fails there would end the process.
+    // The server does this too, and a failure there would end the process.
     createSecureContext({ cert, key, ca });
   } catch (error) {
     const { reason = "OpenSSL refuses them" } = error as { readonly reason?: string };

@@ -56,7 +56,7 @@ async function authorityIn(
   }
   if (cert === undefined || key === undefined) {
     const [there, missing] = cert === undefined ? [keyPath, certPath] : [certPath, keyPath];
-    throw new CertificateFault(`${there} is there, but ${missing} is not: without both nobody can be certified`);
+    throw new CertificateFault(`${there} is there, but ${missing} is not: without both no node can be certified`);
   }
   // It may have been copied here, and be another user's.
   await chmod(keyPath, KEY_MODE).catch(() => undefined);

@@ -22,13 +22,13 @@ function isJoiners(certificate: Names): boolean {
   return namesOf(certificate).includes(`DNS:${JOINER_NAME}`);
 }
 
-/** Whether whoever shows it may speak as this node; "auto": as one whose id the cluster has yet to assign. */
+/** Whether its holder may speak as this node; "auto": as one whose id the cluster has yet to assign. */
 export function isNodes(certificate: Names, id: number | "auto"): boolean {
   if (id === "auto" || (id >= FIRST_JOINER_ID && isJoiners(certificate))) return isJoiners(certificate);
   return namesOf(certificate).includes(`DNS:${nodeName(id)}`);
 }
 
-/** Whose it is, as the rest of a sentence; undefined: no node's, but a caller's, or anybody's. */
+/** Whose it is, as the rest of a sentence; undefined: it isn't a node's. */
 export function holderOf(certificate: Names): string | undefined {
   if (isJoiners(certificate)) return "that of nodes with NODE_ID=auto";
   const ids = namesOf(certificate).flatMap((name) => NODE.exec(name)?.groups?.["id"] ?? []);

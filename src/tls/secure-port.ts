@@ -3,7 +3,7 @@ import { createServer, type SecureVersion, type Server, type TLSSocket, type Tls
 import type { CertificateSource } from "./certificate-watch.js";
 import type { Certificates } from "./certificates.js";
 
-/** Whoever has not shaken hands by then is nobody that could wait. */
+/** Connections that haven't finished the handshake by then are dropped. */
 const HANDSHAKE_MS = 10_000;
 /** The first byte of a TLS record that begins a handshake (RFC 8446 §5.1). No HTTP method begins with it. */
 const HANDSHAKE = 0x16;
@@ -13,11 +13,11 @@ export interface SecurePortOptions {
   /** What is spoken within (ALPN): h2 or http/1.1. */
   readonly protocol: "h2" | "http/1.1";
   readonly minVersion: SecureVersion;
-  /** Whether a secure connection may stay; undefined: nobody is asked for a certificate. */
+  /** Whether a secure connection may stay; undefined: no client certificate is requested. */
   readonly admits?: (socket: TLSSocket) => boolean;
   /** Connections without TLS are taken, too: as long as a cluster or its callers change over. */
   readonly isPlainTaken: boolean;
-  /** What is said to whoever speaks without TLS and may not; default: nothing. */
+  /** Sent to a client that connects without the required TLS; default: nothing. */
   readonly plainAnswer?: string;
   readonly handshakeMs?: number;
 }
@@ -60,7 +60,7 @@ export class SecurePort {
     return { cert, key, minVersion, ...(admits === undefined ? {} : { ca }) };
   }
 
-  /** @param socket has just connected, and nobody has read from it */
+  /** @param socket has just connected, and nothing has been read from it */
   take(socket: Socket): void {
     if (this.#isClosed) {
       socket.destroy();
@@ -85,7 +85,7 @@ export class SecurePort {
         socket.off("error", fail);
         this.#waiting.delete(origin);
         this.#handOn(socket);
-        // Whoever reads from it listens by now.
+        // By the next tick, the server has attached its listeners.
         process.nextTick(() => socket.resume());
       } else {
         socket.end(this.#options.plainAnswer ?? "");
@@ -93,7 +93,7 @@ export class SecurePort {
     });
   }
 
-  /** Those that are not secure yet are let go, and so is whoever still comes: nobody else knows them. */
+  /** Drops connections still in their handshake, and any new ones: the server doesn't know them yet. */
   close(): void {
     this.#isClosed = true;
     for (const socket of this.#waiting.values()) socket.destroy();

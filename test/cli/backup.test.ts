@@ -64,7 +64,7 @@ t.test("the cluster hears of a good backup; it is as good where nobody hears", a
   backend.result = async () => ({ kind: "refused", code: "CONFLICT", field: "", detail: "not now" });
   const unheard = await folio(["backup", file, "--force"], env);
   t.equal(unheard.code, 0);
-  t.match(unheard.stderr, "the backup is good, but the cluster was not told of it: not now");
+  t.match(unheard.stderr, "the backup is good, but could not be reported to the cluster: not now");
 
   administration.chunks = () => createReadStream(original, { end: 200 });
   t.not((await folio(["backup", file, "--force"], env)).code, 0);

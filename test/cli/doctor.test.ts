@@ -123,7 +123,7 @@ t.test("whether a cluster is safe is said in a line for each thing that is open"
   t.equal(text([], []), "Is this cluster safe? Yes: every call needs a key of your own.");
   t.match(
     text([open], [open]),
-    /Nobody else can reach it\. Before others do:\n {2}- anyone can draw\. .*set API_KEYS\.$/,
+    /Only this machine can reach it\. Before others do:\n {2}- anyone can draw\. .*set API_KEYS\.$/,
   );
   t.match(text([open], [open, peers]), /safe\? No:\n {2}- anyone can draw.*\n {2}- node 2: the peer port is plain/);
   t.equal(safetyLines([look(well)]), undefined, "nodes of earlier versions do not tell");

@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { endWhenNobodyReads } from "../../src/cli/closed-output.js";
+import { exitOnClosedOutput } from "../../src/cli/closed-output.js";
 import { commitName } from "./commit.js";
 import { MUTANTS } from "./mutants/catalogue.js";
 import { type RunModule, withMutant } from "./mutants/mirror.js";
@@ -17,7 +17,7 @@ const COMMIT = commitName();
 /** What is told of a run. */
 type Told = Omit<RunOutcome, "trace">;
 
-endWhenNobodyReads();
+exitOnClosedOutput();
 await simulateCommand(async (options) => {
   process.exitCode = await simulate(options);
 }).parseAsync();

@@ -77,7 +77,7 @@ export const TRANSFER_LEADERSHIP = plainCall({
   ...shared,
   name: "transferLeadership",
   route: "POST /cluster/leader",
-  summary: "Hand leadership over, to the given voter or to whoever is furthest",
+  summary: "Hand leadership over, to the given voter or to the one with the most complete log",
   fields: { id: Type.Optional(nodeIdField) },
   example: { ...example, fields: { id: 2 } },
   carryOut: ({ id }, asked) => change({ kind: "transfer", id }, asked),

@@ -33,7 +33,7 @@ export const GET_STATUS = plainCall({
     released: Type.Integer(),
     reserved: Type.Integer(),
     remaining: Type.Union([Type.Integer(), Type.Null()], {
-      description: "How many numbers are left up to the maximum; null where it has none that anybody will see",
+      description: "How many numbers are left up to the maximum; null if the maximum is out of reach",
     }),
     is_active: Type.Boolean(),
     last_generated: nullable(instant),

@@ -7,7 +7,7 @@ import { answerOf } from "../wire/results.js";
 const closing = Type.Object({
   first_day: Type.String(),
   last_day: Type.String(),
-  mode: Type.String({ description: "soft: only administrators can draw numbers; hard: nobody can" }),
+  mode: Type.String({ description: "soft: only administrators can draw numbers; hard: no caller can" }),
 });
 
 export const LIST_CLOSINGS = plainCall({

@@ -17,7 +17,7 @@ import { answerOf, resultOf } from "../wire/results.js";
 
 /** Who has an API key, and what it may do. Like all that concerns the cluster itself, it is for REST only. */
 
-/** Enough that nobody guesses one, so that a plain digest hides it. */
+/** Too long to guess, so an unsalted digest is enough to hide it. */
 const KEY_BYTES = 24;
 const DAY_SECONDS = 86_400;
 const OVERLAP_MAX = 90 * DAY_SECONDS;

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 import { settlingCommand } from "../settling-command.js";
 import { reasonField } from "../wire/request-fields.js";
 
-/** Numbers that nobody uses go back. */
+/** Gives unused numbers back. */
 export const RELEASE = settlingCommand({
   rpc: "release",
   state: "released",

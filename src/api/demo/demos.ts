@@ -63,7 +63,7 @@ export async function gapsDemo(numbers: DemoNumbers): Promise<DemoReport> {
     return number;
   };
   for (let count = 0; count < 5; count++) await draw(FIRST);
-  steps.push("2. One more is written and then suppressed: nobody will ever see it.");
+  steps.push("2. One more is written and then suppressed: it is never sent.");
   const abandoned = await draw(ABANDONED);
   await numbers.release(abandoned, "suppressed-bill");
   steps.push(`3. ${abandoned} is released, with the reason.`, "4. Three more invoices are written.");

@@ -8,7 +8,7 @@ const CALLERS = 16;
 const BEFORE_MS = 1000;
 const AFTER_MS = 2000;
 const LOOK_EVERY_MS = 5;
-/** Elections take less than a second; whoever waited that long should be told. */
+/** Elections take less than a second, so after this long the demonstration reports a failure. */
 const GIVE_UP_MS = 15_000;
 
 export interface Failover {
@@ -54,7 +54,7 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
   const verdict = judge(drawn);
   const success = next !== undefined && failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
   steps.push(`${countOf(drawn.length, "number")} were drawn meanwhile, ${verdictText(verdict)}.`);
-  steps.push(`Nobody waited longer than ${Math.round(longestMs)} ms.`);
+  steps.push(`No caller waited longer than ${Math.round(longestMs)} ms.`);
   if (failures.length > 0) steps.push(`ERROR: ${countOf(failures.length, "call")} failed: ${failures[0]}`);
   const summary = success
     ? `The leader died, and numbers went on after ${Math.round(longestMs)} ms: ${drawn.length} drawn, none twice, none missing.`

@@ -63,8 +63,8 @@ export function requireAdmitted(authorisation: Authorisation): Authorisation & {
 type Audience<Request> = Pick<Rpc<Request, unknown>, "access" | "isForHeld" | "sequencesIn">;
 
 /**
- * An RPC whose messages do not say which sequence they are about is closed to whoever is held to some.
- * @throws Problem FORBIDDEN or UNAUTHENTICATED to whoever asks for what is none of its business
+ * Restricted keys can't call an RPC whose messages don't name a sequence.
+ * @throws Problem FORBIDDEN or UNAUTHENTICATED if the request is outside the caller's permissions
  */
 export function requireOwn<Request>(caller: Omit<Caller, "requestId">, request: Request, rpc: Audience<Request>): void {
   if (rpc.isForHeld === true) return;
@@ -74,7 +74,7 @@ export function requireOwn<Request>(caller: Omit<Caller, "requestId">, request: 
   if (problem !== undefined) throw problem;
 }
 
-/** What a token says of the caller; undefined: there is none, or nobody's count here. */
+/** What a token says of the caller; undefined: there is none, or this node accepts no tokens. */
 export function bearerOf(call: Call, { access: { tokens } }: Gate): Promise<Bearer> | undefined {
   const token = tokens === undefined ? undefined : tokenIn(textOf(call.metadata, "authorization"));
   return token === undefined ? undefined : tokens?.bearer(token);

@@ -25,7 +25,7 @@ import { answered, type CallRecord, fail, problemFor, type UnaryEdge, wellFormed
 const NAME = "StreamNext";
 const ROLE = "drawer";
 const DRAWS_PER_MESSAGE_MAX = 1000;
-/** With so many under way no more is read: whoever sends faster than numbers are drawn waits in its own socket. */
+/** Backpressure: with this many draws in flight, the stream stops reading. */
 const UNDER_WAY_MAX = 4096;
 /** A caller that takes nothing for that long holds its place no longer. */
 const STALLED_MS = 60_000;
@@ -42,7 +42,7 @@ export function drawStream(
   const open = (call: Call, bearer?: Bearer): void => {
     try {
       const authorisation = authorisationOf(call, edge, rpc.access, bearer);
-      // Each draw spends its caller's budget; whoever is not let in spends it here.
+      // Normally each draw counts against the rate limit. A rejected stream has none, so it counts here.
       if (!authorisation.ok) admitAs(authorisation, call, edge);
       new DrawStream(call, rpc, { edge, bearer, authorisation }).read();
     } catch (error) {
@@ -80,7 +80,7 @@ class DrawStream {
   readonly #nodeEnds = () => this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down: use another one."));
   readonly #callersLeave = () => this.#stop();
   #stalls: NodeJS.Timeout | undefined;
-  /** Nothing more is read; `problem`: what the caller is told of it. */
+  /** Set once the stream stops reading; `problem` is the error for the caller. */
   #end: { readonly problem: Problem | undefined } | undefined;
 
   constructor(call: Call, rpc: DrawStreamRpc, { edge, bearer, authorisation }: Known) {

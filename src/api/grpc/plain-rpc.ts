@@ -19,7 +19,7 @@ export function plainRpcs(port: CallPort): { readonly [Name in PlainRpcName]: Rp
 function plainRpc(rpc: RpcName, call: DescribedCall, port: CallPort): Rpc<object, unknown> {
   const { access, fields, answer, isForHeld } = call;
   const empty = Object(SequentialIDServiceService[rpc].responseDeserialize(Buffer.alloc(0)));
-  // Whoever asked by message knows the prefix, which REST has in the path.
+  // gRPC responses may omit the prefix, which the caller sent itself.
   const answerFields = Object.keys(Object(answer).properties).filter((name) => name !== "prefix" || "prefix" in empty);
   requireMessages(rpc, { request: Object.keys(fields), response: answerFields });
   const read = requestReader(Type.Object(fields, closed));

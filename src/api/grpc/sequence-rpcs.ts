@@ -12,7 +12,7 @@ import { plainRpcs } from "./plain-rpc.js";
 import { healthResponseOf, statusQueryOf, statusResponseOf } from "./readings.js";
 import { watchRpc } from "./watch.js";
 
-/** An RPC of the .proto file that nobody answers does not compile. */
+/** An RPC of the .proto file without a handler does not compile. */
 export type SequenceRpcs = { readonly [Name in RpcName]: RpcNamed<Name> } & {
   readonly [Name in StreamingRpcName]: StreamingRpcNamed<Name>;
 } & { readonly streamNext: DrawStreamRpc };

@@ -19,7 +19,7 @@ export const serverOptions: ServerOptions = {
   "grpc.max_connection_age_ms": 60 * MINUTE_MS,
   "grpc.max_connection_age_grace_ms": MINUTE_MS,
   "grpc.max_connection_idle_ms": 15 * MINUTE_MS,
-  // Bookkeeping per call that nobody reads.
+  // Per-call statistics that Folio doesn't use.
   "grpc.enable_channelz": 0,
 };
 

@@ -3,7 +3,7 @@ import { HealthImplementation } from "grpc-health-check";
 
 /** The server as a whole and its services. */
 const NAMES = ["", "sequentialid.SequentialIDService", "sequential_id.SequentialIDService"];
-/** The standard asks for pushed changes; a Backend is asked for its state, as long as somebody watches. */
+/** The health protocol pushes changes, so the backend is polled while a client watches. */
 const POLL_INTERVAL_MS = 100;
 
 type Watcher = ServerWritableStream<unknown, unknown>;
@@ -53,7 +53,7 @@ export class ServingStatus {
     this.#timer = undefined;
   }
 
-  /** NOT_SERVING from here on. Watchers are told and let go, since they would keep the server from draining. */
+  /** NOT_SERVING from here on. Watchers are notified and disconnected, since they would keep the server from draining. */
   stop(): void {
     this.#sleep();
     this.#stopped = true;

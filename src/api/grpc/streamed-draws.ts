@@ -7,7 +7,7 @@ import { failureOf } from "./error-status.js";
 /** What a client takes by default is 4 MiB: so many failures with long sentences fit. */
 const ANSWERS_PER_MESSAGE_MAX = 1000;
 
-/** What the draws of a stream need of whoever holds it, and keeps a `Begun` of each. */
+/** What streamed draws need from the stream's owner, which keeps a `Begun` for each. */
 export interface DrawStreamPort<Begun> {
   readonly draw: RpcNamed<"getNext">["run"];
   /** @param requestId as its caller named it, which may be no good name */
@@ -15,7 +15,7 @@ export interface DrawStreamPort<Begun> {
   /** @throws Problem where this draw is not let in, or comes too late */
   readonly contextOf: (draw: Begun, timeoutMs: number) => CallContext;
   readonly drawn: (draw: Begun) => void;
-  /** @returns what the caller is told */
+  /** @returns the error for the caller */
   readonly failed: (draw: Begun, error: unknown) => Problem;
   readonly send: (answers: StreamedAnswer[]) => void;
 }

@@ -28,7 +28,7 @@ export interface UnaryEdge extends Gate {
   readonly crash: (violation: InvariantViolation) => void;
 }
 
-const NOBODY: Omit<Caller, "requestId"> = { principal: "" };
+const NO_CALLER: Omit<Caller, "requestId"> = { principal: "" };
 
 type AnyCall =
   | ServerUnaryCall<unknown, unknown>
@@ -55,7 +55,7 @@ export function unary<Request, Response>(
     let requestId = "";
     try {
       requestId = nameCall(call, edge.requestIds);
-      const known = rpc.access === "open" ? NOBODY : admit(call, edge, rpc.access, bearer);
+      const known = rpc.access === "open" ? NO_CALLER : admit(call, edge, rpc.access, bearer);
       const { principal, earlierPrincipals, isAdministrator = false, keyId, isHeld, readsOnly } = known;
       const traceparent = record.span?.traceparent;
       const held = { isHeld, readsOnly };
@@ -139,7 +139,7 @@ export function fail(answer: (status: StatusObject) => void, error: unknown, fai
   if (error instanceof InvariantViolation) failed.edge.crash(error);
 }
 
-/** What the caller is to be told; the log hears what it has to know. */
+/** Turns an error into the caller's problem, and logs it if needed. */
 export function problemFor(error: unknown, { edge, rpc, requestId, call }: CallRecord): Problem {
   const problem = problemOf(error);
   const context = { rpc, request_id: requestId, caller: addressOf(call, edge.proxies), code: problem.code };

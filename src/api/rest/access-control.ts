@@ -42,7 +42,7 @@ export async function controlAccess(
   // After the limiter's own onRoute hook, whose handler therefore runs first.
   app.addHook("onRoute", (route) => {
     const needed = route.config?.access;
-    // A route that is forgotten here would be open to everybody.
+    // A route without an access rule would be open to any caller.
     if (needed === undefined) throw new Error(`${route.method} ${route.url} does not say who may call it`);
     const guard = enforce(access, needed);
     const before = [route.preValidation ?? []].flat();
@@ -95,7 +95,7 @@ function refuseHeld(request: FastifyRequest, _reply: FastifyReply, done: (error?
   done(problemOfHeld(request, request));
 }
 
-/** A route that does not say which sequences it is about is closed to whoever is held to some. */
+/** Restricted keys can't call a route that doesn't declare which sequences it concerns. */
 function problemOfHeld(
   { query, params, body, routeOptions: { config } }: FastifyRequest,
   caller: Parameters<typeof heldProblem>[0],

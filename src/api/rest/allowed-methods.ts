@@ -6,7 +6,7 @@ import { type Calls, rightCall } from "./right-call.js";
 
 /** Files of the documentation's pages: their plugin registers them by rules of its own. */
 const PAGES = "/swagger";
-/** Long enough for a wrong prefix to be told what is wrong with it. */
+/** Long enough that an overlong prefix reaches validation and gets a clear error. */
 export const PARAMETER_LENGTH_MAX = 2000;
 const SHOWN_PATH_LENGTH_MAX = 200;
 

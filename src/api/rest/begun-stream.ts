@@ -1,6 +1,6 @@
 /**
- * The same chunks, the first of which is there already: what cannot be begun is still answered as a problem. Whoever
- * reads no further lets go of them.
+ * Reads the first chunk in advance, so that an early failure can still be sent as a problem. The source is released
+ * when the reader stops.
  * @returns undefined: there are none
  */
 export async function begun<Chunk>(

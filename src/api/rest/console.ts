@@ -37,7 +37,7 @@ export const consolePages: FastifyPluginAsync<{ readonly backend: Backend; reado
   }
 };
 
-/** The page may go on to the other members when this node is gone, and call nobody else. */
+/** The page may fail over to the other members, but call no other host. */
 function policyFor(backend: Backend, scheme: Scheme): string {
   const policy = {
     "default-src": "'none'",

@@ -17,7 +17,7 @@ export async function* eventStream(pages: AsyncIterable<string>): AsyncGenerator
   try {
     yield* pages;
   } catch {
-    // Whoever reads the pages has told the log.
+    // The source of the pages has already logged the error.
   }
 }
 
@@ -44,8 +44,8 @@ export function accepts(accept: string | undefined, type: string): boolean {
 }
 
 /**
- * Browsers give an EventSource up for good at any status but 200, so their pages are told when to come again.
- * @returns all that they are sent; undefined: no such page asks, and the status tells enough
+ * Browsers give up an EventSource at any status but 200, so they get an empty stream with a retry time instead.
+ * @returns that stream's body; undefined if the client isn't a browser's EventSource
  */
 export function comeAgain(headers: IncomingHttpHeaders, seconds: number): string | undefined {
   const isOfPage = SENT_FOR_PAGES.some((name) => headers[name] !== undefined);

@@ -2,8 +2,8 @@ import { TRIED_PARAMETERS } from "../wire/examples.js";
 import { FIELD_PURPOSES, OWN_PURPOSES } from "../wire/field-purposes.js";
 
 /**
- * The schemas of requests say what a field may hold, since that is what an error quotes. Whoever reads the documentation first wants to
- * know what the field is for, and whoever tries a call out must not send every parameter that has an example.
+ * The schemas of requests say what a field may hold, since that is what an error quotes. The documentation should first say what a
+ * field is for, and its "Try it out" must not send every parameter that has an example.
  */
 
 interface Schema {

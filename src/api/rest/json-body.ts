@@ -9,9 +9,9 @@ import { repeatedMember } from "./repeated-member.js";
 const POISON = ["__proto__", "constructor"];
 
 /**
- * Bodies are application/json in UTF-8 and nothing else: broken text is not stored with replacement
- * characters in it, and a name stands once. fastify's parser refuses malformed text and poisoned
- * property names with one and the same error; here the caller is told which it was.
+ * Bodies are application/json in UTF-8 and nothing else: broken text is not stored with replacement characters in it,
+ * and a name stands once. fastify's parser refuses malformed text and poisoned property names with one and the same
+ * error; here the caller learns which it was.
  */
 export function acceptJsonOnly(app: RestApp): void {
   const parse = app.getDefaultJsonParser("error", "error");

@@ -3,10 +3,10 @@ import { type ApiKeys, tokenIn } from "../../access/api-keys.js";
 import { Problem } from "../wire/problem.js";
 
 /**
- * Lets those read metrics and details of a node's health who have a key for just that. No other key counts here: these calls
- * have no limit, and would let anybody guess.
+ * Requires a monitoring key for metrics and health details. Other keys don't work here: these calls have no rate limit, so
+ * they could be used to guess keys.
  *
- * @param monitors undefined: everybody may
+ * @param monitors undefined: no key is needed
  */
 export function letMonitors(monitors: ApiKeys | undefined): onRequestHookHandler {
   return (request, _reply, done) => {

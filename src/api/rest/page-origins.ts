@@ -73,8 +73,8 @@ function refusal(page: string): Problem {
 
 /**
  * The origin of the page that sent the request, "" where the browser keeps it to itself; undefined: a page of this very
- * node's, nobody's (the address bar), or no browser at all. Browsers tell the relation in Sec-Fetch-Site, but to HTTPS and
- * loopback only (Fetch Metadata §2); elsewhere the origins are compared.
+ * node's, the address bar, or no browser at all. Browsers tell the relation in Sec-Fetch-Site, but to HTTPS and loopback
+ * only (Fetch Metadata §2); elsewhere the origins are compared.
  */
 function foreignPage(request: FastifyRequest): string | undefined {
   const { origin, referer, "sec-fetch-site": relation } = request.headers;

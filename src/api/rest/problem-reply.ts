@@ -12,7 +12,7 @@ export const BODY_LIMIT_BYTES = 64 * 1024;
 
 type Reporting = Pick<RestOptions, "logger" | "crash" | "proxies">;
 
-/** Every error of the app, whoever raised it, leaves as a problem (RFC 9457). */
+/** Sends every error of the app as a problem (RFC 9457). */
 export function answerProblems(app: RestApp, options: Reporting): void {
   app.setErrorHandler((error, request, reply) => replyToError(error, request, reply, options));
 }

@@ -2,8 +2,8 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { invalidField } from "../wire/problem.js";
 
 /**
- * onRequest: refuses a query that cannot be decoded. fastify would hand out such a part as it stands, and a
- * client_id of "%ff" would be journalled that nobody meant.
+ * onRequest: refuses a query that cannot be decoded. fastify would hand out such a part as it stands, and a client_id
+ * of "%ff" would be journalled literally.
  */
 export function refuseBrokenQuery(request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void {
   const { url } = request;

@@ -117,9 +117,9 @@ function reportAnswers(app: RestApp, options: ServerOptions): void {
     const described = () => ({ request_id: id, caller: addressOf(request, options.proxies), url });
     log.answered(call, described, request.span);
     const { access = "reader" } = request.routeOptions.config;
-    // Whoever sends something that does not count is somebody.
-    const isNobody = headers["x-api-key"] === undefined && headers.authorization === undefined;
-    const who = request.principal === ANONYMOUS && !isNobody ? {} : { principal: request.principal };
+    // A caller with invalid credentials isn't anonymous.
+    const isAnonymous = headers["x-api-key"] === undefined && headers.authorization === undefined;
+    const who = request.principal === ANONYMOUS && !isAnonymous ? {} : { principal: request.principal };
     if (problem !== undefined) log.refused(call, described, { role: access, problem, ...who });
     done();
   });

@@ -1,4 +1,4 @@
-/** For whoever reads the documentation; by the paths below /sequence. */
+/** Examples for the OpenAPI document, by path below /sequence. */
 
 const TIME = "2026-12-18T06:05:24";
 const PLACE = { siteId: "site-1", partitionId: "partition-a" };

@@ -38,7 +38,7 @@ export function open<Fields extends TProperties>(fields: Fields, examples: reado
   });
 }
 
-/** Of a call that is told everything in its query. */
+/** For a call that takes all its input from the query. */
 export function nothingBut(query: TProperties): TSchema {
   const instead = Object.fromEntries(Object.keys(query).map((name) => [name, "send it in the query"]));
   return withStrays(Type.Object({}, { additionalProperties: true, examples: [{}] }), { instead });

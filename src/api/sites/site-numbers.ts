@@ -95,7 +95,7 @@ export class SiteNumbers {
     return suppressedSeconds * 1000;
   }
 
-  /** A sequence that nobody used yet stands before its first number. */
+  /** A sequence that doesn't exist yet is reported as having drawn nothing. */
   async status(
     prefix: string,
     scope: ScopeValues,

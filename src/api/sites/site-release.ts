@@ -23,7 +23,7 @@ const LOOKS_MAX = 3;
 /**
  * Frees a number for the site and partition that hold it now.
  *
- * @returns false where they had given it back before, whoever has it since: nothing changed
+ * @returns false where they had given it back before, even if another site has drawn it since: nothing changed
  * @throws Problem where it was never theirs
  */
 export async function releaseForSite(

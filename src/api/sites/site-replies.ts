@@ -2,7 +2,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { type Problem, problemOf } from "../wire/problem.js";
 import { exactTime, plainTime } from "./site-shapes.js";
 
-/** What fails is told in the shape of the answer. */
+/** Reports a failure in the shape of the normal response. */
 export async function attempt(
   request: FastifyRequest,
   reply: FastifyReply,
@@ -13,7 +13,7 @@ export async function attempt(
     return send(reply, await work());
   } catch (error) {
     const problem = problemOf(error);
-    // Nobody planned that: the log has to have it.
+    // Rethrow unexpected errors, so that they are logged.
     if (problem.code === "INTERNAL_ERROR") throw error;
     request.problem = problem;
     const { retryAfterSeconds } = problem;

@@ -5,7 +5,7 @@ import type { Backend } from "../port.js";
 import { answerOf } from "../wire/results.js";
 import type { SiteStatistics } from "./site-statistics.js";
 
-/** Whoever has more series than that has to name one. */
+/** If a sequence has more series than this, the caller must name one. */
 const SERIES_MAX = 1000;
 
 /** What a call asks about. */

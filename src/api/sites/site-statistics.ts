@@ -3,14 +3,14 @@ import type { Backend } from "../port.js";
 import { answerOf } from "../wire/results.js";
 
 const PAGE = 1000;
-/** What one caller waits for; whoever asks again gets more. */
+/** Limits the work per call. The next call continues from there. */
 const PAGES_PER_READING = 50;
 const COUNTED: AuditFilter = { kinds: ["drawn", "reserved", "confirmed", "released", "voided", "reset"] };
 /** Of as many free numbers it is known since when. */
 const FREED_MAX = 10_000;
 const RECENT_SECONDS = 60;
 
-/** What was drawn of a sequence since it last began anew, counted from the journal: only while somebody asks, and no record twice. */
+/** Counts a sequence's draws since its last reset from the journal, on demand and reading each record once. */
 export class SiteStatistics {
   readonly #backend: Backend;
   readonly #prefix: string;
@@ -22,7 +22,7 @@ export class SiteStatistics {
   readonly numbersByPlace = new Map<string, number>();
   /** Numbers that were released and drawn again. */
   recovered = 0;
-  /** How long one of them had been nobody's at most. */
+  /** The longest time that a number stayed released before it was reused. */
   #longestGapMs = 0;
   /** Numbers that are free or will be once their reservation runs out, and since when. */
   readonly #freedAt = new Map<string, number>();
@@ -61,7 +61,7 @@ export class SiteStatistics {
     }
   }
 
-  /** Since when each number is nobody's. */
+  /** Tracks when each number was released. */
   #follow({
     kind,
     time,
@@ -91,7 +91,7 @@ export class SiteStatistics {
     }
   }
 
-  /** How long a number was nobody's at most, up to now. */
+  /** The longest time that a number has stayed released, including those that still are. */
   longestGap(now: number): number {
     let longest = this.#longestGapMs;
     for (const freedAt of this.#freedAt.values()) longest = Math.max(longest, now - freedAt);

@@ -59,7 +59,7 @@ export const KEY_HEADER = "idempotency-key";
 export function idempotencyKeyOf(request: FastifyRequest): string | undefined {
   const key = request.headers[KEY_HEADER];
   if (typeof key !== "string") return undefined;
-  // Node joins what is sent twice by a comma: that would be a key that nobody chose.
+  // Node joins repeated headers with a comma, which would make a key that the caller never sent.
   if (key.includes(",") && timesSent(KEY_HEADER, request) > 1) throw invalidField(KEY_HEADER, "sent once");
   return key;
 }

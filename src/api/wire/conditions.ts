@@ -94,7 +94,7 @@ export async function expectedVersionOf(
 }
 
 /**
- * What a reader wants by If-Match must be in force, too: whoever goes on from a version learns that it is gone.
+ * If-Match also applies to reads, so that a client learns when its version is outdated.
  * @throws Problem VALIDATION_ERROR or PRECONDITION_FAILED
  */
 export function requireWanted(inForce: number, headers: IncomingHttpHeaders): void {

@@ -42,7 +42,7 @@ export const definitionAnswer = Type.Object(
       answeredAs[DEFINITION_SETTINGS[name].kind](),
     ),
     version: Type.Integer(),
-    explicit: Type.Boolean({ description: "Configured by somebody, or come to life by a draw" }),
+    explicit: Type.Boolean({ description: "True if it was defined, false if a draw created it" }),
     created_at: instant,
     updated_at: instant,
     warning: Type.Optional(Type.String({ description: "What an administrator should see to" })),

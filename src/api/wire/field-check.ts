@@ -123,7 +123,7 @@ function wrongField(path: readonly string[], schema: TSchema, value: unknown): F
 /** A number or a word as JSON has it, which stands in quotes: of a query, the same would have been read as one. */
 const QUOTED_LITERAL = /^(-?[0-9]{1,16}|true|false)$/;
 
-/** "At most 200 characters" says nothing to whoever sent the number 4711. */
+/** "At most 200 characters" doesn't help a caller that sent the number 4711. */
 function withType(described: string, type: string | undefined, given: unknown): string {
   if (type === "string") return typeof given === "string" ? described : `text: ${described}`;
   return typeof given === "string" && QUOTED_LITERAL.test(given) ? `${described}, without quotes` : described;

@@ -47,7 +47,7 @@ export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
   force: "Also where numbers that were issued could be issued again",
   expected_version: "Only if this is still the definition's version",
   create_if_not_exists: "Also where there is no such sequence yet",
-  mode: "soft: only administrators can draw; hard: nobody, permanently; open: everybody can draw again",
+  mode: "soft: only administrators can draw; hard: no caller, permanently; open: all callers can draw again",
 
   allow_overlap: "Also where another sequence could write the same numbers",
   sequences: "The sequences and their settings",

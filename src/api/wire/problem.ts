@@ -136,7 +136,7 @@ export function problemOfRefusal(refused: Refused, wireName: (field: string) => 
   const { code, field: domainName, detail } = refused;
   if (domainName === "") return new Problem(code, detail);
   const field = wireName(domainName);
-  // The sentence is replicated, so it calls the field what the command does, whoever wrote it and how.
+  // The message comes from apply and uses the command's field name, so replace that with the caller's.
   const sentence = detail.startsWith(`${domainName} `) ? field + detail.slice(domainName.length) : detail;
   return new Problem(code, sentence, { errors: [{ field, expected: sentence, message: sentence }] });
 }
@@ -156,7 +156,7 @@ export function noSequence(prefix: string, { wasDeleted = false }: Absent): Prob
   return new Problem("NOT_FOUND", message, { errors });
 }
 
-/** Whatever was thrown, as a problem. What nobody planned becomes an INTERNAL_ERROR without details. */
+/** Whatever was thrown, as a problem. An unexpected error becomes an INTERNAL_ERROR without details. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
   if (error instanceof OperatingFailure && error.code !== "INTERNAL_ERROR") {

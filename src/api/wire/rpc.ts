@@ -42,7 +42,7 @@ interface GeneratedRpc {
   responseDeserialize(bytes: Buffer): unknown;
 }
 
-/** All RPCs that a .proto file declares for a service: one that nobody answers does not compile. */
+/** All RPCs that a .proto file declares for a service: one without a handler does not compile. */
 export type RpcsOf<Service extends Readonly<Record<keyof Service, GeneratedRpc>>> = {
   readonly [Name in keyof Service]: Service[Name]["responseStream"] extends true
     ? StreamingRpc<ReturnType<Service[Name]["requestDeserialize"]>, ReturnType<Service[Name]["responseDeserialize"]>>

@@ -30,7 +30,7 @@ export function withStrays<Schema extends TSchema>(schema: Schema, rules: StrayR
   return Object.defineProperty(schema, RULES, { value: rules });
 }
 
-/** @param pass told of each field that is passed over */
+/** @param pass called for each ignored field */
 export function strayCheck(schema: TSchema, pass: (field: string) => void): FieldCheck {
   return (value) => {
     const errors: FieldError[] = [];

@@ -45,9 +45,7 @@ export function ClusterPage() {
         </span>
         <AddNode />
       </div>
-      {!cluster.healthy && (
-        <p class="failure">{cluster.reason || "The nodes have no majority: nobody gets a number."}</p>
-      )}
+      {!cluster.healthy && <p class="failure">{cluster.reason || "The nodes have no majority: all draws fail."}</p>}
       <ul class="nodes">
         {cluster.nodes.map((node) => (
           <Node key={node.id} node={node} cluster={cluster} onAction={setAction} />
@@ -84,7 +82,7 @@ export function ClusterPage() {
   );
 }
 
-/** Changes of keys, nodes and the clock that were recorded before anybody looked. */
+/** Changes of keys, nodes and the clock that were recorded before the page was opened. */
 function Before() {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(
@@ -231,7 +229,9 @@ function changesOf(before: Cluster, after: Cluster): readonly string[] {
     if (!after.nodes.some((node) => node.id === id)) changes.push(`Node ${id} was removed.`);
   }
   if (before.leader_id !== after.leader_id) {
-    changes.push(after.leader_id === null ? "Nobody leads." : `Node ${after.leader_id} leads, in term ${after.term}.`);
+    changes.push(
+      after.leader_id === null ? "There is no leader." : `Node ${after.leader_id} leads, in term ${after.term}.`,
+    );
   }
   return changes;
 }

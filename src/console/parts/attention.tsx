@@ -6,7 +6,7 @@ import { Marked } from "./marked.js";
 
 const EVERY_MS = 10_000;
 
-/** What somebody should see to, and how: the same as `folio doctor` tells. */
+/** Problems and their remedies, the same as in `folio doctor`. */
 export function NeedsAttention() {
   const { connection } = useShared();
   const { value, error } = useLoaded(() => findingsOf(connection), "findings", EVERY_MS);

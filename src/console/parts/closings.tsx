@@ -11,7 +11,7 @@ interface Closing {
 
 const MODES = [
   ["soft", "Only administrators draw numbers for it"],
-  ["hard", "Nobody draws numbers for it, for good"],
+  ["hard", "No more numbers can be drawn for it, ever"],
   ["open", "Open it again"],
 ] as const;
 

@@ -22,7 +22,7 @@ interface DrawProps {
   readonly onDrawn: () => void;
 }
 
-/** Takes real numbers, and gives back what nobody needs. */
+/** Draws real numbers, and releases those that aren't needed. */
 export function Draw({ prefix, scope, onDrawn }: DrawProps) {
   const { draw, isBusy, error } = useDrawing();
   const [last, setLast] = useState<readonly Drawn[]>([]);
@@ -58,7 +58,7 @@ export function Draw({ prefix, scope, onDrawn }: DrawProps) {
           Draw a number
         </button>
       </form>
-      <p class="hint">This takes a real number. If nobody needs it after all, release it here.</p>
+      <p class="hint">This takes a real number. If you don't need it after all, release it here.</p>
       <Failure error={error} />
       <ol class="drawn" aria-live="polite" aria-label="Numbers drawn on this page">
         {last.map((drawn) => (

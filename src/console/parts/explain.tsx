@@ -21,7 +21,7 @@ export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
   };
   return (
     <DialogButton label="Explain" title={`Explain ${about}`} action="Record it" save={explain}>
-      <p>Whoever reads the records sees it. It changes nothing else.</p>
+      <p>It appears in the records. It changes nothing else.</p>
       <ReasonField example="printed twice; the customer has the first copy" />
     </DialogButton>
   );

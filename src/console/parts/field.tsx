@@ -16,7 +16,7 @@ interface FieldProps {
   /** The id of a datalist. */
   readonly list?: string;
   readonly defaultValue?: string | number | undefined;
-  /** Where something else may write into it, too; whoever gives it keeps what is typed. */
+  /** Makes this a controlled input: the parent keeps the value and may change it. */
   readonly value?: string;
   readonly onInput?: (event: InputEvent & { readonly currentTarget: HTMLInputElement }) => void;
 }
@@ -63,7 +63,7 @@ export function ChoiceField({ label, name, choices, chosen, onChoice }: ChoicePr
   );
 }
 
-/** Changes of numbers are explained to whoever reads the journal. */
+/** Changes of numbers need a reason for the audit trail. */
 export function ReasonField({ example }: { readonly example: string }) {
   return <Field label="Reason" name="reason" required maxLength={200} placeholder={example} />;
 }

@@ -102,7 +102,7 @@ function GapNumbers({ gap }: { readonly gap: Gap }) {
   );
 }
 
-/** It goes back by itself unless somebody confirms it in time. */
+/** A reserved number, which expires unless it is confirmed in time. */
 function Reserved({ prefix, gap, onSettled }: { readonly prefix: string } & { gap: Gap; onSettled: () => void }) {
   const { connection, tell } = useShared();
   const numbers = gap.first_full_number ?? countOf(gap.count, "number");

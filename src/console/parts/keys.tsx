@@ -99,7 +99,7 @@ export function Keys() {
       </div>
       {made !== undefined && (
         <Dialog title={`Key of ${made.name}`} onClose={() => setMade(undefined)}>
-          <p>Copy it now. Nobody can see it again.</p>
+          <p>Copy it now. It won't be shown again.</p>
           <output class="preview">{made.key}</output>
           <div class="actions">
             <button type="button" class="primary" onClick={() => setMade(undefined)}>

@@ -4,7 +4,7 @@ import { capitalised, wordOf } from "../words.js";
 import { Empty, Failure } from "./feedback.js";
 import { type Column, Table } from "./table.js";
 
-/** Series that are looked for, and counters that are shown: whoever has more asks for one by its name. */
+/** Limits for the series searched and the counters shown. Beyond them, the user looks one up by name. */
 const SERIES_MAX = 1000;
 const SHOWN_MAX = 50;
 

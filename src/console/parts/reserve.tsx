@@ -28,7 +28,7 @@ export function Reserve({ prefix, scope, onDone }: ReserveProps) {
   };
   return (
     <DialogButton label="Reserve" title={`Reserve numbers of ${prefix}`} action="Reserve" save={reserve}>
-      <p>Nobody else gets them meanwhile. Those that you don't use in time are released by themselves.</p>
+      <p>They are held for you. Any that you don't use in time are released automatically.</p>
       <div class="columns">
         <Field label="How many" name="count" type="number" required min={1} max={COUNT_MAX} defaultValue="1" />
         <ChoiceField label="For how long" name="ttl_seconds" choices={TIMES} />

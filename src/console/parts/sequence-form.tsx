@@ -58,7 +58,7 @@ const CHOICES = [
   ["gap_policy", "A released number", GAP_POLICIES],
 ] as const;
 
-/** More than anybody will see: no limit. */
+/** Out of reach, so it means no limit. */
 const MAXIMUM = Number.MAX_SAFE_INTEGER;
 
 /** What people put into a format, to click instead of to remember. */
@@ -193,7 +193,7 @@ function Preview({ fields }: { readonly fields: Fields }) {
     return (await connection.post<{ sequences: Planned[] }>("api/v1/sequences/plan?preview=true", { body, signal }))
       .sequences[0];
   }, subject);
-  // Whoever is typing is not interrupted: saving asks for the key.
+  // Don't interrupt typing: saving asks for the key.
   const isLocked = error instanceof CallFailure && error.isLocked;
   const problem = error instanceof CallFailure ? error.message : value?.detail;
   return (

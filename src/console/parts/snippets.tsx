@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { snippetsOf } from "../snippets.js";
 import { useShared } from "../state.js";
 
-/** The call to copy, for whoever writes the program that draws. */
+/** The draw call, for a developer to copy. */
 export function Snippets({ prefix, scope }: { readonly prefix: string; readonly scope: string }) {
   const { tell } = useShared();
   const [language, setLanguage] = useState("curl");

@@ -25,7 +25,7 @@ interface Order {
   readonly isDescending: boolean;
 }
 
-/** Rows as they come, until somebody presses a column's title. On a phone each row becomes a block with its titles. */
+/** Rows as they come, until the user presses a column's title. On a phone each row becomes a block with its titles. */
 export function Table<Row>({ label, rows, columns, keyOf, most }: TableProps<Row>) {
   const [order, setOrder] = useState<Order>();
   const sort = (title: string): void =>

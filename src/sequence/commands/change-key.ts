@@ -106,7 +106,7 @@ function applyChange(state: SequenceState, command: ChangeKey, context: CommandC
     command.action === "make" ? made(ring, command) : before && changedFrom(ring, before, command, context);
   if (changed === undefined) return refused("NOT_FOUND", "name", `nobody called ${command.name} has a key`);
   if ("kind" in changed) return changed;
-  // Whoever has such limits from before keeps its keys, and may end them.
+  // A client that got such limits from an earlier version can still have its keys rotated or revoked.
   const isLimited = command.role !== undefined || command.limits !== undefined;
   const problem = context.level >= 4 && isLimited ? limitsProblem(changed.role, changed.limits) : undefined;
   if (problem !== undefined) return problem;

@@ -126,7 +126,7 @@ function settingsOf(change: DefinitionChange): SettingName[] {
   return SETTING_NAMES.filter((name) => change[name] !== undefined);
 }
 
-/** Members of an earlier version do not see later settings: until all know them, nobody does. */
+/** Older members can't see newer settings, so all nodes ignore those until the level has risen. */
 function knownChange(change: DefinitionChange, level: number): DefinitionChange {
   const later = settingsOf(change).filter((name) => levelOfSetting(name) > level);
   if (later.length === 0) return change;

@@ -125,7 +125,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
   audit: {
     fields: AUDIT_FIELDS,
     tell: (drawn, draw, place, history) => {
-      // The first one told it.
+      // A replay adds no record: the original draw has one.
       if (drawn.replayOf !== "") return undefined;
       const ends = fullNumbersAtEnds(drawn, draw, place, history);
       const where = givenScope(drawn.scope ?? draw.scope);

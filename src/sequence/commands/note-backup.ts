@@ -4,7 +4,7 @@ import { invalid, type Refused } from "../refusal.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Whoever made a backup, and found it whole, tells the cluster: its nodes say then how old the last one is. */
+/** Reports a verified backup, so that the nodes can show its age. */
 export interface NoteBackup {
   readonly kind: "noteBackup";
   readonly provenance: Provenance;

@@ -16,7 +16,7 @@ import {
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Numbers that nobody uses go back: to be drawn again, or as gaps with a reason. */
+/** Gives unused numbers back: to be drawn again, or as gaps with a reason. */
 export interface Release extends NumberNamed, ReservationNamed {
   readonly kind: "release";
   readonly provenance: Provenance;
@@ -68,7 +68,7 @@ function applyRelease(state: SequenceState, release: Release, context: CommandCo
   return "kind" in settlement ? settlement : { kind: "released", ...settlement };
 }
 
-/** Whoever has drawn the number again since keeps it: the key tells a repeated call from another one. */
+/** The key identifies a retry, so a caller that has since drawn the number again keeps it. */
 function releaseOnce(
   state: SequenceState,
   release: Release & { readonly idempotencyKey: string },

@@ -133,7 +133,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
       _place,
       history,
     ) => {
-      // The first one told it.
+      // A replay adds no record: the original reservation has one.
       if (replayOf !== "") return undefined;
       return {
         period,

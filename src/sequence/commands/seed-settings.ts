@@ -13,7 +13,7 @@ export interface SeedSettings {
   readonly autoCreate: boolean;
   readonly idempotencyRetentionMs: number;
   readonly idempotencyKeysMax: number;
-  /** Of sequences that nobody gives one; absent: UTC. */
+  /** The default for sequences without a time zone; absent: UTC. */
   readonly timeZone?: string | undefined;
   readonly zoneTransitions?: readonly ZoneTransition[] | undefined;
 }

@@ -139,7 +139,7 @@ function fiscalYearProblem(next: Definition, { dateTokens }: Template): string |
   return "the template shows both years of a fiscal year, but this one begins on 1 January: say when it begins, or show {YYYY}";
 }
 
-/** The field that the caller set and that the series can no longer be told apart by. */
+/** The changed field that makes the series indistinguishable. */
 function blamed(change: DefinitionChange): string {
   if (change.template !== undefined) return "template";
   if (change.resetRule !== undefined) return "resetRule";

@@ -5,7 +5,7 @@ import { emptyLedger, type Sequence } from "../state/ledger.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
 
-/** What a prefix means that nobody configured, in this cluster. */
+/** This cluster's default definition for a new prefix. */
 export function initialDefinition(state: SequenceState, prefix: string, time: number): Definition {
   const initial = defaultDefinition(prefix, time);
   const { timeZone, zoneTransitions } = state.settings() ?? DEFAULT_SETTINGS;

@@ -3,7 +3,7 @@ import { civilFromDays, daysFromCivil, formatCivilDate } from "./civil-date.js";
 import type { Definition, ResetRule } from "./definition.js";
 import { dayOfPeriod, periodEndDays } from "./period.js";
 
-/** Closed softly, only administrators draw numbers; closed for good, nobody does, and it never opens again. */
+/** soft: only administrators can draw. hard: no draws at all, and it can't be reopened. */
 export const CLOSING_MODES = ["soft", "hard"] as const;
 export type ClosingMode = (typeof CLOSING_MODES)[number];
 

@@ -16,8 +16,8 @@ export function readTemplate(look: NumberLook): Template | TemplateProblem {
 }
 
 /**
- * What all its numbers begin with, or a part of it: read at a glance, for whoever looks through thousands of sequences. A template with
- * tokens takes % as it is, and the other way round.
+ * What all its numbers begin with, or a part of it: cheap enough to compute for thousands of sequences. A template with tokens takes %
+ * as it is, and the other way round.
  */
 export function numberHead({ prefix, template, separator }: NumberLook): string {
   if (template === "") return prefix + separator;

@@ -26,8 +26,8 @@ type SettingRule = {
 );
 
 /**
- * Every setting of a definition: what it is for, its value where nobody gave another, and what it may be. Types, checks, REST, gRPC, the
- * options of the command line and the documentation follow from this list (docs/adding-a-command.md).
+ * Every setting of a definition: what it is for, its default, and what it may be. Types, checks, REST, gRPC, the options of the command
+ * line and the documentation follow from this list (docs/adding-a-command.md).
  */
 export const DEFINITION_SETTINGS = {
   template: {
@@ -235,9 +235,9 @@ export interface Definition extends DefinitionSettings {
   readonly zoneTransitions: readonly ZoneTransition[];
   /** 1 for the first version. */
   readonly version: number;
-  /** Configured by somebody, or come to life by a draw. */
+  /** True if it was defined, false if a draw created it. */
   readonly explicit: boolean;
-  /** Somebody said which time zone it goes by, for it or for the whole cluster; false where that was before level 3. */
+  /** A time zone was set explicitly, for it or for the whole cluster; false where that was before level 3. */
   readonly hasChosenZone: boolean;
   /** Up to this one, names of yearly periods say when the year begins: the sequence has counted others under the plain names. */
   readonly datedYears: number;
@@ -270,7 +270,7 @@ const WORDS = SETTING_NAMES.flatMap((name) => {
   return rule.kind === "word" ? [[name, rule.words as readonly unknown[]] as const] : [];
 });
 
-/** What a prefix means that nobody configured: PREFIX000001, PREFIX000002 and so on. */
+/** The definition of a sequence created by a draw: PREFIX000001, PREFIX000002 and so on. */
 export function defaultDefinition(prefix: string, time: number): Definition {
   const initial = Object.fromEntries(SETTING_NAMES.map((name) => [name, DEFINITION_SETTINGS[name].initial]));
   return {

@@ -20,8 +20,9 @@ const HEADS_PER_SLICE = 20_000;
 const HEADS_PER_NUMBER = 40;
 
 /**
- * What the numbers of many sequences look like, for whoever defines another one: `1{SEQ:8}` and `10{SEQ:7}` both write
- * 100000001. Counters beyond their written width do not count: INV's two-millionth number looks like INV2's first.
+ * What the numbers of many sequences look like, to check a new definition against: `1{SEQ:8}` and `10{SEQ:7}` both
+ * write 100000001. Counters beyond their written width do not count: INV's two-millionth number looks like INV2's
+ * first.
  */
 export class NumbersInUse {
   /** By prefix. */

@@ -58,7 +58,7 @@ export function commonText(left: readonly Cell[], right: readonly Cell[]): strin
   return from[end] === UNREACHED ? undefined : textTo(end, { from, left, right });
 }
 
-/** Most pairs are told apart by what stands at a fixed distance from their beginning or end, which is seen at once. */
+/** A quick check: most pairs differ at a fixed distance from their start or end. */
 function partsAtAnEnd(left: readonly Cell[], right: readonly Cell[]): boolean {
   const shorter = Math.min(left.length, right.length);
   for (let place = 0; place < shorter; place++) {

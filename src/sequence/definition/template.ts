@@ -88,7 +88,7 @@ export interface Delimiter {
   readonly character: string;
 }
 
-/** The template cannot be used; a sentence for whoever wrote it. */
+/** The template cannot be used; a sentence for the caller. */
 export interface TemplateProblem {
   readonly problem: string;
 }

@@ -8,8 +8,8 @@ import { localDate } from "./zone.js";
 const DAYS_BEFORE = 31;
 
 /**
- * Where a year is about to end by a clock that nobody chose: elsewhere it begins hours earlier or later, and documents of
- * these hours would get numbers of the wrong year. A sentence; "": there is nothing to say.
+ * Warns when a year is about to end in the default time zone: elsewhere it begins hours earlier or later, and documents
+ * of these hours would get numbers of the wrong year. A sentence; "": there is nothing to say.
  * @param time ms since the epoch
  */
 export function zoneDoubt(definition: Definition, time: number): string {
@@ -20,5 +20,5 @@ export function zoneDoubt(definition: Definition, time: number): string {
   const yearly = { ...definition, resetRule: "yearly" } as const;
   if (periodEndDays(today, yearly) - daysFromCivil(today) >= DAYS_BEFORE) return "";
   const year = fiscalYear(today, definition);
-  return `${prefix} ends its year ${year} at midnight in UTC, and nobody chose that: set time_zone to the one that your books go by, or to UTC if you mean it`;
+  return `${prefix} ends its year ${year} at midnight in UTC, which is only the default: set time_zone to the one that your books use, or to UTC if you mean it`;
 }

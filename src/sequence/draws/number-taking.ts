@@ -197,7 +197,7 @@ function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step
   return [...ranges.slice(0, -1), { first: before.first, last: fresh.last }];
 }
 
-/** A sequence comes to life that nobody configured. */
+/** Creates a sequence on its first draw. */
 export function foundSequence(state: SequenceState, sequence: Sequence, level: number): void {
   state.putDefinition(sequence);
   if (level >= CARE_LEVEL) state.indexLetterCase(sequence.definition.prefix);
@@ -208,7 +208,7 @@ const CARE_LEVEL = 2;
 /** From this level on a series remembers the date of its last draw. */
 const DATE_ORDER_LEVEL = 3;
 
-/** The defaults, for a prefix that nobody configured. Nothing is put before the draw is certain. */
+/** The defaults, for a prefix without a definition. Nothing is put before the draw is certain. */
 function newSequence(state: SequenceState, prefix: string, context: CommandContext): Sequence | Refused {
   const problem = prefixProblem(prefix);
   if (problem !== undefined) return problem;

@@ -15,7 +15,7 @@ export interface RangeUse {
 
 /**
  * Where a counter stands in its range once `last` was drawn, the highest of its numbers.
- * @returns undefined for a range without an end that anybody will see
+ * @returns undefined if the maximum is out of reach
  */
 export function rangeUse(definition: Definition, last: number): RangeUse | undefined {
   const end = Math.min(definition.maximum, profiledMaximum(definition));

@@ -61,7 +61,7 @@ export interface ReadNumber {
   readonly counterTo: number;
 }
 
-/** The same for whoever reads many numbers: the template is read once. */
+/** The same for many numbers: the template is read once. */
 export function numberReader(
   definition: Definition,
   widths?: CounterWidths,

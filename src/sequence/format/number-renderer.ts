@@ -24,15 +24,15 @@ interface Bound {
 const RENDERERS_KEPT = 64;
 
 /**
- * The same for whoever renders again and again: remembers the template and the renderer of each
- * definition's last day. Definitions are immutable, so identity is enough.
+ * The same for repeated rendering: remembers the template and the renderer of each definition's last day. Definitions
+ * are immutable, so identity is enough.
  */
 export class NumberRenderers {
   readonly #read: (definition: Definition) => Template;
   /** No WeakMap: the garbage collector would go through all that it holds again and again. */
   #bound = new Map<Definition, Bound>();
 
-  /** @param read for whoever has templates that were read already */
+  /** @param read supplies templates that are already parsed */
   constructor(read: (definition: Definition) => Template = templateOf) {
     this.#read = read;
   }

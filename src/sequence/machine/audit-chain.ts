@@ -59,14 +59,14 @@ export class AuditChain {
     });
   }
 
-  /** undefined: nothing was told of the prefix since there are chains. */
+  /** undefined: the prefix has no linked record yet. */
   head(prefix: string): AuditHead | undefined {
     return this.#heads.get(prefix);
   }
 
   /** By prefix, ascending, those after it; also of sequences that were deleted. */
   async heads(after: string, limit: number): Promise<readonly ChainHead[]> {
-    // What was told last are rows only then.
+    // The newest records only become rows when they are flushed.
     this.flush();
     const rows = await scanRows(this.#state, { ...auditHeadRange(after), limit });
     return rows.map(({ key, value }) => chainHead(prefixOfKey(key), decodeHead(value)));
@@ -85,7 +85,7 @@ export class AuditChain {
     open.lines += `${provenText(command, { record: open.records, instant: this.#entry.instant })}\n`;
   }
 
-  /** Nothing more is told in the entry. */
+  /** Called after the entry's last record. */
   endEntry(): void {
     if (this.#openLinks.size === 0) return;
     const { index, level } = this.#entry;

@@ -62,7 +62,7 @@ export class AuditExport {
     }
   }
 
-  /** What a sequence that has a chain was told before it had one: how many records, and a link over them. */
+  /** A sequence's records from before its chain began: their count, and a link over them. */
   async earlier(prefix: string): Promise<ChainHead> {
     const [first] = await scanRows(this.#state, {
       ...auditRange(prefix, { first: 0, last: this.#node.appliedIndex() }),

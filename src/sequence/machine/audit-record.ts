@@ -22,7 +22,7 @@ export function auditRecord(
   kinds?: readonly AuditKind[],
 ): AuditRecord | undefined {
   const result = decodeResult(record);
-  // Only what is told has a kind of event.
+  // Only audited results get here, and each is a kind of event.
   const kind = result.$case as AuditKind;
   if (kinds === undefined ? isOfCluster(kind) : !kinds.includes(kind)) return undefined;
   const audited = auditEntryOf(decodeCommand(payload), result, { index, ordinal, time }, history);
@@ -46,6 +46,6 @@ export function auditEntryOf(
   if (fields === undefined) return undefined;
   const { provenance } = command;
   const prefix = "prefix" in command ? command.prefix : CLUSTER;
-  // Only what is told has a kind of event.
+  // Only audited results get here, and each is a kind of event.
   return { messageId: messageIdOf(place), kind: $case as AuditKind, prefix, provenance, fields };
 }

@@ -18,7 +18,7 @@ import { DocumentEntries } from "./document-entries.js";
 import { entriesFrom, setApart, spansOf, type Walk } from "./journal-walk.js";
 import type { SequenceMachine } from "./sequence-machine.js";
 
-/** Whoever saw a part of an event (event-numbers.ts) and does not ask for parts has seen the event. */
+/** Without `expand`, the id of a part (event-numbers.ts) stands for its whole event. */
 const MESSAGE_ID = /^(\d{1,16})-(\d{1,9})(-\d{1,9})?$/;
 /** Commands decoded without a pause, some tenths of a millisecond: apply and heartbeats wait meanwhile. */
 const COMMANDS_PER_SLICE = 64;
@@ -54,7 +54,7 @@ interface Start {
 }
 
 /**
- * Reads the journal in pages, for the audit trail and for whoever follows it: of one sequence or of all, from the newest applied
+ * Reads the journal in pages, for the audit trail and for the event feed: of one sequence or of all, from the newest applied
  * state. One page is read at a time, in slices: however many ask, the node goes on with its other work in between.
  */
 export class AuditReader {

@@ -5,7 +5,7 @@ import { type Command, kindNamed } from "../command.js";
 import type { CommandMessage } from "../command-kind.js";
 import type { Provenance } from "../state/provenance.js";
 
-const NOBODY: Provenance = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
+const NO_PROVENANCE: Provenance = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
 
 /**
  * What the log carries of a command. Empty fields cost nothing.
@@ -27,7 +27,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
   invariant(body !== undefined, "a command has a kind that this node knows");
   const command = kindNamed(body.$case).fromMessage(
     body.value,
-    provenance === undefined ? NOBODY : present(provenance),
+    provenance === undefined ? NO_PROVENANCE : present(provenance),
   );
   return withoutAbsent(command) as Command;
 }

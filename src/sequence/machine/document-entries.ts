@@ -47,7 +47,7 @@ export class DocumentEntries {
       // What was reserved became the document's later.
       for (const { place, confirmedIndex = place.index } of found) entries.add(confirmedIndex);
     }
-    // Few are written: whoever reads them sees which document each is about.
+    // Explanations are rare, so all are returned and the reader filters them by document.
     const explanations = { ...explanationRange(prefix), limit: ROWS_PER_SCAN };
     for await (const { key } of eachRow(this.#state, explanations, pause)) entries.add(auditIndexOf(key));
     return [...entries].sort((a, b) => a - b);

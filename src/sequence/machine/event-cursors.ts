@@ -6,7 +6,7 @@ import { messageIdOf } from "../state/draw-memo.js";
 /** A message id, or the one of a part, and from level 4 on what the journal was up to there. */
 const CURSOR = /^((\d{1,16})-(\d{1,9})(?:-\d{1,9})?)(?:~([0-9a-f]{8}))?$/;
 const MARK_LENGTH = 8;
-/** Whoever follows the journal asks for the newest ones again and again. */
+/** Clients that follow the journal keep asking for the newest ones. */
 const MARKS_KEPT = 1024;
 
 /**

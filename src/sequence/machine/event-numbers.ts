@@ -19,7 +19,7 @@ interface HandedOut extends Written {
 
 /**
  * Names every number that events handed out. The parts of a large draw are events of their own; the message id of all but the last one
- * says how many numbers there were so far, `12-0-1000`, so that whoever saw a part goes on with the next.
+ * says how many numbers there were so far, `12-0-1000`, so that a client can resume with the next.
  */
 export class EventNumbers {
   readonly #state: StateStore;

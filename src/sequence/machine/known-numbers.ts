@@ -11,8 +11,8 @@ const ROWS_PER_SLICE = 250;
 const PREFIXES_PER_SLICE = 50_000;
 
 /**
- * What the numbers of all sequences look like, in memory. Read from the state when somebody first asks; from then on apply
- * tells of every change, so it is always as new as the state.
+ * What the numbers of all sequences look like, in memory. Read from the state on first use; from then on apply reports
+ * every change, so it is always as new as the state.
  */
 export class KnownNumbers implements DefinitionListener {
   readonly #state: StateStore;
@@ -85,7 +85,7 @@ export class KnownNumbers implements DefinitionListener {
     this.#ended = ended;
     for (const range of [definitionRange(""), versionRange()]) {
       for await (const { key, value } of eachRow(this.#state, { ...range, limit: ROWS_PER_SLICE }, pause)) {
-        // Its rows were replaced meanwhile: whoever waits reads the new ones.
+        // Its rows were replaced meanwhile: the caller reads the new ones.
         if (numbers !== this.#numbers) return numbers;
         const look = decodeLook(value);
         const isInForce = key === definitionKey(look.prefix);

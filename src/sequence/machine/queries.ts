@@ -83,7 +83,7 @@ export class SequenceQueries {
   readonly #chain: AuditChain;
   readonly #knownNumbers: KnownNumbers;
   readonly #numbers: NumberSearch;
-  /** Apart: whoever searches the audit trail for long does not hold up those who follow the journal. */
+  /** A separate reader, so that a long audit search doesn't delay the event feed. */
   readonly #events: AuditReader;
   readonly #eventNumbers: EventNumbers;
   readonly #cursors: EventCursors;
@@ -355,7 +355,7 @@ export class SequenceQueries {
   }
 }
 
-/** Whatever the numbers are like, nobody draws them now. */
+/** Whether no number can be drawn for this date, whatever the format. */
 function isShut({ definition, closings }: Sequence, date: CivilDate): boolean {
   const day = daysFromCivil(date);
   const isClosed = isClosedForGood(closings, { first: day, last: day });

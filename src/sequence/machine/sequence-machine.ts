@@ -41,9 +41,9 @@ export class SequenceMachine implements Machine {
   readonly chain: AuditChain;
   /** For queries. */
   readonly knownNumbers: KnownNumbers;
-  /** For whoever reads the journal. */
+  /** For reading the journal. */
   readonly history: History;
-  /** Told of each command whose trace somebody keeps, once it was applied. No result depends on it. */
+  /** Called after each traced command is applied. No result depends on it. */
   onTraced: ((command: Command, place: TracedPlace) => void) | undefined;
   readonly #state: StateStore;
   readonly #sweep: KeySweep;
@@ -65,17 +65,17 @@ export class SequenceMachine implements Machine {
     this.#sweep = new KeySweep(state);
   }
 
-  /** Somebody's SeedSettings were applied. */
+  /** A SeedSettings command has been applied. */
   get isSeeded(): boolean {
     return this.tables.settings() !== undefined;
   }
 
-  /** Of sequences that nobody gives one; "": UTC, and nobody chose it. */
+  /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   get timeZone(): string {
     return this.tables.settings()?.timeZone ?? "";
   }
 
-  /** undefined: nobody told of any. */
+  /** undefined if none was reported. */
   get lastBackup(): LastBackup | undefined {
     return this.tables.lastBackup();
   }

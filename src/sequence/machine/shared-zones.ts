@@ -13,7 +13,7 @@ const ZONE_FIELD = 9;
 const TABLE_FIELD = 10;
 
 /**
- * Reads definitions for whoever keeps thousands of them: those of one time zone share its table. It may have hundreds of
+ * Reads definitions that are kept by the thousand: those of one time zone share its table. It may have hundreds of
  * transitions, and is most of a definition's row.
  */
 export class SharedZones {

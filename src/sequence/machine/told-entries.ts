@@ -38,7 +38,7 @@ export interface Taking {
 
 interface ReadEntry {
   readonly entry: JournalEntry;
-  /** By ordinal; null: it told nothing. */
+  /** By ordinal; null: the command has no record. */
   readonly told: (ToldCommand | null | undefined)[];
   /** By prefix. */
   readonly ranges: Map<string, readonly RangeNamed[]>;

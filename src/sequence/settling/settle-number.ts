@@ -16,13 +16,13 @@ export interface NumberNamed {
   /** As the series names what the scope chose. */
   readonly scopeKey: string;
   readonly counter?: number | undefined;
-  /** As it was written, for whoever reads the journal or a refusal; "" where nobody looked. */
+  /** The formatted number, for the journal and error messages; "" if it wasn't looked up. */
   readonly fullNumber: string;
   /** The draw that it must belong to still; "": whichever it does. */
   readonly messageId: string;
 }
 
-/** Confirms or releases a number, or declares it void, whoever drew it. */
+/** Confirms, releases or voids a number, regardless of which caller drew it. */
 export function settleNumber(
   state: SequenceState,
   named: NumberNamed,

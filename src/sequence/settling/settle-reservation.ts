@@ -45,7 +45,7 @@ export interface Holder {
   enter(numbers: Confirmation): void;
 }
 
-const NOBODY: Holder = { documentRef: "", has: () => true, problem: () => undefined, enter: () => undefined };
+const NO_HOLDER: Holder = { documentRef: "", has: () => true, problem: () => undefined, enter: () => undefined };
 
 /** Confirms or releases what was reserved. Asked again, it answers the same. */
 export function settleReservation(
@@ -53,7 +53,7 @@ export function settleReservation(
   named: ReservationNamed,
   to: Outcome,
   context: CommandContext,
-  holder: Holder = NOBODY,
+  holder: Holder = NO_HOLDER,
 ): Settlement | Refused {
   const id = named.reservation;
   const reservation = state.reservation(id);
@@ -271,7 +271,7 @@ function joined(stretches: readonly Stretch[], step: number): NumberRange[] {
   return ranges;
 }
 
-/** Whether somebody else has some of the numbers by now, in words. */
+/** Whether another caller has some of the numbers by now, in words. */
 function goneOn(state: SequenceState, held: Held): string {
   const { drawn, definition, date, reservation } = held;
   const gone = ownStretches(state, held, drawn.ranges).find(({ mark }) => !belongsTo(mark?.life, drawn.place));

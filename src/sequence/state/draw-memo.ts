@@ -16,7 +16,9 @@ export interface DrawMemo {
   readonly ranges: readonly NumberRange[];
   /** The entry that confirmed them for a document; absent: they were drawn for it. */
   readonly confirmedIndex?: number;
-  /** Under a key: what was called, and for which sequence (call-keys.ts). Absent before level 4, when the row's place told it. */
+  /**
+   * Under a key: what was called, and for which sequence (call-keys.ts). Absent before level 4, when the row's place implied it.
+   */
   readonly call?: string;
 }
 

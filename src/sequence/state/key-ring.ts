@@ -69,7 +69,7 @@ export function keyIdOf(digest: string): string {
 export class KeyRing {
   readonly holders: readonly KeyHolder[];
   readonly roles: ReadonlySet<string>;
-  /** Nobody draws without a key any more. It never opens again, whatever becomes of the keys. */
+  /** API keys are mandatory. This stays true even if all keys are revoked. */
   readonly isClosed: boolean;
   readonly #byId = new Map<string, Held>();
 
@@ -86,7 +86,7 @@ export class KeyRing {
     return held === undefined || hasEnded(held.key, time) ? undefined : held;
   }
 
-  /** Whose name it is, or was: nobody else may have it, who would be taken for the other one. */
+  /** The client with this current or former name. Names are never reused, so that clients can't be confused. */
   named(name: string): KeyHolder | undefined {
     return this.holders.find((holder) => holder.name === name || holder.formerNames.includes(name));
   }
@@ -96,7 +96,7 @@ export function hasEnded({ endsAt }: HeldKey, time: number): boolean {
   return endsAt !== undefined && endsAt <= time;
 }
 
-/** What the edges call whoever has sent no key. */
+/** The principal of a caller without a key. */
 const ANONYMOUS = "anonymous";
 
 /** Why a command is not carried out that came without a key: the node that took it may not have known yet that all need one. */

@@ -1,4 +1,4 @@
-/** The last backup that somebody made, found whole and told of. */
+/** The last backup that was verified and reported. */
 export interface LastBackup {
   /** ms since the epoch. */
   readonly time: number;

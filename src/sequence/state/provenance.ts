@@ -10,6 +10,6 @@ export interface Provenance {
   readonly isAdministrator?: boolean | undefined;
   /** Of which of the keys that the state holds the call came with; absent: none of them. */
   readonly keyId?: string | undefined;
-  /** W3C Trace Context of the call, where somebody keeps the trace. */
+  /** W3C Trace Context of the call, if it is traced. */
   readonly traceparent?: string | undefined;
 }

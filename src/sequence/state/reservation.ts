@@ -10,7 +10,7 @@ import type { ChangePlace } from "./slot-mark.js";
 export const RESERVED_MAX = 10_000;
 export const RESERVED_MS_MAX = 366 * 86_400_000;
 
-/** What is kept of numbers that somebody asked for for a while, under the message id of the command that did. */
+/** Numbers held for a limited time, stored under the message id of the reserving command. */
 export interface Reservation {
   readonly prefix: string;
   readonly count: number;
@@ -40,7 +40,7 @@ export interface ReservedNumbers extends Pick<Drawn, "period" | "epoch" | "range
 export interface SettledReservation {
   readonly outcome: "confirmed" | "released";
   readonly ranges: readonly NumberRange[];
-  /** Whose they are; "" if nobody said. */
+  /** The document they are for; "" if none was given. */
   readonly documentRef: string;
 }
 

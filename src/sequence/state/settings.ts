@@ -7,7 +7,7 @@ export interface Settings {
   readonly idempotencyRetentionMs: number;
   /** Keys that are remembered at one time, over all sequences. */
   readonly idempotencyKeysMax: number;
-  /** Of sequences that nobody gives one; "": UTC, and nobody chose it. */
+  /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;
   readonly zoneTransitions: readonly ZoneTransition[];
 }
@@ -16,7 +16,7 @@ const HOUR_MS = 3_600_000;
 export const RETENTION_MS_MAX = 366 * 24 * HOUR_MS;
 export const KEYS_MAX = 1_000_000_000;
 
-/** In force until somebody seeds; the defaults of the environment variables, too. */
+/** In force until the settings are seeded; the defaults of the environment variables, too. */
 export const DEFAULT_SETTINGS: Settings = {
   autoCreate: true,
   idempotencyRetentionMs: 24 * HOUR_MS,

@@ -75,9 +75,9 @@ func security(given map[string]string) *tls.Config {
 
 func drawOptions(given arguments) folio.DrawOptions {
 	// What other languages say with an empty key.
-	_, told := given["idempotency_key"]
+	_, hasKey := given["idempotency_key"]
 	options := rest[folio.DrawOptions](given)
-	options.WithoutKey = told && options.IdempotencyKey == ""
+	options.WithoutKey = hasKey && options.IdempotencyKey == ""
 	return options
 }
 

@@ -118,7 +118,7 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
 async def _settled(call: Any) -> asyncio.Future[Any]:
     """Waits for a call to end, in whatever way.
 
-    gRPC has one exception for a task that somebody cancelled and for a channel that was closed. Here only the first one
+    gRPC has one exception for a cancelled task and for a channel that was closed. Here only the first one
     raises it; the second one is seen in what is returned.
     """
     answered: asyncio.Future[Any] = asyncio.ensure_future(call)

@@ -34,7 +34,7 @@ spec:
             - configMapRef: { name: {{ .Release.Name }} }
             - secretRef: { name: {{ .Release.Name }}, optional: true }
           env:
-            # Who may draw is for you to say: "" for whoever reaches the nodes.
+            # Required, so that open access is a choice: "" lets any client draw.
             - name: API_KEYS
               valueFrom: { secretKeyRef: { name: {{ .Release.Name }}, key: API_KEYS } }
             - { name: NODE_ID, value: auto }
@@ -55,7 +55,7 @@ spec:
           startupProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 2, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 10, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: http{{ $scheme }} }, periodSeconds: 3, failureThreshold: 2 }
-          # Services lead callers here for a moment longer: it serves them until then, and is told to stop afterwards.
+          # Services keep routing here for a moment, so keep serving before SIGTERM arrives.
           lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
           resources:
             requests: { cpu: 250m, memory: 512Mi }

@@ -14,8 +14,7 @@ const refusal = { "4xx": problemResponses["4xx"] };
 const OPEN = { tags: ["health"] };
 
 /**
- * /livez, /ready, /health and /metrics: never limited, and open to everybody but where the last two are for monitors. Probes
- * have no keys.
+ * /livez, /ready, /health and /metrics have no rate limit. Only the last two can require a key, because probes send none.
  */
 export function healthRoutes(app: RestApp, { backend, metrics, version, monitors }: RestOptions): void {
   const onRequest = letMonitors(monitors);

@@ -88,7 +88,7 @@ export function planRoutes(app: RestApp, backend: Backend): void {
   );
 }
 
-/** Of a body that nobody has checked yet. */
+/** The body hasn't been validated yet. */
 function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {
   const { sequences } = Object(body) as { readonly sequences?: unknown };
   return Array.isArray(sequences) ? sequences.map((one) => Object(one).prefix) : [];

@@ -59,7 +59,7 @@ const postFields = { ...drawFields, count: countField(FULL_NUMBERS_MAX) };
 type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
 
 interface SiteOptions extends CommandPort {
-  /** Whoever may draw may begin anew with the sequence of all sites, and with no other. */
+  /** Drawers may reset the sites' default sequence, but no other. */
   readonly isDemo: boolean;
   readonly logger: Pick<Logger, "info">;
 }

@@ -95,7 +95,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
       },
       async (request, reply) => {
         const { keyId, bearer, principal, earlierPrincipals = [] } = request;
-        // Whoever got hold of one would else have it for ever.
+        // Otherwise a stolen token could be renewed forever.
         if (bearer !== undefined) throw new Problem("UNAUTHENTICATED", "a token is given for a key, not a token");
         if (principal === ANONYMOUS) throw new Problem("UNAUTHENTICATED", "this call needs a key as the client_secret");
         if (keyId === undefined) {
@@ -103,7 +103,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
         }
         const { names } = clientCredentialsOf(request);
         const known = [principal, ...earlierPrincipals].filter((name) => name !== ANONYMOUS);
-        // Whoever was renamed goes on under the name that its programs know.
+        // A renamed client can keep using its former name.
         if (names.length > 0 && !names.some((name) => known.includes(name))) {
           throw new Problem("UNAUTHENTICATED", "the client_id must be the name that the key was made for");
         }
