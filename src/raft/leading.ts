@@ -4,7 +4,7 @@ import { changeCommitted, dismissDeparted, hasDeparted } from "./peers.js";
 import type { Progress } from "./progress.js";
 import { isVoter, majorityReached } from "./quorum.js";
 import { becomeFollower } from "./role-changes.js";
-import { type CoreState, type Leader, report } from "./state.js";
+import { type CoreState, type Leader, quietHeartbeatMs, report } from "./state.js";
 import { type AppendReply, type LogIndex, NO_ROUND, type NodeId, type ReadRequest, type Term } from "./types.js";
 
 export function tickLeader(state: CoreState, leader: Leader): void {
@@ -30,12 +30,11 @@ export function tickLeader(state: CoreState, leader: Leader): void {
  * leader lives: three times in an election timeout is enough, and lets an idle cluster sleep.
  */
 export function heartbeatDeadline({ options, log, commitIndex }: CoreState, leader: Leader): number {
-  const { heartbeatMs, electionTimeoutMs } = options;
   let isQuiet = leader.reads.length === 0 && leader.transfer === undefined;
   for (const progress of leader.progress.values()) {
     isQuiet &&= progress.matchIndex === log.lastIndex && progress.commitSent === commitIndex;
   }
-  return leader.heartbeatAt + (isQuiet ? Math.max(heartbeatMs, electionTimeoutMs / 3) : heartbeatMs);
+  return leader.heartbeatAt + (isQuiet ? quietHeartbeatMs(options) : options.heartbeatMs);
 }
 
 /** Whether a majority answered within the last election timeout. */

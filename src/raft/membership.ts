@@ -2,7 +2,7 @@ import { invariant } from "../assert.js";
 import type { Progress } from "./progress.js";
 import { majority, voterIds } from "./quorum.js";
 import { appendToLog } from "./role-changes.js";
-import type { CoreState, Leader } from "./state.js";
+import { type CoreState, type Leader, quietHeartbeatMs } from "./state.js";
 import type { Configuration, Member, MemberChange, MemberChangeAnswer, MemberChangeRefusal, NodeId } from "./types.js";
 
 /** What a change leads to: another configuration, the same one, or a refusal. */
@@ -100,7 +100,9 @@ function ifQuorumAnswers(state: CoreState, leader: Leader, next: Configuration):
 /** Those of a configuration's voters that the leader does not count on now: silent, or in need of a snapshot. */
 export function votersBehind(state: CoreState, leader: Leader, configuration: Configuration): NodeId[] {
   const { id: self, heartbeatMs, electionTimeoutMs } = state.options;
-  const withinMs = Math.min(HEARTBEATS_MISSED_MAX * heartbeatMs, electionTimeoutMs);
+  // In an idle cluster a voter has nothing to answer between two of the rarer heartbeats.
+  const patienceMs = Math.max(HEARTBEATS_MISSED_MAX * heartbeatMs, quietHeartbeatMs(state.options) + heartbeatMs);
+  const withinMs = Math.min(patienceMs, electionTimeoutMs);
   return voterIds(configuration).filter((id) => {
     const progress = leader.progress.get(id);
     return id !== self && !(progress?.mode === "replicate" && isAnswering(state, progress, withinMs));

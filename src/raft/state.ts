@@ -271,3 +271,8 @@ export function appendEntry(state: CoreState, entry: Entry): void {
 export function report(state: CoreState, transition: Transition): void {
   state.effects.transitions.push(transition);
 }
+
+/** The time between two heartbeats of an idle cluster. */
+export function quietHeartbeatMs({ heartbeatMs, electionTimeoutMs }: CoreState["options"]): number {
+  return Math.max(heartbeatMs, electionTimeoutMs / 3);
+}

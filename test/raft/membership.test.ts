@@ -248,3 +248,15 @@ t.test("a leader of learners only at its side decides alone", (t) => {
   t.equal(leader.core.commitIndex, 3);
   t.end();
 });
+
+t.test("an idle cluster with rare heartbeats can remove a member at any moment", (t) => {
+  const answers = [100, 200, 300, 400, 500, 600].map((idleMs) => {
+    const core = { electionTimeoutMs: 1000, heartbeatMs: 50 };
+    const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c", core });
+    cluster.timeOut(cluster.node(1));
+    run(cluster, idleMs);
+    return answer(cluster, { kind: "remove", id: 3 });
+  });
+  t.same(answers, Array(6).fill("appended"));
+  t.end();
+});
