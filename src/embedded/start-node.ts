@@ -55,7 +55,11 @@ export class FolioNode extends FolioCalls {
     // LevelDB has a thread that outlives the node. Were its code unloaded with ours, each node would leave one behind, without code.
     createRequire(threadFile())("level");
     const thread = new NodeThread(start, { log, onFailure });
-    await thread.started;
+    await thread.started.catch(async (error: unknown) => {
+      // The folder and the ports are free for another attempt only then.
+      await thread.ended;
+      throw error;
+    });
     return new FolioNode(thread);
   }
 
@@ -135,9 +139,10 @@ class NodeThread implements Way {
   }
 
   close(): void {
+    // Also after a failure: the program must not end while it waits for the thread to end.
+    this.#worker.ref();
     if (this.#end !== undefined) return;
     this.#end = new FolioError("NOT_EXECUTED", "this node was closed");
-    this.#worker.ref();
     this.#worker.postMessage({ kind: "stop" } satisfies ToNode);
   }
 

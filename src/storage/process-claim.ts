@@ -1,19 +1,24 @@
-import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { open, readdir, rm, stat } from "node:fs/promises";
+import { randomBytes, randomInt } from "node:crypto";
+import { closeSync, fstat, open } from "node:fs";
+import { readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { promisify } from "node:util";
 
 /**
  * LevelDB's lock keeps other processes out of a folder, and no more: the system gives it up as soon as the process closes any handle
  * of the lock's file, which LevelDB does when it refuses to open the folder a second time. From then on another process could write to
- * it, too. So whoever wants to open a folder makes a file first whose name is that of the process, where all of its threads look.
+ * it, too. So a thread claims a folder before it opens it: it keeps a file open there, whose name ends with its descriptor. All threads
+ * share descriptors and can check that. Node closes those of a thread that ends, after LevelDB has closed the thread's databases.
  */
 export interface ProcessClaim {
   release(): Promise<void>;
 }
 
+/** Nine random digits, then seven for the descriptor. */
 const CLAIM = /^OPEN-[0-9a-f]{16}$/;
-const LIFE = lifeOfProcess();
+const DESCRIPTOR_DIGITS = 7;
+const BACKOFF_MS_MAX = 50;
 
 /** @returns undefined while this very process has the folder open */
 export async function claimForProcess(
@@ -22,50 +27,72 @@ export async function claimForProcess(
 ): Promise<ProcessClaim | undefined> {
   // There the lock is the open file itself.
   if (platform === "win32") return { release: async () => undefined };
-  const path = join(directory, await claimOf(directory));
-  try {
-    await (await open(path, "wx", 0o600)).close();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "EEXIST") return undefined;
-    throw error;
+  while (!(await isClaimedByProcess(directory))) {
+    const claim = await claimAlone(directory);
+    if (claim !== undefined) return claim;
+    // Simultaneous claims see each other, and all withdraw.
+    await pause(randomInt(BACKOFF_MS_MAX));
   }
-  return { release: () => rm(path, { force: true }) };
+  return undefined;
+}
+
+/** @returns undefined if it met another claim */
+async function claimAlone(directory: string): Promise<ProcessClaim | undefined> {
+  const draft = join(directory, `OPEN-${randomBytes(8).toString("hex")}`);
+  // Not a FileHandle: that may be closed before the thread's databases are.
+  const descriptor = await promisify(open)(draft, "wx", 0o600);
+  const path = draft.slice(0, -DESCRIPTOR_DIGITS) + descriptor.toString(16).padStart(DESCRIPTOR_DIGITS, "0");
+  let released: Promise<void> | undefined;
+  const release = () => {
+    released ??= rm(path, { force: true }).finally(() => closeSync(descriptor));
+    return released;
+  };
+  let isAlone = false;
+  try {
+    await rename(draft, path);
+    const { held } = await claimsIn(directory);
+    isAlone = held.length === 1 && held[0] === path;
+  } catch (error) {
+    // The holder of the lock took the draft for an old claim.
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+  } finally {
+    if (!isAlone) await release();
+  }
+  return isAlone ? { release } : undefined;
 }
 
 /** Whether this very process has the folder open. */
 export async function isClaimedByProcess(directory: string): Promise<boolean> {
-  return (await readdir(directory)).includes(await claimOf(directory));
+  return (await claimsIn(directory)).held.length > 0;
 }
 
-/** Of processes that were killed. To be called with LevelDB's lock held: then there is no other. */
+/** Of processes and threads that were killed. To be called with LevelDB's lock held: then there is no other. */
 export async function removeOldClaims(directory: string): Promise<void> {
-  const own = await claimOf(directory);
-  const old = (await readdir(directory)).filter((name) => isClaim(name) && name !== own);
-  await Promise.all(old.map((name) => rm(join(directory, name), { force: true })));
-}
-
-/** Of this process on this very folder: a copy of one that is open is another. */
-async function claimOf(directory: string): Promise<string> {
-  const { dev, ino } = await stat(directory, { bigint: true });
-  return `OPEN-${createHash("sha256").update(`${LIFE} ${dev} ${ino}`).digest("hex").slice(0, 16)}`;
+  await Promise.all((await claimsIn(directory)).others.map((path) => rm(path, { force: true })));
 }
 
 export function isClaim(name: string): boolean {
   return CLAIM.test(name);
 }
 
-/** The same in all threads of a process, and in no other process, though it may get the same number. */
-function lifeOfProcess(): string {
-  const { pid } = process;
+async function claimsIn(directory: string): Promise<Record<"held" | "others", readonly string[]>> {
+  const claims = { held: [] as string[], others: [] as string[] };
+  for (const name of (await readdir(directory)).filter(isClaim)) {
+    const path = join(directory, name);
+    claims[(await isHeld(path)) ? "held" : "others"].push(path);
+  }
+  return claims;
+}
+
+/** Whether the descriptor in its name is this very file, in this process. */
+async function isHeld(path: string): Promise<boolean> {
   try {
-    const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
-    // Behind the name in brackets; the 22nd field of all is when it started.
-    const fields = readFileSync("/proc/self/stat", "utf8")
-      .replace(/^.*\) /s, "")
-      .split(" ");
-    return `${boot} ${pid} ${fields[19]}`;
-  } catch {
-    // Elsewhere to the second.
-    return `${pid} ${new Date(Date.now() - process.uptime() * 1000).toISOString().slice(0, 19)}`;
+    const file = await stat(path, { bigint: true });
+    const opened = await promisify(fstat)(Number.parseInt(path.slice(-DESCRIPTOR_DIGITS), 16), { bigint: true });
+    return file.dev === opened.dev && file.ino === opened.ino;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "EBADF" || code === "ENOENT") return false;
+    throw error;
   }
 }

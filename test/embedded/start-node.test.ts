@@ -104,18 +104,22 @@ t.test(
   },
 );
 
-t.test("a node that can write no more says so, and the program goes on", async (t) => {
+t.test("a node that can write no more says so, and the program can start it again", async (t) => {
   const { path } = await program(
     t,
     `const folio = await startNode({ dataDir, onFailure: ({ message }) => console.log("failed:", message) });
      let error;
-     while (error === undefined) await folio.nextBatch("INV", 1, { clientId: "x".repeat(200) }).catch((reason) => { error = reason; });
-     console.log(error.name, error.code);`,
+     let drawn = 0;
+     while (error === undefined) await folio.nextBatch("INV", 1, { clientId: "x".repeat(200) }).then(() => drawn++, (reason) => { error = reason; });
+     console.log(error.name, error.code);
+     await folio.close();
+     const again = await startNode({ dataDir });
+     console.log((await again.next("INV")).counter - drawn);`,
   );
   // Files may not grow beyond that many blocks.
   const { stdout } = await promisify(execFile)("sh", [
     "-c",
     `trap "" XFSZ; ulimit -f 64; exec "${process.execPath}" "${path}"`,
   ]);
-  t.match(stdout, /^failed: .+\nFolioError (OUTCOME_UNKNOWN|NOT_EXECUTED)\n$/);
+  t.match(stdout, /^failed: .+\nFolioError (OUTCOME_UNKNOWN|NOT_EXECUTED)\n[12]\n$/);
 });

@@ -1,7 +1,9 @@
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { Worker } from "node:worker_threads";
 import t from "tap";
 import { LevelDisk } from "../../src/storage/level-disk.js";
 import { isLevelLocked, takeLevelLock } from "../../src/storage/level-lock.js";
@@ -38,4 +40,23 @@ t.test("what a killed process left behind keeps nobody out", async (t) => {
   t.equal(await claims(), 1, "only its own is left");
   await disk.close();
   t.equal(await claims(), 0);
+});
+
+t.test("the claim of another thread counts until that thread has ended", async (t) => {
+  const options = { directory: t.testdir(), ...SIZES };
+  const program = `
+    const { parentPort, workerData } = require("node:worker_threads");
+    import(${JSON.stringify(new URL("../../src/storage/level-disk.js", import.meta.url))})
+      .then(({ LevelDisk }) => LevelDisk.open(workerData))
+      .then(() => parentPort.on("message", () => undefined).postMessage("open"));`;
+  const worker = new Worker(program, { eval: true, workerData: options, execArgv: [] });
+  await once(worker, "message");
+  await t.rejects(LevelDisk.open(options), /open in this process already/);
+  await worker.terminate();
+  t.notOk(await isLevelLocked(options.directory));
+  const attempts = await Promise.allSettled([1, 2, 3, 4].map(() => LevelDisk.open(options)));
+  const disks = attempts.flatMap((attempt) => (attempt.status === "fulfilled" ? [attempt.value] : []));
+  t.equal(disks.length, 1, "one of several simultaneous attempts opens it");
+  t.notOk(await othersGetIn(options.directory));
+  await disks[0]?.close();
 });
