@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import type { Test } from "tap";
+import { until } from "./cluster/waiting.js";
 
 /** A connection that says nothing; ended with the test. */
 export async function silentConnection(
@@ -20,20 +21,17 @@ export async function stayingConnections(t: Test, port: number, addresses: reado
   for (const place of [0, 0, 0, 1] as const) {
     sockets.push(await silentConnection(t, port, { host: addresses[place] }));
   }
-  // Whoever came last is dropped last.
-  const last = sockets.at(-1);
-  if (last?.closed === false) await once(last, "close");
+  await until(() => sockets.filter(({ closed }) => closed).length >= 2);
   return sockets.filter(({ closed }) => !closed).length;
 }
 
-/** Checks that a port which may have two connections closes every other at once. @returns one of the two, still open */
-export async function takesTwoConnections(t: Test, port: number): Promise<Socket> {
-  const [first, second] = [await silentConnection(t, port), await silentConnection(t, port)];
-  for (const place of [3, 4, 5]) {
-    const socket = await silentConnection(t, port);
-    if (!socket.closed) await once(socket, "close");
-    t.ok(socket.closed, `connection ${place}`);
-  }
-  t.notOk(first.closed || second.closed);
-  return first;
+/** Checks that each newcomer at a port for two connections replaces the oldest idle one. */
+export async function takesTwoConnections(t: Test, port: number): Promise<void> {
+  const sockets: Socket[] = [];
+  for (let count = 0; count < 5; count++) sockets.push(await silentConnection(t, port));
+  await until(() => sockets.filter(({ closed }) => closed).length >= 3);
+  t.same(
+    sockets.map(({ closed }) => closed),
+    [true, true, true, false, false],
+  );
 }

@@ -3,6 +3,8 @@ import type { Logger } from "pino";
 
 /** Whoever opens connections without end must not fill the log with them. */
 const SAY_EVERY_MS = 60_000;
+/** Room beyond the limit for new connections that have not replaced an idle one yet, as during a TLS handshake. */
+const NEWCOMERS_SHARE = 1 / 16;
 
 export interface ConnectionCapOptions {
   /** What connects there, for the log: REST or gRPC. */
@@ -15,13 +17,16 @@ export interface ConnectionCapOptions {
   readonly sayEveryMs?: number;
 }
 
+/** Since when a connection has had no call, by `performance.now()`; undefined while it has one. */
+export type IdleSince = () => number | undefined;
+
 /**
- * Closes every connection of an edge beyond `connectionsMax` as it comes, whichever of its addresses it came to, and says
- * now and then how many those were.
+ * Keeps an edge at `connectionsMax` connections over all its addresses. The connection that was idle for longest makes room
+ * for a new one; if all are busy, the new one is closed. The log says now and then how many were closed.
  */
 export class ConnectionCap {
   readonly #options: ConnectionCapOptions;
-  #open = 0;
+  readonly #open = new Map<Socket, IdleSince>();
   /** Since the log was told. */
   #dropped = 0;
   /** While the log says nothing more of them. */
@@ -33,22 +38,34 @@ export class ConnectionCap {
 
   /** Node drops what exceeds the limit at one address by itself, before it costs anything. */
   watch(server: Server): void {
-    if (this.#options.isHandedOver !== true) server.maxConnections = this.#options.connectionsMax;
+    const { isHandedOver, connectionsMax } = this.#options;
+    if (isHandedOver !== true) server.maxConnections = connectionsMax + Math.ceil(connectionsMax * NEWCOMERS_SHARE);
     server.on("drop", () => this.#drop());
   }
 
   /** To be asked about every connection. @returns false: it was one too many, and is gone */
-  admits(socket: Socket): boolean {
-    if (this.#open >= this.#options.connectionsMax) {
-      socket.destroy();
+  admits(socket: Socket, idleSince: IdleSince = () => undefined): boolean {
+    if (this.#open.size >= this.#options.connectionsMax) {
+      const closed = this.#longestIdle() ?? socket;
+      this.#open.delete(closed);
+      closed.destroy();
       this.#drop();
-      return false;
+      if (closed === socket) return false;
     }
-    this.#open += 1;
-    socket.once("close", () => {
-      this.#open -= 1;
-    });
+    this.#open.set(socket, idleSince);
+    socket.once("close", () => this.#open.delete(socket));
     return true;
+  }
+
+  /** Searched only at the limit, so that calls pay nothing for keeping an order. */
+  #longestIdle(): Socket | undefined {
+    let longest: Socket | undefined;
+    let earliest = Number.POSITIVE_INFINITY;
+    for (const [socket, idleSince] of this.#open) {
+      const since = idleSince();
+      if (since !== undefined && since < earliest) [longest, earliest] = [socket, since];
+    }
+    return longest;
   }
 
   /** No connection comes any more. */
@@ -70,7 +87,7 @@ export class ConnectionCap {
     const { edge, connectionsMax, logger, sayEveryMs = SAY_EVERY_MS } = this.#options;
     logger.warn(
       { connections_max: connectionsMax, dropped: this.#dropped },
-      `the ${edge} port has all the connections it may: more are closed`,
+      `the ${edge} port has all the connections it may: idle ones are closed, or else new ones`,
     );
     this.#dropped = 0;
     this.#silence = setTimeout(() => this.#tellRest(), sayEveryMs);

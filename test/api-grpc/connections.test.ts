@@ -1,5 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
+import { connect, constants } from "node:http2";
 import type { Socket } from "node:net";
 import { credentials } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
@@ -24,16 +25,29 @@ function isHealthy(t: Test, address: string): Promise<boolean> {
   );
 }
 
-t.test("a connection too many is closed at once, those before it stay, and one line says so", async (t) => {
+t.test("the connection that was idle for longest makes room, and one line says so", async (t) => {
   const { address, port, log } = await startEdge(t, { connectionsMax: 2 });
-  const first = await takesTwoConnections(t, port);
+  await takesTwoConnections(t, port);
   t.match(
     log.filter(({ connections_max }) => connections_max !== undefined),
     [{ level: 40, connections_max: 2, dropped: 1, msg: /^the gRPC port has all the connections/ }],
   );
-  first.destroy();
+  t.ok(await isHealthy(t, address), "a new caller is served");
+});
+
+t.test("a connection stays while it has a call, and makes room afterwards", async (t) => {
+  const { address, port } = await startEdge(t, { connectionsMax: 1 });
+  const session = connect(`http://${address}`).on("error", () => undefined);
+  t.teardown(() => session.destroy());
+  const path = "/grpc.health.v1.Health/Watch";
+  const watch = session.request({ ":method": "POST", ":path": path, "content-type": "application/grpc" });
+  await once(watch.end(Buffer.alloc(5)), "data");
+  const refused = await silentConnection(t, port);
+  await until(() => refused.closed);
+  t.notOk(watch.closed);
+  watch.close(constants.NGHTTP2_CANCEL);
   await until(() => isHealthy(t, address));
-  t.pass("a place that is free again is taken");
+  await until(() => session.destroyed);
 });
 
 t.test("connections that say nothing do not hold up draining", async (t) => {

@@ -1,24 +1,37 @@
+import { once } from "node:events";
 import { createServer } from "node:net";
 import { Writable } from "node:stream";
 import { pino } from "pino";
 import t from "tap";
 import { ConnectionCap } from "../../src/api/connection-cap.js";
 import { until } from "../cluster/waiting.js";
-import { stayingConnections, takesTwoConnections } from "../silent-connection.js";
+import { silentConnection, stayingConnections, takesTwoConnections } from "../silent-connection.js";
 import { startEdge } from "./rest-edge.js";
 
-t.test("a connection too many is closed at once, those before it stay, and one line says so", async (t) => {
+t.test("the connection that was idle for longest makes room, and one line says so", async (t) => {
   const { app, log } = await startEdge(t, { connectionsMax: 2 });
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
   const port = Number(new URL(url).port);
-  const first = await takesTwoConnections(t, port);
+  await takesTwoConnections(t, port);
   t.match(
     log.filter(({ connections_max }) => connections_max !== undefined),
     [{ level: 40, connections_max: 2, dropped: 1 }],
   );
-  first.destroy();
-  await until(() => new Promise((resolve) => app.server.getConnections((_, count) => resolve(count === 1))));
-  t.equal((await fetch(`${url}/livez`)).status, 200, "a place that is free again is taken");
+  t.equal((await fetch(`${url}/livez`)).status, 200, "a new caller is served");
+});
+
+t.test("a connection stays while its request is under way, and makes room afterwards", async (t) => {
+  const { app } = await startEdge(t, { connectionsMax: 1 });
+  const port = await app.listenAt("127.0.0.1", 0);
+  const busy = await silentConnection(t, port);
+  busy.write("POST /api/v1/next HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n{");
+  await once(app.server, "request");
+  const refused = await silentConnection(t, port);
+  await until(() => refused.closed);
+  busy.write("}");
+  t.match(String(await once(busy, "data")), /^HTTP\/1.1 400/);
+  t.equal((await fetch(`http://127.0.0.1:${port}/livez`)).status, 200);
+  await until(() => busy.closed);
 });
 
 t.test("all addresses of a name share one limit", { timeout: 20_000 }, async (t) => {

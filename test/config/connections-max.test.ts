@@ -102,7 +102,7 @@ t.test(
       await until(() => closed() > IDLE_CONNECTIONS / 2);
     }
     t.ok(descriptors() <= DESCRIPTORS * 0.9, `${descriptors()} of ${DESCRIPTORS} are open`);
-    t.equal(await statusOf(rest, "/api/v1/next/SG", agent), 200, "who is connected goes on");
+    t.equal(await statusOf(rest, "/api/v1/next/SG", agent), 200, "callers are still served");
     const exited = once(child, "exit");
     child.kill("SIGTERM");
     t.strictSame(await exited, [0, null]);

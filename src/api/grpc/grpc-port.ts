@@ -6,6 +6,7 @@ import { SecurePort } from "../../tls/secure-port.js";
 import type { CallerSecurity } from "../../tls/secure-server.js";
 import type { Lookup } from "../bindings.js";
 import { ConnectionCap } from "../connection-cap.js";
+import { IdleConnections } from "./idle-connections.js";
 import { Listener } from "./listener.js";
 
 export interface GrpcPortOptions {
@@ -57,7 +58,7 @@ export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServ
   const serve = (socket: Socket) => injector.injectConnection(socket);
   const secure = options.tls && new SecurePort({ ...options.tls, protocol: "h2", minVersion: "TLSv1.2" }, serve);
   const take = secure === undefined ? serve : (socket: Socket) => secure.take(socket);
-  const listener = new Listener({ take, cap, lookup: options.lookup });
+  const listener = new Listener({ take, cap, idle: new IdleConnections(server), lookup: options.lookup });
   /**
    * Lets every connection end when its calls have ended, and breaks it after `limitMs`: streams of reflection last as long
    * as their client likes, and without channelz forceShutdown of grpc-js 1.14.7 breaks nothing.

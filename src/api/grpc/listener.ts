@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type ListenOptions, type Server, type Socket } from "node:net";
 import { bindEverywhere, type Lookup } from "../bindings.js";
 import type { ConnectionCap } from "../connection-cap.js";
+import type { IdleConnections } from "./idle-connections.js";
 
 /** A session that lives answers a ping every half minute (server-options.ts). */
 const SILENT_MS_MAX = 120_000;
@@ -19,12 +20,15 @@ export class Listener {
   #closed: Promise<unknown> | undefined;
   readonly #take: (socket: Socket) => void;
   readonly #cap: ConnectionCap | undefined;
+  readonly #idle: IdleConnections | undefined;
   readonly #lookup: Lookup | undefined;
 
   constructor(options: {
     readonly take: (socket: Socket) => void;
     /** undefined: there is no limit. */
     readonly cap: ConnectionCap | undefined;
+    /** Without it no connection makes room for another. */
+    readonly idle?: IdleConnections;
     /** undefined: as the system does it. */
     readonly lookup: Lookup | undefined;
     /** How long a connection may say nothing at all; default two minutes. */
@@ -32,6 +36,7 @@ export class Listener {
   }) {
     this.#take = options.take;
     this.#cap = options.cap;
+    this.#idle = options.idle;
     this.#lookup = options.lookup;
     this.#sweep = setInterval(() => this.#breakSilent(), options.silentMsMax ?? SILENT_MS_MAX).unref();
   }
@@ -91,7 +96,7 @@ export class Listener {
 
   async #listenAt(place: ListenOptions): Promise<number> {
     const server = createServer((socket) => {
-      if (this.#cap?.admits(socket) === false) return;
+      if (this.#cap?.admits(socket, this.#idle?.follow(socket)) === false) return;
       // Whoever has said nothing yet has until the look after the next one.
       this.#sockets.set(socket, -1);
       socket.once("close", () => this.#sockets.delete(socket));

@@ -57,6 +57,10 @@ export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
     if (connection.ends) late.add(request);
     else if (isEnding) endWithNewest(connection);
   });
+  app.decorate("idleSince", (socket) => {
+    const connection = open.get(socket);
+    return connection?.exchanges.length === 0 ? connection.idleSince : undefined;
+  });
   const isLate = (request: IncomingMessage): boolean => isEnding && late.has(request);
   app.decorate("isLate", isLate);
   app.addHook("onRequest", (request, _reply, done) => {

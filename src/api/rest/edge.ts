@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
 import type {
   FastifyBaseLogger,
@@ -110,6 +111,8 @@ declare module "fastify" {
     readonly endKeepAlive: () => Promise<void>;
     /** Whether the request came behind one whose answer ends the connection: it is not carried out. */
     readonly isLate: (request: IncomingMessage) => boolean;
+    /** Since when the connection has had no request, by `performance.now()`; undefined while it has one. */
+    idleSince(socket: Socket): number | undefined;
   }
   interface FastifyContextConfig {
     /** Who may call the route; absent: anybody, and without a limit. */

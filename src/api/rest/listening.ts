@@ -16,7 +16,7 @@ export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, l
   const further: Server[] = [];
   const closed: Promise<unknown>[] = [];
   cap?.watch(app.server);
-  app.server.on("connection", (socket) => cap?.admits(socket));
+  app.server.on("connection", (socket) => cap?.admits(socket, () => app.idleSince(socket)));
   const bind = async (address: string, port: number): Promise<number> => {
     if (!app.server.listening) {
       await app.listen({ host: address, port });

@@ -1,0 +1,51 @@
+import type { Http2Server, ServerHttp2Session } from "node:http2";
+import type { Socket } from "node:net";
+import type { Server } from "@grpc/grpc-js";
+import type { IdleSince } from "../connection-cap.js";
+
+interface Activity {
+  calls: number;
+  idleSince: number;
+}
+
+/** Knows which connections of a gRPC port have calls. Their bytes don't show it: a stream may be silent, and idle clients ping. */
+export class IdleConnections {
+  /** By both ends: with TLS, a session has another socket than the one that was accepted. */
+  readonly #activities = new Map<string, Activity>();
+
+  /** @param server that has its connection injector already */
+  constructor(server: Server) {
+    // grpc-js has no public way to its sessions.
+    const servers: ReadonlyMap<Http2Server, unknown> = server["http2Servers"];
+    for (const http2 of servers.keys()) http2.on("session", (session) => this.#countCalls(session));
+  }
+
+  /** @param socket that was just accepted */
+  follow(socket: Socket): IdleSince {
+    // Front processes connect through a file, and keep their place.
+    if (socket.remotePort === undefined) return () => undefined;
+    const ends = endsOf(socket);
+    const activity = { calls: 0, idleSince: performance.now() };
+    this.#activities.set(ends, activity);
+    socket.once("close", () => {
+      if (this.#activities.get(ends) === activity) this.#activities.delete(ends);
+    });
+    return () => (activity.calls === 0 ? activity.idleSince : undefined);
+  }
+
+  #countCalls(session: ServerHttp2Session): void {
+    const activity = this.#activities.get(endsOf(session.socket));
+    if (activity === undefined) return;
+    const ended = () => {
+      if (--activity.calls === 0) activity.idleSince = performance.now();
+    };
+    session.on("stream", (stream) => {
+      activity.calls++;
+      stream.on("close", ended);
+    });
+  }
+}
+
+function endsOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+  return `${localAddress} ${remoteAddress} ${remotePort}`;
+}
