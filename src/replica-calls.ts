@@ -3,13 +3,22 @@ import type { Replica } from "./replica/replica.js";
 import type { ProposedCommand } from "./replica/requests/proposals.js";
 import { LEVEL_NEEDED } from "./sequence/command.js";
 
+type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
+
+/** For a command that needs a higher level than the node has reached. */
+export function levelFailure({ isStarting }: Levelled): OperatingFailure {
+  return isStarting === true
+    ? new OperatingFailure("NOT_EXECUTED", "The node is still starting.", 1000)
+    : new OperatingFailure("NOT_EXECUTED", LEVEL_NEEDED, 10_000);
+}
+
 /** What the machines made of the command; the replica carries it unread. Rejects with OperatingFailure only. */
 export function proposed(
-  replica: Pick<Replica, "propose" | "level">,
+  replica: Pick<Replica, "propose"> & Levelled,
   command: ProposedCommand,
   { level, deadlineMs }: { /** That it came with. */ readonly level: number; readonly deadlineMs: number },
 ): Promise<unknown> {
-  if (replica.level < level) return Promise.reject(new OperatingFailure("NOT_EXECUTED", LEVEL_NEEDED, 10_000));
+  if (replica.level < level) return Promise.reject(levelFailure(replica));
   return new Promise((resolve, reject) => {
     replica.propose(command, deadlineMs, {
       settle: resolve,

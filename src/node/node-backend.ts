@@ -3,9 +3,9 @@ import { OperatingFailure } from "../failure.js";
 import { WireWriter } from "../machine/wire-writer.js";
 import type { Replica } from "../replica/replica.js";
 import type { MemberReport } from "../replica/report.js";
-import { caughtUp } from "../replica-calls.js";
+import { caughtUp, levelFailure } from "../replica-calls.js";
 import { drawAtLevel } from "../sequence/caller-names.js";
-import { type Command, LEVEL_NEEDED, levelOf, type SeedSettings } from "../sequence/command.js";
+import { type Command, levelOf, type SeedSettings } from "../sequence/command.js";
 import type { Pause } from "../sequence/machine/audit.js";
 import { encodeCommand } from "../sequence/machine/command-codec.js";
 import type { SequenceQueries } from "../sequence/machine/queries.js";
@@ -112,7 +112,7 @@ export class NodeBackend implements Backend {
 
   #submit(command: Command, deadlineMs: number): Promise<CommandResult> {
     if (this.#replica.level < levelOf(command)) {
-      return Promise.reject(new OperatingFailure("NOT_EXECUTED", LEVEL_NEEDED, 10_000));
+      return Promise.reject(levelFailure(this.#replica));
     }
     return new Promise((resolve, reject) => {
       const payload = this.#encode(command.kind === "draw" ? drawAtLevel(command, this.#replica.level) : command);

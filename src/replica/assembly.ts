@@ -8,6 +8,7 @@ import { DigestSchedule } from "./comparison/digest-schedule.js";
 import { RowsDigest } from "./comparison/rows-digest.js";
 import { StateDigests } from "./comparison/state-digests.js";
 import { CoreIo } from "./core-io.js";
+import { DiskStall } from "./disk-stall.js";
 import { EntryCache } from "./entry-cache.js";
 import { DiskGuard } from "./leadership/disk-guard.js";
 import { ElectionTimer } from "./leadership/election-timer.js";
@@ -47,6 +48,7 @@ export interface Parts {
   readonly reads: Reads;
   readonly serving: SnapshotServing;
   readonly fetching: SnapshotFetching;
+  readonly stall: DiskStall;
   readonly nodeStatus: NodeStatus;
   readonly peerInput: PeerInput;
   readonly turn: Turn;
@@ -123,17 +125,7 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
     isMember: (peer) => membership.counts(peer),
     isCountedBy: (peer) => membership.isCountedBy(peer),
   });
-  const nodeStatus = new NodeStatus(options, {
-    life,
-    membership,
-    peers,
-    sessions,
-    fetching,
-    digests,
-    appliedIndex,
-    level,
-    time,
-  });
+  const nodeStatus = new NodeStatus(options, { ...kept, life, membership, peers, sessions, appliedIndex, time });
   const common = { ...kept, life, membership, changes, peers, dispatch, skew, clock, statuses, nodeStatus, wake };
   const peerInput = new PeerInput({ ...common, transport, leaderIsBack: (leader) => turn.leaderIs(leader) });
   const turn = new Turn({ ...common, reads, electionTimer, own, timers, observer });
@@ -197,7 +189,8 @@ function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
     install.baseWritten(base);
   };
   const io = new CoreIo({ entries, log, transport, clock, observer, mayHear, baseWritten, written: wake, life });
-  return { replicated, level, applier, entries, io, compaction, serving, fetching, digests, rows };
+  const stall = new DiskStall(io, observer);
+  return { replicated, level, applier, entries, io, stall, compaction, serving, fetching, digests, rows };
 }
 
 /** What compares this node's state with its peers'. */

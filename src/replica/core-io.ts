@@ -25,7 +25,7 @@ export class CoreIo {
   readonly #baseWritten: (base: LogCut) => void;
   readonly #written: () => void;
   readonly #life: Life;
-  #isWriting = false;
+  #writingSince: number | undefined;
   #retired: RaftCore | undefined;
 
   constructor(options: {
@@ -54,7 +54,12 @@ export class CoreIo {
   }
 
   get isWriting(): boolean {
-    return this.#isWriting;
+    return this.#writingSince !== undefined;
+  }
+
+  /** When the write in flight began, monotonic ms. */
+  get writingSince(): number | undefined {
+    return this.#writingSince;
   }
 
   /** Sends what may leave now, one frame per peer; returns what the host itself has to look at. */
@@ -89,13 +94,13 @@ export class CoreIo {
 
   /** Begins the next write, if there is something to write and none is in flight. */
   write(core: RaftCore): void {
-    if (this.#isWriting) return;
+    if (this.isWriting) return;
     const write = core.takeWrite();
     if (write === undefined) return;
-    this.#isWriting = true;
     const startedAt = this.#clock.monotonic();
+    this.#writingSince = startedAt;
     this.#log.write(write.log, (failure) => {
-      this.#isWriting = false;
+      this.#writingSince = undefined;
       if (failure !== undefined) this.#life.fail(failure);
       else this.#life.guarded(() => this.#persisted(core, write, startedAt));
     });

@@ -2,6 +2,7 @@ import type { RaftCore } from "../raft/core.js";
 import { isVoter } from "../raft/quorum.js";
 import type { LogIndex } from "../raft/types.js";
 import type { StateDigests } from "./comparison/state-digests.js";
+import type { DiskStall } from "./disk-stall.js";
 import type { TimeAhead } from "./leadership/time-ahead.js";
 import type { Life } from "./life.js";
 import type { ClusterLevel } from "./membership/cluster-level.js";
@@ -23,6 +24,7 @@ export class NodeStatus {
   readonly #sessions: SessionKeeper;
   readonly #fetching: SnapshotFetching;
   readonly #digests: StateDigests;
+  readonly #stall: DiskStall;
   readonly #appliedIndex: () => LogIndex;
   readonly #level: Pick<ClusterLevel, "inForce">;
   readonly #time: Pick<TimeAhead, "aheadMs" | "warning">;
@@ -36,6 +38,7 @@ export class NodeStatus {
       readonly sessions: SessionKeeper;
       readonly fetching: SnapshotFetching;
       readonly digests: StateDigests;
+      readonly stall: DiskStall;
       readonly appliedIndex: () => LogIndex;
       readonly level: Pick<ClusterLevel, "inForce">;
       readonly time: Pick<TimeAhead, "aheadMs" | "warning">;
@@ -49,8 +52,14 @@ export class NodeStatus {
     this.#fetching = parts.fetching;
     this.#digests = parts.digests;
     this.#appliedIndex = parts.appliedIndex;
+    this.#stall = parts.stall;
     this.#level = parts.level;
     this.#time = parts.time;
+  }
+
+  /** A node registers its session after it has applied all that it missed. */
+  get isStarting(): boolean {
+    return this.#sessions.session === 0;
   }
 
   view(): ReplicaView {
@@ -70,6 +79,7 @@ export class NodeStatus {
     if (!this.#life.isServing) return STOPPING;
     const { core, reason } = this.#membership;
     if (reason !== "" || core === undefined) return reason;
+    if (this.#stall.reason !== "") return this.#stall.reason;
     const { doubt } = this.#digests;
     if (doubt !== "") return doubt;
     if (core.leader === undefined) return this.#reasonLeaderless();

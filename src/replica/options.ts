@@ -98,6 +98,8 @@ export const LIMITS = {
   /** and no more than this often while nobody waits for anything. */
   idleHousekeepingMs: 1000,
   statusIntervalMs: 500,
+  /** A log write that takes this long makes the node unready. */
+  diskStallMs: 5_000,
   /** Entries that one write removes below a new base. */
   cutEntriesMax: 4_096,
   /** While a snapshot is on its way, the log behind it is kept up to so many times its maxima. */

@@ -39,9 +39,11 @@ export class Replica {
 
   /** Takes a command for mounted machines; the waiter is called exactly once, later. */
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
-    const { life, proposals, turn, upkeep } = this.#parts;
-    if (!life.isServing) {
-      waiter.fail("NOT_EXECUTED", STOPPING, 1000);
+    const { life, proposals, turn, upkeep, stall } = this.#parts;
+    // With a stalled disk the others would execute the command, and this node could not say with what result.
+    const refusal = life.isServing ? stall.reason : STOPPING;
+    if (refusal !== "") {
+      waiter.fail("NOT_EXECUTED", refusal, 1000);
       return;
     }
     proposals.submit(command, this.#deadline(deadlineMs), waiter);
@@ -90,6 +92,11 @@ export class Replica {
   /** What the cluster decides by (machine/levels.ts): commands that came with a later one have to wait for it. */
   get level(): number {
     return this.#parts.replicated.level;
+  }
+
+  /** While it is, `level` may be lower than the cluster's. */
+  get isStarting(): boolean {
+    return this.#parts.nodeStatus.isStarting;
   }
 
   /** For checkers: everything the core knows; undefined before this node is a member. */

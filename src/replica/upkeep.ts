@@ -1,4 +1,5 @@
 import type { RaftCore } from "../raft/core.js";
+import type { DiskStall } from "./disk-stall.js";
 import type { DiskGuard } from "./leadership/disk-guard.js";
 import type { SkewGuard } from "./leadership/skew-guard.js";
 import type { TimeAhead } from "./leadership/time-ahead.js";
@@ -27,7 +28,7 @@ export class Upkeep {
 
   run(): void {
     const { clock, membership, proposals, reads, skew, disk, statuses, nodeStatus, wake } = this.#parts;
-    const { serving, fetching, changes, time, timer } = this.#parts;
+    const { serving, fetching, changes, time, timer, stall } = this.#parts;
     const now = clock.monotonic();
     const { core } = membership;
     proposals.housekeep(now, { repeatUnanswered: core !== undefined && core.roleName !== "leader" });
@@ -35,6 +36,7 @@ export class Upkeep {
     membership.housekeep(now);
     serving.housekeep(now);
     fetching.housekeep(now);
+    stall.watch(now);
     if (core === undefined) return;
     changes.readdress(core, now);
     skew.watch(core, { now, wall: clock.wall() });
@@ -65,6 +67,7 @@ export interface UpkeepParts {
   readonly reads: Reads;
   readonly skew: SkewGuard;
   readonly disk: DiskGuard;
+  readonly stall: DiskStall;
   readonly time: TimeAhead;
   readonly statuses: StatusExchange;
   readonly nodeStatus: NodeStatus;

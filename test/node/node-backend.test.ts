@@ -1,6 +1,8 @@
 import t from "tap";
 import type { MemberView } from "../../src/api/port.js";
+import { NEWEST_LEVEL } from "../../src/machine/levels.js";
 import { NodeBackend } from "../../src/node/node-backend.js";
+import { proposed } from "../../src/replica-calls.js";
 import type { Command } from "../../src/sequence/command.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
@@ -88,4 +90,19 @@ t.test("any number of callers may name a number at once, and few may search all 
   const [named, searched] = [await answersTo("INV"), await answersTo(undefined)];
   t.ok(named.every(({ status }) => status === "fulfilled"));
   t.ok(searched.some(({ status }) => status === "rejected"));
+});
+
+t.test("a new cluster that has not reached its level yet is starting, and asks for no upgrade", async (t) => {
+  const refusals: Promise<unknown>[] = [];
+  const command = { machine: 1, payload: new Uint8Array() };
+  for (const size of [1, 3, 5]) {
+    const cluster = await new VirtualCluster(size).start();
+    cluster.time.until(() => {
+      const below = cluster.nodes.flatMap(({ replica }) => replica ?? []).filter(({ level }) => level < NEWEST_LEVEL);
+      const calls = below.map((replica) => proposed(replica, command, { level: NEWEST_LEVEL, deadlineMs: 1000 }));
+      refusals.push(...calls.map((call) => call.catch(({ code, message }) => `${code}: ${message}`)));
+      return below.length === 0;
+    });
+  }
+  t.same([...new Set(await Promise.all(refusals))], ["NOT_EXECUTED: The node is still starting."]);
 });

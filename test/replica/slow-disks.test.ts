@@ -115,3 +115,23 @@ t.test(
     t.equal(writes, 3, "the one in flight, the registration's and its own");
   },
 );
+
+for (const role of ["follower", "leader"]) {
+  t.test(`a ${role} whose disk hangs says so and takes no commands until the disk is back`, async (t) => {
+    const cluster = await new VirtualCluster(3, 7).start();
+    cluster.untilReady();
+    const node = role === "leader" ? cluster.leader : (cluster.followers[0] as VirtualNode);
+    const { syncMs } = node;
+    node.syncMs = 20_000;
+    cluster.leader.propose("hangs");
+    cluster.time.advance(4000);
+    t.ok(node.isReady, "a slow write is no reason yet");
+    cluster.time.advance(3000);
+    t.match(node.replica?.view(), { ready: false, reason: /disk has not finished a write/ });
+    t.match(JSON.stringify(node.propose("refused")), /NOT_EXECUTED/);
+    node.syncMs = syncMs;
+    cluster.time.until(() => node.isReady, 30_000);
+    const notices = node.notices.filter((notice) => notice.includes("node's disk"));
+    t.match([notices.length, ...notices], [2, /has not finished/, /writes again/]);
+  });
+}
