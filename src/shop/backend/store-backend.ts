@@ -29,8 +29,8 @@ const KEY_RETENTION_MS = 24 * 3_600_000;
 const CUSTOMER_WAITS_MS = 3000;
 const DOUBTS_MAX = 100_000;
 const SETTLED_AT_ONCE = 500;
-/** After these the store's share may do: too little is left for all, nobody was reached, or nobody knows. */
-const SOLD_OTHERWISE: ReadonlySet<string> = new Set(["insufficient_inventory", "server_error", "timeout"]);
+/** The cluster was not reached, or its answer was lost. */
+const UNANSWERED: ReadonlySet<string> = new Set(["server_error", "internal_error", "timeout"]);
 
 const NOBODY_KNOWS = refused("timeout", "nobody knows yet: repeat it with the same key");
 
@@ -165,9 +165,10 @@ export class StoreBackend implements StorePort {
         const problem = problems[place];
         if (problem !== undefined) return problem;
         const outcome = outcomes[place] ?? refused("server_error", "this store is cut off from the others");
-        return by.numberFrom === undefined && SOLD_OTHERWISE.has(outcome.refusal)
-          ? await this.#fromShare(change, outcome)
-          : outcome;
+        if (UNANSWERED.has(outcome.refusal)) return this.#fromShare(change, outcome, by);
+        // That one is refused before its key is looked up.
+        if (outcome.refusal !== "unauthenticated") this.#doubted.delete(change.idempotencyKey);
+        return outcome.refusal === "insufficient_inventory" ? this.#fromShare(change, outcome, by) : outcome;
       }),
     );
   }
@@ -185,9 +186,7 @@ export class StoreBackend implements StorePort {
       await this.#settle();
       const value = { changes: [...changes], keyRetentionMs: KEY_RETENTION_MS };
       const command = { author, body: { $case: "update", value } } as const;
-      const outcomes = await stock.change(command, numberFrom, CUSTOMER_WAITS_MS, keyId);
-      for (const { idempotencyKey } of changes) this.#doubted.delete(idempotencyKey);
-      return outcomes;
+      return await stock.change(command, numberFrom, CUSTOMER_WAITS_MS, keyId);
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
       const refusal = error.code === "OUTCOME_UNKNOWN" ? "timeout" : "server_error";
@@ -196,15 +195,16 @@ export class StoreBackend implements StorePort {
   }
 
   /** @param otherwise what the cluster said, or did not: it stands where nothing is sold here, unless nobody was asked */
-  async #fromShare(change: StoreUpdate, otherwise: Outcome): Promise<Outcome> {
+  async #fromShare(change: StoreUpdate, otherwise: Outcome, { numberFrom }: SaleAuthor): Promise<Outcome> {
     const { journal, clock } = this.#options;
     const { idempotencyKey: key } = change;
-    const request = keyedRequest(change, this.#options.storeId, clock.wall());
+    const request = keyedRequest({ ...change, numberSequence: numberFrom }, this.#options.storeId, clock.wall());
     const doubted = this.#doubted.get(key);
     // The cluster may have either of them.
     if (keyProblem(doubted, request) !== undefined) return NOBODY_KNOWS;
     if (otherwise.refusal === "timeout" && doubted === undefined) this.#doubt(key, request);
-    const sale = sellFromShare(this.#knowledge, change, clock.wall());
+    // Only the cluster draws numbers.
+    const sale = numberFrom === undefined ? sellFromShare(this.#knowledge, change, clock.wall()) : undefined;
     // One that is repeated may still be on its way to the disk.
     if (sale?.sold !== undefined) await journal.add(sale.sold, this.#settled);
     else if (journal.under(key) !== undefined) await journal.written();

@@ -49,6 +49,30 @@ t.test("while nobody knows what became of a sale, another one under its key is n
   await store.stop();
 });
 
+t.test("a sale whose answer was lost stays in doubt until the cluster has answered its retry", async (t) => {
+  const centre = await centreWith(0);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  const sale = { productId: "A", delta: -5, version: 1, idempotencyKey: "lost" };
+  const sell = async (updates: readonly (typeof sale)[], numberFrom?: string) =>
+    (await store.backend.update(updates, { principal: "", requestId: "", keyId: undefined, numberFrom })).at(-1)
+      ?.refusal;
+  const failures: ("OUTCOME_UNKNOWN" | "NOT_EXECUTED" | undefined)[] = [];
+  store.line.propose = (command, deadlineMs, waiter) => {
+    const failure = failures.shift();
+    if (failure === undefined) centre.propose(command, deadlineMs, waiter);
+    else waiter.fail(failure, "no answer", 0);
+  };
+  const others = Array.from({ length: 100 }, (_, place) => ({ ...sale, productId: "B", idempotencyKey: `${place}` }));
+  failures.push("OUTCOME_UNKNOWN", undefined, "NOT_EXECUTED", "NOT_EXECUTED");
+  const answers = [await sell([sale]), await sell([...others, sale]), await sell([sale]), await sell([sale])];
+  t.strictSame(answers, ["timeout", "timeout", "timeout", ""], "in a long list");
+  failures.push("OUTCOME_UNKNOWN", "NOT_EXECUTED");
+  const numbered = [{ ...sale, idempotencyKey: "numbered" }];
+  t.strictSame([await sell(numbered, "DN"), await sell(numbered, "DN")], ["timeout", "timeout"], "with a number");
+  await store.stop();
+});
+
 t.test("pages of other sites sell nothing at a store's page", async (t) => {
   const centre = await centreWith(4);
   const store = await openStore(t, centre, t.testdir());
