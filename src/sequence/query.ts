@@ -2,6 +2,7 @@ import type { AuditKind, AuditRecord } from "./audit-trail.js";
 import type { Checkpoint } from "./checkpoint-text.js";
 import type { Configure, Configured } from "./commands/configure.js";
 import type { TakenOver, TakeOver } from "./commands/take-over.js";
+import type { CivilDate } from "./definition/civil-date.js";
 import type { Closing } from "./definition/closings.js";
 import type { Definition } from "./definition/definition.js";
 import type { SharedNumber } from "./definition/numbers-in-use.js";
@@ -215,6 +216,10 @@ export interface FoundNumber extends NumberSlot {
   readonly fullNumber: string;
   /** What became of it by now, or by the time that it was drawn again. */
   readonly state: SlotState;
+  /** The day it was drawn for, in the sequence's time zone. */
+  readonly date: CivilDate;
+  /** false: it was drawn again since, or its sequence was deleted or reset by force. */
+  readonly isCurrent: boolean;
   /** The command that drew it, which may have drawn more numbers. */
   readonly draw: AuditRecord;
   /** What else happened to it, oldest first. */

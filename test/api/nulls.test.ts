@@ -36,6 +36,8 @@ const FOUND: FoundNumber = {
   period: "",
   scopeKey: "",
   state: "issued",
+  date: { year: 2026, month: 11, day: 20 },
+  isCurrent: true,
   draw: { kind: "drawn", messageId: "1-0", prefix: "SG", time: 0, ...NOBODY },
   changes: [],
 };

@@ -115,6 +115,7 @@ export class NumberSearch {
   ): Promise<readonly FoundNumber[]> {
     const { counter } = slot;
     const lives = await slotLives.of(prefix, slot, drawsMost);
+    const series = this.#machine.tables.series(prefix, slot.period, slot.scopeKey);
     return lives.map((life, place) => {
       const { definition, date, scope, draw, changes } = life;
       const next = lives[place + 1];
@@ -123,6 +124,8 @@ export class NumberSearch {
         fullNumber: this.#machine.history.renderers.renderer(definition, date, scope)(counter),
         ...slot,
         state: isOver ? "released" : stateOf(life, steadyTime),
+        date,
+        isCurrent: next === undefined && life.epoch === series?.epoch,
         draw,
         changes,
       };
