@@ -54,7 +54,8 @@ async function order(form: URLSearchParams): Promise<number> {
 const deliveryNote = (id: number) => numbers.next("DN", { documentRef: `note-${id}` });
 
 const steps: Record<string, (id: number) => Promise<unknown>> = {
-  pay: (id) => shop.setStatus(id, "confirmed"),
+  // Payment providers repeat their messages. An order with an invoice was paid, whatever happened since.
+  pay: async (id) => (await shop.order(id)).invoiceNumber || shop.setStatus(id, "confirmed"),
   deliver: (id) => shop.setStatus(id, "delivered"),
   cancel: (id) => shop.setStatus(id, "cancelled", "the customer changed their mind"),
   return: (id) => shop.credit(id, { reason: "it came back", restock: true, key: `return-${id}` }),

@@ -27,11 +27,12 @@ async function open(host: Host, machines: ReturnType<typeof shopMachines>): Prom
   const { state } = host.stores;
   const log = { replica, requestDeadlineMs: config.requestDeadlineMs, prepareDraws: () => numbers.prepareDraws() };
   const products = new InventoryQueries(state, machines.inventory, systemPause);
-  const stock = new StockBackend({ ...log, machine: machines.inventory, queries: products });
+  const queries = new OrdersQueries(state, machines.orders, systemPause);
+  const stock = new StockBackend({ ...log, machine: machines.inventory, queries: products, orders: queries });
   const orders = new OrdersBackend({
     ...log,
     ...config.orders,
-    queries: new OrdersQueries(state, machines.orders, systemPause),
+    queries,
     trail: new AuditTrail(state, systemPause),
     products,
     numbers,

@@ -91,6 +91,7 @@ async function buy(t: Test, cwd: string, shop: string): Promise<void> {
   const invoice = await fetch(/href="([^"]+)"/.exec(paid)?.[1] ?? "", { headers: { accept: "text/html" } });
   t.match(await invoice.text(), /Invoice INV.*&#60;b&#62;Grace.*Teapot.*24\.50.*64\.40 EUR/s);
   t.match(await step(first.url, "cancel"), /cancelled/);
+  t.match(await step(first.url, "pay"), /EUR, cancelled/, "a repeated payment message sells nothing");
   const { url } = await order("1", "a third cart");
   await step(url, "pay");
   const delivered = await step(url, "deliver");

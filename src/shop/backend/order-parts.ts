@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import type { Backend } from "../../api/port.js";
 import { provenance } from "../../api/wire/authors.js";
-import type { Change } from "../../generated/folio/inventory/v1/inventory.js";
 import type { CommandPart } from "../../machine/machine.js";
 import type { Replica } from "../../replica/replica.js";
 import type { Command, Draw, Void } from "../../sequence/command.js";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { NOWHERE } from "../../sequence/definition/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/command-codec.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
@@ -38,9 +38,6 @@ export interface OrderPartsOptions {
 const STOCK_KEY_RETENTION_MS = 120_000;
 /** From this level on orders find their product by other spellings, too. */
 const SPELLINGS_LEVEL = 4;
-
-/** Behind an order's reference: the document of a number that it got when it was taken up again, and those of its credit notes. */
-const LATER_DOCUMENT = { revision: "revision ", credit: "credit " } as const;
 
 /** Pieces of a product: of an order, or of one of its lines. */
 interface Pieces {
@@ -83,16 +80,11 @@ export class OrderParts {
     return wares;
   }
 
-  /** @param later the order's number is not its first */
-  draw(
-    { reference }: Pick<Order, "reference">,
-    author: Author,
-    later?: { readonly kind: keyof typeof LATER_DOCUMENT; readonly ordinal: number },
-  ): CommandPart {
+  /** @param purpose leads from the number to its order, once that has an id */
+  draw(documentRef: string, author: Author, purpose = ""): CommandPart {
     this.#options.prepareDraws();
-    const documentRef = later === undefined ? reference : `${reference} ${LATER_DOCUMENT[later.kind]}${later.ordinal}`;
     const draw: Draw = {
-      ...{ kind: "draw", provenance: provenanceOf(author), prefix: this.#options.invoicePrefix, count: 1 },
+      ...{ kind: "draw", provenance: provenanceOf(author, purpose), prefix: this.#options.invoicePrefix, count: 1 },
       ...{ batch: false, contiguous: false, scope: NOWHERE, documentDate: "", documentRef, idempotencyKey: "" },
     };
     return sequencePart(draw);
@@ -100,27 +92,19 @@ export class OrderParts {
 
   /** They leave the stock. */
   taken(pieces: readonly Pieces[], author: Author): CommandPart | undefined {
-    return this.#stockPart(
-      pieces.map(({ productId, quantity }) => ({ productId, delta: -quantity })),
-      author,
-    );
+    return this.#stockPart(pieces, -1, author);
   }
 
   /** They come back, save for those of products that were deleted: nobody counts them. */
-  returned(pieces: readonly Pieces[], author: Author): CommandPart | undefined {
+  returned(pieces: readonly Pieces[], author: Author, reason: string): CommandPart | undefined {
     const counted = pieces.filter(({ productId }) => this.#options.products.product(productId) !== undefined);
-    return this.#stockPart(
-      counted.map(({ productId, quantity }) => ({ productId, delta: quantity })),
-      author,
-    );
+    return this.#stockPart(counted, 1, author, reason);
   }
 
   /** Goes behind the order's part, which tells it whose pieces they are. */
-  #stockPart(moves: readonly Pick<Change, "productId" | "delta">[], author: Author): CommandPart | undefined {
+  #stockPart(pieces: readonly Pieces[], sign: 1 | -1, author: Author, reason?: string): CommandPart | undefined {
     const deltas = new Map<string, number>();
-    for (const { productId, delta } of moves) {
-      if (delta !== 0) deltas.set(productId, (deltas.get(productId) ?? 0) + delta);
-    }
+    for (const { productId, quantity } of pieces) deltas.set(productId, (deltas.get(productId) ?? 0) + sign * quantity);
     if (deltas.size === 0) return undefined;
     // The order itself sees to it that nothing happens twice.
     const unseen = { version: 0, anyVersion: true };
@@ -131,35 +115,43 @@ export class OrderParts {
     const isTold = this.#options.replica.level >= ORDER_STOCK_LEVEL;
     const command: StockCommand = {
       author: isTold ? { ...author, storeId: "" } : undefined,
+      reason: isTold ? reason : undefined,
       body: { $case: "update", value: isTold ? { ...update, ofOrder: true } : update },
     };
     return { machine: INVENTORY_MACHINE_ID, payload: encodeStockCommand(command) };
   }
 
-  /** undefined: there is none, or it is void already, or no longer the order's. */
-  async voided({ invoiceNumber, reference }: Order, reason: string, author: Author): Promise<CommandPart | undefined> {
-    if (invoiceNumber === "") return undefined;
-    const document = reference.normalize("NFC").trim();
-    const isOwn = ({ draw: { documentRef = "" } }: FoundNumber): boolean =>
-      documentRef === document || documentRef.startsWith(`${document} ${LATER_DOCUMENT.revision}`);
-    const { invoicePrefix } = this.#options;
-    // Most often it is of the sequence that is drawn from now, and all others need not be looked through.
-    const near = await this.#livesOf(invoiceNumber, invoicePrefix);
-    const lives = near.some(isOwn) ? near : await this.#livesOf(invoiceNumber, undefined);
-    const found = lives.findLast(isOwn);
-    // Another sequence may write the same text, and a forced reset gives numbers to other documents: theirs stay.
-    const isOthers = lives.findLast(({ draw }) => draw.prefix === found?.draw.prefix) !== found;
-    if (found === undefined || isOthers || found.state === "void") return undefined;
-    const { period, scopeKey, counter, draw } = found;
-    const { prefix, messageId } = draw;
-    const named = { prefix, period, scopeKey, counter, fullNumber: invoiceNumber, messageId };
+  /** No command if the order has no number, or it is void already, or gone: another document may have it by now. */
+  async voided(order: Order, why: string, author: Author): Promise<{ number?: CommandPart; numberGone: boolean }> {
+    if (order.invoiceNumber === "") return { numberGone: false };
+    const found = await this.#drawOf(order, order.invoiceNumber);
+    if (found?.state === "void") return { numberGone: false };
+    if (found?.isCurrent !== true) return { numberGone: true };
+    const { period, scopeKey, counter, fullNumber, draw } = found;
+    const named = { prefix: draw.prefix, period, scopeKey, counter, fullNumber, messageId: draw.messageId };
+    const reason = `order ${order.id} was cancelled${why && `: ${why}`}`;
     const command: Void = { kind: "void", provenance: provenanceOf(author), ...named, reason };
-    return sequencePart(command);
+    return { number: sequencePart(command), numberGone: false };
   }
 
-  async #livesOf(fullNumber: string, prefix: string | undefined): Promise<readonly FoundNumber[]> {
-    const { answer } = await this.#options.numbers.query({ kind: "number", prefix, fullNumber }, "linearizable");
-    return answer.kind === "number" ? answer.numbers : [];
+  async dateOf(order: Order, fullNumber: string): Promise<string | undefined> {
+    const found = await this.#drawOf(order, fullNumber);
+    return found && formatCivilDate(found.date);
+  }
+
+  /** Another sequence may write the same text, and a forced reset gives it to other documents. */
+  async #drawOf({ reference }: Order, fullNumber: string): Promise<FoundNumber | undefined> {
+    const document = reference.normalize("NFC").trim();
+    const isOwn = ({ draw: { documentRef = "" } }: FoundNumber): boolean =>
+      documentRef === document || documentRef.replace(/ +(revision|credit) \d+$/, "") === document;
+    // It is usually from the present sequence, which saves searching all others.
+    for (const prefix of [this.#options.invoicePrefix, undefined]) {
+      // The order was just read or changed here, so this node is up to date.
+      const { answer } = await this.#options.numbers.query({ kind: "number", prefix, fullNumber }, "local");
+      const found = answer.kind === "number" ? answer.numbers.findLast(isOwn) : undefined;
+      if (found !== undefined) return found;
+    }
+    return undefined;
   }
 }
 
@@ -171,6 +163,6 @@ function sequencePart(command: Command): CommandPart {
   return { machine: SEQUENCE_MACHINE_ID, payload: encodeSequenceCommand(command) };
 }
 
-function provenanceOf(caller: Author) {
-  return provenance({ clientId: "orders" }, caller);
+function provenanceOf(caller: Author, correlationId = "") {
+  return provenance({ clientId: "orders", correlationId }, caller);
 }

@@ -31,6 +31,8 @@ interface OrdersBackendOptions extends OrderPartsOptions {
   readonly requestDeadlineMs: number;
   /** On invoices; undefined: nobody is named. */
   readonly seller?: string | undefined;
+  /** Of the prices in stock; "": they apply in any currency. */
+  readonly currency: string;
   /** The cluster's time that never goes back, ms; undefined: this machine's. */
   readonly steadyNow?: (() => number) | undefined;
 }
@@ -43,7 +45,7 @@ const CONDITIONS_LEVEL = 4;
 interface OrderChange {
   /** What the order's is to be, as it stands; undefined: what it is. */
   readonly status: (order: Order) => OrderStatus | undefined;
-  /** Why its number is void, where it is cancelled. */
+  /** Why it is cancelled. */
   readonly reason: string;
   readonly userChecked: boolean;
   readonly customer?: Order["customer"];
@@ -57,6 +59,7 @@ interface ChangedElsewhere {
   readonly stock?: CommandPart | undefined;
   readonly productId?: string;
   readonly cart?: Order["cart"];
+  readonly cancellation?: Order["cancellation"];
 }
 
 /** What the command came to, by machine; of a part that did nothing there is none. */
@@ -94,7 +97,7 @@ export class OrdersBackend implements OrdersPort {
       const value = "cart" in created ? await this.#withCart(created) : await this.#withProduct(created);
       if ("refusal" in value) return value;
       const order = orderPart({ $case: "createOrder", value }, author);
-      const draw = value.holdMs === undefined ? this.#parts.draw(created, author) : undefined;
+      const draw = value.holdMs === undefined ? this.#parts.draw(reference, author) : undefined;
       const stock = this.#parts.taken(piecesOf(value), author);
       const joint = await this.#jointly([draw, order, stock], "cart" in created ? INVOICES_LEVEL : ORDERS_LEVEL);
       if (joint.order !== undefined) return joint.order;
@@ -124,7 +127,7 @@ export class OrdersBackend implements OrdersPort {
   }
 
   async #withCart({ cart: asked, ...created }: NewCart): Promise<CreateOrder | Outcome> {
-    const { seller, queries } = this.#options;
+    const { seller, queries, currency } = this.#options;
     const request = createHash("sha256")
       .update(JSON.stringify([asked, created.holdMs]))
       .digest("base64url");
@@ -132,6 +135,11 @@ export class OrdersBackend implements OrdersPort {
     const nothing = { productId: "", askedProductId: "", quantity: 0, totalPrice: 0, takesStock: false };
     if (queries.orderWithReference(created.reference) !== undefined) {
       return { ...created, ...nothing, cart: empty };
+    }
+    const unpriced = asked.lines.findIndex(({ unitPrice }) => unitPrice === undefined);
+    if (unpriced !== -1 && currency !== "" && currency !== asked.currency) {
+      const expected = `an amount in ${asked.currency}, since prices in stock are in ${currency}`;
+      return refuses("invalid", `lines[${unpriced}].unit_price: expected ${expected}`).outcome;
     }
     const wares = await this.#parts.waresOf(asked.lines);
     if ("refusal" in wares) return wares;
@@ -143,13 +151,12 @@ export class OrdersBackend implements OrdersPort {
     return { ...created, ...nothing, productId, quantity, totalPrice, takesStock, cart, seller };
   }
 
-  setStatus(id: number, { status, reason: why, revision: seen }: StatusChange, author: Author): Promise<Outcome> {
-    const reason = `order ${id} was cancelled${why === undefined ? "" : `: ${why}`}`;
+  setStatus(id: number, { status, reason = "", revision: seen }: StatusChange, author: Author): Promise<Outcome> {
     return this.#change(id, { status: () => status, reason, userChecked: false, seen }, author);
   }
 
   userChecked({ id, userId }: Order, user: Order["customer"], author: Author): Promise<Outcome> {
-    const reason = `order ${id} was cancelled: there is no user ${userId}`;
+    const reason = `there is no user ${userId}`;
     // What has left the house is not to be had back by a cancellation.
     const status = (order: Order) => (user !== undefined || hasLeft(order) ? undefined : CANCELLED);
     return this.#change(id, { status, reason, userChecked: true, customer: user }, author);
@@ -169,9 +176,9 @@ export class OrdersBackend implements OrdersPort {
       const status = wanted.status(seen) ?? seen.status;
       const parts = await this.#partsWith(seen, status, { author, reason });
       if ("refusal" in parts) return parts;
-      const { productId = seen.productId, cart } = parts;
+      const { productId = seen.productId, cart, cancellation } = parts;
       const value = {
-        ...{ id, status, revision, movesStock: parts.stock !== undefined, userChecked, customer, cart },
+        ...{ id, status, revision, movesStock: parts.stock !== undefined, userChecked, customer, cart, cancellation },
         ...{ productId: productId === seen.productId ? "" : productId, seller: this.#options.seller },
       };
       const order = orderPart({ $case: "changeOrder", value }, author);
@@ -193,13 +200,15 @@ export class OrdersBackend implements OrdersPort {
     const parts = this.#parts;
     if (!takesNumber(order, status)) {
       if (status !== CANCELLED || order.status === CANCELLED) return {};
-      return { number: await parts.voided(order, reason, author), stock: parts.returned(piecesOf(order), author) };
+      const { number, numberGone } = await parts.voided(order, reason, author);
+      const cancellation = reason === "" && !numberGone ? undefined : { reason, numberGone };
+      return { number, stock: parts.returned(piecesOf(order), author, reason), cancellation };
     }
     // Its pieces are there.
-    if (order.status !== CANCELLED) return { number: parts.draw(order, author) };
+    if (order.status !== CANCELLED) return { number: parts.draw(order.reference, author, `order ${order.id}`) };
     const wares = await parts.waresOf(order.cart?.lines ?? [order]);
     if ("refusal" in wares) return wares;
-    const number = parts.draw(order, author, { kind: "revision", ordinal: order.revision });
+    const number = parts.draw(`${order.reference} revision ${order.revision}`, author, `order ${order.id}`);
     const lines = order.cart?.lines.map((line, place) => {
       const { productId = line.productId, product } = wares[place] ?? {};
       return { ...line, productId, takesStock: product !== undefined };
@@ -224,10 +233,10 @@ export class OrdersBackend implements OrdersPort {
         return sold?.takesStock === true ? { productId: sold.productId, quantity } : [];
       });
       const isNew = known === undefined;
-      const number = isNew
-        ? this.#parts.draw(seen, author, { kind: "credit", ordinal: creditNotes.length + 1 })
-        : undefined;
-      const stock = isNew && restocks ? this.#parts.returned(back, author) : undefined;
+      const documentRef = `${seen.reference} credit ${creditNotes.length + 1}`;
+      const purpose = `order ${id}, credit note for ${seen.invoiceNumber}`;
+      const number = isNew ? this.#parts.draw(documentRef, author, purpose) : undefined;
+      const stock = isNew && restocks ? this.#parts.returned(back, author, reason) : undefined;
       const joint = await this.#jointly([number, order, stock], INVOICES_LEVEL);
       if (joint.order !== undefined && joint.order.refusal !== "changed_meanwhile") return joint.order;
       const refusal = refusalOf(joint);
@@ -236,14 +245,19 @@ export class OrdersBackend implements OrdersPort {
     return refuses("changed_meanwhile", `many others change order ${id} at the moment: try again`).outcome;
   }
 
+  dateOf(order: Order, fullNumber: string): Promise<string | undefined> {
+    return this.#parts.dateOf(order, fullNumber);
+  }
+
   async releaseHeld(author: Author): Promise<void> {
+    const cancellation = { reason: "its hold expired", numberGone: false };
     const { queries, steadyNow = Date.now } = this.#options;
     for (const held of await queries.heldTooLong(steadyNow())) {
       const { id, revision } = held;
       const change = { id, status: CANCELLED, revision, movesStock: true, userChecked: false, productId: "" };
-      const order = orderPart({ $case: "changeOrder", value: { ...change, endsHold: true } }, author);
+      const order = orderPart({ $case: "changeOrder", value: { ...change, endsHold: true, cancellation } }, author);
       // Refused, somebody else was faster, or the next round does it.
-      await this.#jointly([order, this.#parts.returned(piecesOf(held), author)]);
+      await this.#jointly([order, this.#parts.returned(piecesOf(held), author, cancellation.reason)]);
     }
   }
 

@@ -7,8 +7,9 @@ import { NOWHERE } from "../../sequence/definition/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/command-codec.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import { type EventPage, type ProductPage, type Share, type StockPort, undecided } from "../api/inventory/port.js";
+import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
-import type { HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
+import { type HistoryFilter, type HistoryPage, SHELF_LEVEL } from "../domain/inventory/history.js";
 import { KEYED_REQUEST_LEVEL, keyProblemsIn } from "../domain/inventory/keyed-request.js";
 import {
   encodeCommand,
@@ -18,6 +19,7 @@ import {
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, refused } from "../domain/inventory/outcome.js";
 import type { Product } from "../domain/inventory/state.js";
+import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 import { Lane } from "./lane.js";
 
 /** Applied in less time than a heartbeat allows. */
@@ -26,13 +28,14 @@ const ITEMS_PER_ENTRY = 100;
 const PARTS_UNDER_WAY = 2;
 /** A long list may take so many times as long as a single change. Connections may be silent for longer. */
 const LIST_DEADLINES = 2;
-const NOT_REACHED =
-  "nothing was done: the call's time was up, or the cluster could not be reached, at an item before this one";
+const COUNT_ATTEMPTS_MAX = 20;
+const NOT_REACHED = "this call failed at an earlier item and never reached this one: send it again, unchanged";
 
 interface StockBackendOptions {
   readonly replica: Pick<Replica, "propose" | "read" | "level">;
   readonly machine: InventoryMachine;
   readonly queries: InventoryQueries;
+  readonly orders: Pick<OrdersQueries, "unshipped">;
   readonly requestDeadlineMs: number;
   /** Sees to it that sequences can be drawn from. @throws OperatingFailure */
   readonly prepareDraws: () => void;
@@ -88,6 +91,18 @@ export class StockBackend implements StockPort {
     const joint = { machine: SEQUENCE_MACHINE_ID, payload: draw, joined: [part] };
     const results = await this.#propose(joint, deadlineMs ?? requestDeadlineMs);
     return (results as JointResults).get(INVENTORY_MACHINE_ID) as readonly Outcome[];
+  }
+
+  async count(productId: string, commandWith: Parameters<StockPort["count"]>[1]): Promise<readonly Outcome[]> {
+    const { orders, replica, requestDeadlineMs } = this.#options;
+    for (let attempt = 1; ; attempt++) {
+      const { version = 0 } = (await this.product(productId)) ?? {};
+      const pieces = await orders.unshipped(productId);
+      if (pieces === 0 && replica.level < SHELF_LEVEL) return this.change(commandWith());
+      const part = partOf(commandWith({ pieces, version }));
+      const outcomes = (await this.#propose(part, requestDeadlineMs, SHELF_LEVEL)) as readonly Outcome[];
+      if (outcomes[0]?.refusal !== STALE_COUNT || attempt === COUNT_ATTEMPTS_MAX) return outcomes;
+    }
   }
 
   #keyProblems({ body }: StockCommand): readonly (Outcome | undefined)[] {

@@ -10,20 +10,20 @@ interface ChangeOptions extends ConnectionOptions {
   readonly reference?: string;
   readonly generatedBy?: string;
   readonly idempotencyKey?: string;
-  readonly from?: string;
-  readonly to?: string;
+  readonly force?: true;
 }
 
 /** What people do to stock, and what was done. */
 export function stockChangeCommands(): readonly Command[] {
   const add = changing("add", "top up a product: pieces have come").argument("<pieces>", "how many", count);
   const take = changing("take", "take pieces out, such as broken ones").argument("<pieces>", "how many", count);
-  const counted = changing("count", "say how many are available; the history keeps the difference") //
+  const counted = changing("count", "say how many are on the shelf, including those held for orders") //
     .argument("<pieces>", "how many there are", counter);
   const move = changing("move", "move pieces from store to store") //
     .argument("<pieces>", "how many", count)
     .option("--from <store>", "the store that they come from; default: what is available to all")
-    .option("--to <store>", "the store that gets them; default: they become available to all");
+    .option("--to <store>", "the store that gets them; default: they become available to all")
+    .option("--force", "needed with --from: a store that is cut off may have sold them already");
   return [
     asksForStock(add, ["folio stock add SKU-001 24 --reference 'delivery 4711'"]).action((id, pieces, options) =>
       change({ product_id: id, pieces }, options),
@@ -34,7 +34,7 @@ export function stockChangeCommands(): readonly Command[] {
     asksForStock(counted, ["folio stock count SKU-001 17 --reason 'yearly count'"]).action((id, pieces, options) =>
       change({ product_id: id, counted: pieces }, options),
     ),
-    asksForStock(move, ["folio stock move SKU-001 5 --from s1 --to s2"]).action((id, pieces, options) =>
+    asksForStock(move, ["folio stock move SKU-001 5 --from s1 --to s2 --force"]).action((id, pieces, options) =>
       change({ product_id: id, pieces, from_store: options.from ?? "", to_store: options.to ?? "" }, options),
     ),
     historyCommand(),
@@ -56,17 +56,22 @@ interface Changed {
   readonly available: number;
   /** Of a count. */
   readonly pieces?: number;
+  readonly held?: number;
 }
 
 async function change(wanted: object, options: ChangeOptions): Promise<void> {
-  const { reason, reference, generatedBy, idempotencyKey, output } = options;
-  const body = { ...wanted, reason, reference, generated_by: generatedBy };
+  const { reason, reference, generatedBy, idempotencyKey, force, output } = options;
+  const body = { ...wanted, reason, reference, force, generated_by: generatedBy };
   const call = { method: "POST", path: "/stock/changes", body, repeatability: "keyed", idempotencyKey } as const;
   const { data } = (await connectToStock(options).call(call)) as { readonly data: Changed };
   if (output !== "table") return writeRecord(output, data);
-  const { product_id: id, available, pieces } = data;
+  const { product_id: id, available, pieces, held } = data;
   const difference = pieces === undefined ? "" : ` (${pieces > 0 ? "+" : ""}${pieces})`;
-  writeLine(`${available} of ${id} are available${difference}`);
+  writeLine(`${available} of ${id} are available${difference}${held ? `; ${held} more are held for orders` : ""}`);
+}
+
+function piecesIn({ pieces, moved, from_store: source, to_store: target }: Record<string, unknown>): string {
+  return [moved ?? pieces, source && ` from ${source}`, target && ` to ${target}`].join("");
 }
 
 const CHANGES: Listing = {
@@ -75,7 +80,7 @@ const CHANGES: Listing = {
     ["TIME", "time"],
     ["PRODUCT", "product_id"],
     ["KIND", "kind"],
-    ["PIECES", "pieces"],
+    ["PIECES", "pieces", (_, row) => piecesIn(Object(row))],
     ["AVAILABLE", "available"],
     ["FOR", "reference"],
     ["BY", "by", (by, row) => [by, Object(row).generated_by, Object(row).store_id].filter(Boolean).join(", ")],
@@ -83,7 +88,7 @@ const CHANGES: Listing = {
   ],
   names: [
     ...["id", "time", "product_id", "kind", "pieces", "set_aside", "available", "by", "generated_by"],
-    ...["store_id", "reference", "reason", "document_number"],
+    ...["store_id", "reference", "reason", "document_number", "moved", "from_store", "to_store"],
   ],
 };
 

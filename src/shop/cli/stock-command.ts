@@ -84,7 +84,7 @@ function tell(products: readonly ListedProduct[], results: readonly Imported[], 
   const [created, kept, refused] = [having("created"), having("kept"), having("refused")];
   const changed = update ? `, ${having("changed").length} changed` : "";
   writeLine(`${created.length} of ${products.length} products created${changed}`);
-  if (kept.length > 0) {
+  if (kept.length > 0 && !update) {
     writeLine(`already exist and stay unchanged without --update: ${someOf(kept.map((one) => one.product_id))}`);
   }
   const ofStores = products.filter((product, place) => product.set_aside && results[place]?.result === "created");

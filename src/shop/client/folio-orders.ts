@@ -40,6 +40,10 @@ export interface Order {
   readonly currency?: string;
   /** RFC 3339: until then its pieces are held, and it has no number before it is confirmed. */
   readonly heldUntil?: string;
+  readonly creditNotes?: readonly { readonly id: number; readonly number: string }[];
+  readonly fullyCredited?: boolean;
+  /** numberGone: the invoice number could not be voided, because its sequence was reset or deleted. */
+  readonly cancellation?: { readonly reason: string; readonly numberGone: boolean };
   /** Another one after each change, for `setStatus`; orders in lists have none. */
   readonly version?: number;
 }
@@ -92,6 +96,8 @@ export interface OrderDocument {
   readonly number: string;
   /** RFC 3339. */
   readonly issuedAt: string;
+  /** YYYY-MM-DD, in the time zone of its sequence. */
+  readonly date?: string;
   readonly orderId: number;
   readonly seller: string;
   readonly customer: Pick<User, "name" | "email"> | null;

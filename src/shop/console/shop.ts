@@ -26,6 +26,9 @@ export interface Order {
   readonly updated_at: string;
   /** Empty while its pieces are only held for it. */
   readonly invoice_number: string;
+  readonly credit_notes?: readonly { readonly id: number; readonly number: string }[];
+  readonly fully_credited?: boolean;
+  readonly cancellation?: { readonly number_gone: boolean };
   readonly lines?: readonly { readonly line: number; readonly product_id: string; readonly quantity: number }[];
   /** Not in lists, nor while nobody can be asked. */
   readonly user?: Pick<User, "id" | "email" | "name">;
@@ -51,6 +54,9 @@ export interface StockChange {
   readonly kind: string;
   /** How many more; null: nobody kept it. */
   readonly pieces: number | null;
+  readonly moved?: number;
+  readonly from_store?: string;
+  readonly to_store?: string;
   readonly available: number;
   readonly by: string;
   readonly generated_by: string;

@@ -22,6 +22,7 @@ export const orderVariables = {
     "the prefix of a sequence, such as INV",
   ),
   ORDERS_STOCK_ONLY: flag(false),
+  ORDERS_CURRENCY: described(Type.String({ default: "", pattern: "^([A-Z]{3})?$" }), "a currency code, such as EUR"),
   ORDERS_SELLER: described(Type.String({ default: "", maxLength: 1000 }), "a text of at most 1000 characters"),
   USER_SERVICE_RATE_LIMIT: integer(1, 1_000_000, 100),
   ORDER_SERVICE_RATE_LIMIT: integer(1, 1_000_000, 100),
@@ -63,6 +64,7 @@ export interface OrdersConfig {
   readonly sellsStockOnly: boolean;
   /** On invoices: name, address and tax number. */
   readonly seller: string;
+  readonly currency: string;
   /** Of callers at these ports; undefined: nobody logs in. */
   readonly login: LoginSettings | undefined;
   /** Users live elsewhere; undefined: here. */
@@ -126,6 +128,7 @@ export function ordersConfig(variables: Static<typeof together>): OrdersConfig {
     login: loginOf(variables),
     invoicePrefix: variables.ORDERS_INVOICE_SEQUENCE,
     sellsStockOnly: variables.ORDERS_STOCK_ONLY,
+    currency: variables.ORDERS_CURRENCY,
     seller: variables.ORDERS_SELLER,
   };
 }

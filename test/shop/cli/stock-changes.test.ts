@@ -8,7 +8,8 @@ import { startStockEdge } from "../api/inventory/stock-edge.js";
 async function start(t: Test) {
   const folder = await mkdtemp(join(tmpdir(), "folio-stock-"));
   t.teardown(() => rm(folder, { recursive: true, force: true }));
-  const { app } = await startStockEdge(t);
+  const { app, replica } = await startStockEdge(t);
+  replica.inventory.tables.putStore("s1", { journal: "j", setAside: 0 });
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const stock = (...words: string[]) => folio(["stock", ...words], { FOLIO_STOCK_SERVER: server });
   const write = async (name: string, content: string | Uint8Array) => {
@@ -44,6 +45,9 @@ t.test("stock is topped up, taken out, counted and moved, and the history has it
     "changed 5 0 15",
     "created 10 0 10",
   ]);
+  t.match(await stock("move", "A-1", "3", "--from", "s1"), { code: 4, stderr: /may be sold already/ });
+  t.match(await stock("move", "A-1", "3", "--from", "s1", "--force"), { code: 0 });
+  t.match(await stock("history", ...table), { stdout: /3 from s1.*4 to s1/s });
 });
 
 t.test("a list that was exported can be changed and read again, as CSV, xlsx and JSON", async (t) => {
@@ -55,8 +59,12 @@ t.test("a list that was exported can be changed and read again, as CSV, xlsx and
     const path = join(folder, `stock.${kind}`);
     t.match(await stock("export", path), { code: 0 });
     t.match(await load(path), { code: 0, stdout: /^0 of 1 .*\n.*=0012/ });
-    t.match(await load(path, "--update"), { code: 0, stdout: "0 of 1 products created, 1 changed\n" });
+    const unchanged = { code: 0, stdout: /^0 of 1 products created, 0 changed\n$/ };
+    t.match(await load(path, "--update"), unchanged);
+    await stock("take", "=0012", "1");
     t.match(await load(path, "--update"), { code: 4, stderr: /version conflict/ }, "it has changed since");
+    await stock("add", "=0012", "1");
+    t.match(await load(path, "--update"), unchanged, "whatever its version");
     const other = await start(t);
     t.match(await other.load(path), { code: 0, stdout: /^1 of 1 .*\n.*set aside for stores/ });
     const { stdout } = await other.stock("export");

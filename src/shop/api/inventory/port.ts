@@ -1,6 +1,6 @@
 import { OperatingFailure } from "../../../failure.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
-import type { HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
+import type { Held, HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
 import { type Outcome, refused } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 
@@ -46,6 +46,8 @@ export interface StockPort {
    * @returns what each item came to, in their order
    */
   change(command: StockCommand, numberFrom?: string, deadlineMs?: number, keyId?: string): Promise<readonly Outcome[]>;
+  /** A change that counts the shelf, where some pieces may belong to orders. */
+  count(productId: string, commandWith: (held?: Held) => StockCommand): Promise<readonly Outcome[]>;
   product(productId: string): Promise<Product | undefined>;
   /** In the order of their ids. @param page behind: only those whose ids come after this one */
   products(page: {

@@ -1,4 +1,4 @@
-import { type TSchema, Type } from "typebox";
+import { type Static, type TSchema, Type } from "typebox";
 import { MOVEMENT_KINDS } from "../../domain/inventory/history.js";
 import { timeField } from "../wire/field-schemas.js";
 import type { Dialect } from "./dialects.js";
@@ -14,7 +14,9 @@ const order = {
   quantity: Type.Integer(),
   total_price: Type.Number(),
   invoice_number: Type.String({ description: "Void once the order is cancelled" }),
+  cancellation: Type.Optional(Type.Object({ reason: Type.String(), number_gone: Type.Boolean() })),
 };
+const note = { id: Type.Integer(), number: Type.String() };
 const line = {
   line: Type.Integer({ description: "Its place, from 1 on" }),
   product_id: Type.String(),
@@ -32,10 +34,13 @@ const cart = {
   billing_address: Type.Optional(Type.String()),
   lines: Type.Optional(Type.Array(Type.Object(line))),
   held_until: Type.Optional(timeField()),
+  credit_notes: Type.Optional(Type.Array(Type.Object(note))),
+  fully_credited: Type.Optional(Type.Boolean()),
 };
 const document = Type.Object({
   number: Type.String(),
   issued_at: timeField(),
+  date: Type.String({ format: "date", description: "In the time zone of its sequence" }),
   order_id: Type.Integer(),
   seller: Type.String(),
   customer: Type.Union([Type.Object({ name: Type.String(), email: Type.String() }), Type.Null()]),
@@ -46,12 +51,13 @@ const document = Type.Object({
   taxes: Type.Array(Type.Object({ tax_rate: Type.Number(), net: Type.Number(), tax: Type.Number() })),
   total_price: Type.Number(),
   void: Type.Optional(Type.Boolean({ description: "Of an invoice: its order was cancelled" })),
-  credit_notes: Type.Optional(
-    Type.Array(Type.Object({ id: Type.Integer(), number: Type.String(), total_price: Type.Number() })),
-  ),
+  credit_notes: Type.Optional(Type.Array(Type.Object({ ...note, total_price: Type.Number() }))),
   invoice_number: Type.Optional(Type.String({ description: "Of a credit note: what it credits" })),
   reason: Type.Optional(Type.String()),
 });
+/** An invoice or a credit note. An order without lines has no currency, unit price or taxes. */
+export type ShownDocument = Static<typeof document>;
+export type ShownLine = ShownDocument["lines"][number];
 
 const login = Type.Object({
   access_token: Type.String(),
@@ -86,6 +92,7 @@ const changedStock = Type.Object({
   version: Type.Integer(),
   updated_at: timeField(),
   pieces: Type.Optional(Type.Integer({ description: "Of a count: how many more there are than was known" })),
+  held: Type.Optional(Type.Integer({ description: "Of a count: how many belong to orders that have not shipped" })),
 });
 const pieces = (description: string) => Type.Union([Type.Integer(), Type.Null()], { description });
 const stockChange = Type.Object({
@@ -102,6 +109,9 @@ const stockChange = Type.Object({
   reference: Type.String({ description: "What it was for, such as order 7" }),
   reason: Type.String(),
   document_number: Type.String({ description: "What was drawn in the same step" }),
+  moved: Type.Optional(Type.Integer({ description: "How many went from from_store to to_store" })),
+  from_store: Type.Optional(Type.String()),
+  to_store: Type.Optional(Type.String()),
 });
 
 const audit = Type.Object({

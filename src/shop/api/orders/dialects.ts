@@ -1,4 +1,5 @@
 import { type TProperties, Type } from "typebox";
+import { creditedLines } from "../../domain/orders/credits.js";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
 import type { Order, User } from "../../domain/orders/state.js";
 import { described, timeText } from "../wire/field-schemas.js";
@@ -59,13 +60,7 @@ export const PLAIN: Dialect = {
   asksForDeleted: () => false,
   user: ({ active, ...user }) => ({ ...whoIs(user), active, ...timesOf(user) }),
   userOfOrder: ({ active, ...user }) => ({ ...whoIs(user), active }),
-  order: ({ status, ...order }) => ({
-    ...whatWasOrdered(order),
-    status,
-    ...timesOf(order),
-    ...invoiceOf(order),
-    ...cartOf(order),
-  }),
+  order: (order) => ({ ...whatWasOrdered(order), status: order.status, ...timesOf(order), ...invoiceOf(order) }),
 };
 
 const authors = { created_by: Type.String(), updated_by: Type.String() };
@@ -99,7 +94,7 @@ export const WITH_TOKENS: Dialect = {
   userOfOrder: (user) => ({ ...whoIs(user), status: stateOf(user) }),
   order: (order) => ({
     ...{ ...whatWasOrdered(order), order_status: order.status, status: order.deleted ? "deleted" : "active" },
-    ...{ ...authorsOf(order), ...timesOf(order), ...invoiceOf(order), ...cartOf(order) },
+    ...{ ...authorsOf(order), ...timesOf(order), ...invoiceOf(order) },
   }),
 };
 
@@ -112,7 +107,7 @@ function stateOf({ active, deleted = false }: ShownUser & { readonly deleted?: b
   return active ? "active" : "inactive";
 }
 
-function whatWasOrdered({ id, userId, productId, quantity, totalPrice }: Omit<Order, "status">) {
+function whatWasOrdered({ id, userId, productId, quantity, totalPrice }: Order) {
   return { id, user_id: userId, product_id: productId, quantity, total_price: totalPrice };
 }
 
@@ -124,16 +119,16 @@ function authorsOf({ createdBy, updatedBy }: { readonly createdBy: string; reado
   return { created_by: createdBy, updated_by: updatedBy };
 }
 
-function invoiceOf({ invoiceNumber }: Pick<Order, "invoiceNumber">) {
-  return { invoice_number: invoiceNumber };
-}
-
-/** Nothing for an order of the older kind. */
-function cartOf({ cart, hold }: Pick<Order, "cart" | "hold">) {
-  if (cart === undefined) return {};
-  const { currency, taxesIncluded, billingAddress } = cart;
+/** What Folio adds to an order of the older services. */
+function invoiceOf(order: Order) {
+  const { cart, hold, cancellation } = order;
+  const notes = order.creditNotes.map(({ number }, place) => ({ id: place + 1, number }));
   return {
-    ...{ currency, taxes_included: taxesIncluded, billing_address: billingAddress, lines: shownLines(cart) },
-    ...(hold === undefined ? {} : { held_until: timeText(hold.until) }),
+    invoice_number: order.invoiceNumber,
+    ...(cart && { currency: cart.currency, taxes_included: cart.taxesIncluded }),
+    ...(cart && { billing_address: cart.billingAddress, lines: shownLines(cart) }),
+    ...(hold && { held_until: timeText(hold.until) }),
+    ...(notes.length > 0 && { credit_notes: notes, fully_credited: creditedLines(order).length === 0 }),
+    ...(cancellation && { cancellation: { reason: cancellation.reason, number_gone: cancellation.numberGone } }),
   };
 }

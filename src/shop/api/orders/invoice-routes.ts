@@ -7,13 +7,13 @@ import { Problem } from "../../../api/wire/problem.js";
 import { reasonField } from "../../../api/wire/request-fields.js";
 import { closed } from "../../../api/wire/request-schemas.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
-import type { Order } from "../../domain/orders/state.js";
+import type { CreditNote, Order } from "../../domain/orders/state.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
 import { counted, described, idParams, keyFields, keyOf, wholeText } from "../wire/field-schemas.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
-import { documentAnswers } from "./answer-schemas.js";
-import { creditDocument, invoiceDocument, type ShownDocument } from "./invoice.js";
+import { documentAnswers, type ShownDocument } from "./answer-schemas.js";
+import { creditDocument, invoiceDocument } from "./invoice.js";
 import { documentPage } from "./invoice-page.js";
 import type { OrdersPort } from "./port.js";
 import type { Found } from "./user-directory.js";
@@ -45,11 +45,14 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     const order = await orders.placedOrder(id);
     if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
     if (order.invoiceNumber === "") throw new Problem("NOT_FOUND", `order ${id} has no invoice before it is confirmed`);
-    return { order, customer: await customerOf(order) };
+    return order;
   };
-  const customerOf = async ({ customer, userId }: Order): Promise<ShownDocument["customer"]> => {
-    const found = customer === undefined ? await userOf(userId) : undefined;
-    return found?.kind === "known" ? found.user : null;
+  /** The invoice, or one of its credit notes. */
+  const documentOf = async (order: Order, note?: CreditNote): Promise<ShownDocument> => {
+    const found = order.customer === undefined ? await userOf(order.userId) : undefined;
+    const customer = found?.kind === "known" ? found.user : null;
+    const shown = note === undefined ? invoiceDocument(order, customer) : creditDocument(order, note, customer);
+    return { ...shown, date: (await orders.dateOf(order, shown.number)) ?? shown.issued_at.slice(0, 10) };
   };
   const getting = route(
     "getInvoice",
@@ -58,8 +61,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     documentAnswers.one,
   );
   app.get("/orders/:id/invoice", getting, async (request, reply) => {
-    const { order, customer } = await invoiced(Number(request.params.id));
-    return sendDocument(request, reply, invoiceDocument(order, customer));
+    return sendDocument(request, reply, await documentOf(await invoiced(Number(request.params.id))));
   });
   const notes = "/orders/:id/credit-notes";
   const gettingNote = route(
@@ -70,10 +72,10 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
   );
   app.get(`${notes}/:note`, gettingNote, async (request, reply) => {
     const { id, note: place } = request.params;
-    const { order, customer } = await invoiced(Number(id));
+    const order = await invoiced(Number(id));
     const note = order.creditNotes[Number(place) - 1];
     if (note === undefined) throw new Problem("NOT_FOUND", `order ${id} has no credit note ${place}`);
-    return sendDocument(request, reply, creditDocument(order, note, customer));
+    return sendDocument(request, reply, await documentOf(order, note));
   });
   const crediting = route(
     "creditOrder",
@@ -88,7 +90,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     const { order } = accepted(await orders.credit(Number(request.params.id), credit, authorOf(request)));
     const note = order?.creditNotes.find((one) => one.reference === reference);
     if (order === undefined || note === undefined) throw new Error("a credit ends with a note");
-    return sendData(reply, 201, creditDocument(order, note, await customerOf(order)));
+    return sendData(reply, 201, await documentOf(order, note));
   });
 }
 

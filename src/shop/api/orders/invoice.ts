@@ -10,46 +10,12 @@ import {
 import { CANCELLED } from "../../domain/orders/orders.js";
 import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
 import { timeText } from "../wire/field-schemas.js";
+import type { ShownDocument, ShownLine } from "./answer-schemas.js";
 
 type Pieces = readonly CreditedLine[];
 
-export interface ShownLine {
-  readonly line: number;
-  readonly product_id: string;
-  readonly name: string;
-  readonly quantity: number;
-  /** None of these three where the order was placed without lines. */
-  readonly unit_price?: number;
-  readonly discount?: number;
-  readonly tax_rate?: number;
-  readonly amount: number;
-}
-
-/** An invoice or a credit note, as JSON has it; amounts are decimals. */
-export interface ShownDocument {
-  readonly number: string;
-  readonly issued_at: string;
-  readonly order_id: number;
-  readonly seller: string;
-  /** null: nobody knows the customer any more. */
-  readonly customer: { readonly name: string; readonly email: string } | null;
-  readonly billing_address: string;
-  /** Empty where the order was placed without lines; then there are no taxes either. */
-  readonly currency: string;
-  readonly taxes_included: boolean;
-  readonly lines: readonly ShownLine[];
-  readonly taxes: readonly { readonly tax_rate: number; readonly net: number; readonly tax: number }[];
-  readonly total_price: number;
-  /** Of an invoice. */
-  readonly void?: boolean;
-  readonly credit_notes?: readonly { readonly id: number; readonly number: string; readonly total_price: number }[];
-  /** Of a credit note: what it credits, and why. */
-  readonly invoice_number?: string;
-  readonly reason?: string;
-}
-
 /** @param pieces of which lines; default: all of them @param before what was credited earlier: all parts of a line add up to it */
-export function shownLines(cart: Cart, pieces: Pieces = allOf(cart), before: Pieces = []): readonly ShownLine[] {
+export function shownLines(cart: Cart, pieces: Pieces = allOf(cart), before: Pieces = []): ShownLine[] {
   const { lines, currency } = cart;
   const counted = creditedPieces(cart, before);
   return pieces.flatMap(({ line: place, quantity }) => {
@@ -72,7 +38,7 @@ function allOf({ lines }: Cart): Pieces {
 }
 
 /** @param customer where the order does not say: it is from before invoices stayed as they were */
-export function invoiceDocument(order: Order, customer: ShownDocument["customer"]): ShownDocument {
+export function invoiceDocument(order: Order, customer: ShownDocument["customer"]) {
   const { cart, invoiceNumber, invoicedAt = order.createdAt, productId, quantity, totalPrice } = order;
   const only = { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
   const whole = { taxes: [], total_price: totalPrice, lines: [only] };
@@ -86,7 +52,7 @@ export function invoiceDocument(order: Order, customer: ShownDocument["customer"
   };
 }
 
-export function creditDocument(order: Order, note: CreditNote, customer: ShownDocument["customer"]): ShownDocument {
+export function creditDocument(order: Order, note: CreditNote, customer: ShownDocument["customer"]) {
   const { cart } = order;
   return {
     ...{ number: note.number, issued_at: timeText(note.createdAt), ...partiesOf(order, customer) },

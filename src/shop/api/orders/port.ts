@@ -71,6 +71,8 @@ export interface OrdersPort {
   setStatus(id: number, change: StatusChange, author: Author): Promise<Outcome>;
   /** A credit note with a number of its own, over some of what was invoiced; the last one of the order that comes back. */
   credit(id: number, credit: Credit, author: Author): Promise<Outcome>;
+  /** The day of an invoice or a credit note, as its sequence had it. */
+  dateOf(order: Order, fullNumber: string): Promise<string | undefined>;
   /** Cancels orders whose pieces were held for a time that is over. */
   releaseHeld(author: Author): Promise<void>;
   /** Orders whose user could not be asked for yet. */

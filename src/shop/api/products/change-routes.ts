@@ -5,7 +5,7 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { untilClosed } from "../../../api/rest/waiting-caller.js";
 import { timeOf } from "../../../api/wire/audit-filter.js";
 import { idempotencyKeyOf } from "../../../api/wire/callers.js";
-import { Problem } from "../../../api/wire/problem.js";
+import { invalidField, Problem } from "../../../api/wire/problem.js";
 import {
   INSTANT_EXPECTED,
   instantField,
@@ -14,7 +14,8 @@ import {
   WAIT_SECONDS_MAX,
 } from "../../../api/wire/request-fields.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
-import type { PastChange } from "../../domain/inventory/history.js";
+import type { StockCommand } from "../../domain/inventory/command.js";
+import type { Held, PastChange } from "../../domain/inventory/history.js";
 import { CHANGE_KNOWN_MS } from "../../domain/inventory/keyed-request.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { offsetProblem, type StockPort } from "../inventory/port.js";
@@ -36,10 +37,11 @@ const changeBody = withStrays(
       product_id: productId,
       pieces: Type.Optional(described(Type.Integer(whole), "a whole number: how many come, or below 0 how many leave")),
       counted: Type.Optional(
-        described(Type.Integer({ ...whole, minimum: 0 }), "a whole number from 0 on: how many are available"),
+        described(Type.Integer({ ...whole, minimum: 0 }), "a whole number from 0 on: how many are on the shelf"),
       ),
       from_store: storeId("the store that the pieces come from; with to_store alone they were available to all"),
       to_store: storeId("the store that gets the pieces; with from_store alone they become available to all"),
+      force: Type.Optional(described(Type.Boolean(), "true: move them even if from_store may have sold them offline")),
       version: Type.Optional(
         described(
           Type.Integer({ ...whole, minimum: 1 }),
@@ -132,8 +134,8 @@ export function changeRoutes(app: RestApp, stock: StockPort): void {
     },
     async (request, reply) => {
       const outcome = await changeStock(stock, request);
-      const { quantity: available, version, difference, lastUpdated } = outcome;
-      const counted = difference === undefined ? {} : { pieces: difference };
+      const { quantity: available, version, difference, held, lastUpdated } = outcome;
+      const counted = difference === undefined ? {} : { pieces: difference, held };
       const product = { product_id: request.body.product_id, available, version, updated_at: timeText(lastUpdated) };
       return sendData(reply, 200, { ...product, ...counted });
     },
@@ -156,7 +158,7 @@ async function changesAfter(
 /** @throws Problem */
 async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: ChangeBody }>): Promise<Outcome> {
   const { body } = request;
-  const { pieces = 0, counted, from_store: fromStore, to_store: toStore, version } = body;
+  const { pieces = 0, counted, from_store: fromStore, to_store: toStore, version, force } = body;
   const isTransfer = (fromStore ?? toStore) !== undefined;
   if ((body.pieces === undefined) === (counted === undefined) || (isTransfer && pieces < 1)) {
     const expected = isTransfer ? "pieces, from 1 on, to be moved between stores" : "either pieces or counted";
@@ -165,16 +167,18 @@ async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: Cha
   if (isTransfer && (fromStore ?? "") === (toStore ?? "")) {
     throw new Problem("VALIDATION_ERROR", "to_store: expected another store than from_store");
   }
+  if (force === true && !isTransfer) throw invalidField("force", "absent, unless pieces move between stores");
   const change = {
     ...{ productId: body.product_id, delta: pieces, version: version ?? 0, anyVersion: version === undefined, counted },
-    ...(isTransfer ? { transfer: { fromStore: fromStore ?? "", toStore: toStore ?? "" } } : {}),
+    ...(isTransfer ? { transfer: { fromStore: fromStore ?? "", toStore: toStore ?? "", force } } : {}),
     idempotencyKey: idempotencyKeyOf(request) ?? randomUUID(),
   };
   const { reason = "", reference = "", generated_by: generatedBy = "", store_id: store = "" } = body;
-  const [outcome] = await stock.change({
+  const command = (held?: Held): StockCommand => ({
     ...{ author: stockAuthorOf(request, store), reason, reference, generatedBy },
-    body: { $case: "update", value: { changes: [change], keyRetentionMs: CHANGE_KNOWN_MS } },
+    body: { $case: "update", value: { changes: [{ ...change, held }], keyRetentionMs: CHANGE_KNOWN_MS } },
   });
+  const [outcome] = await (counted === undefined ? stock.change(command()) : stock.count(body.product_id, command));
   return accepted(outcome);
 }
 
@@ -182,7 +186,7 @@ async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: Cha
 const EARLIER_KINDS = { product_created: "created", product_deleted: "deleted" } as const;
 
 function shownChange({ offset, kind, time, product, documentNumber, movement }: PastChange): object {
-  const { principal = "", generatedBy = "", storeId: store = "", reference = "", reason = "" } = movement ?? {};
+  const { principal = "", generatedBy = "", storeId: store = "", reference = "", reason = "", moved } = movement ?? {};
   return {
     id: offset,
     time: timeText(time),
@@ -191,13 +195,8 @@ function shownChange({ offset, kind, time, product, documentNumber, movement }: 
     pieces: movement?.available ?? null,
     set_aside: movement?.setAside ?? null,
     available: product.available,
-    ...{
-      by: principal,
-      generated_by: generatedBy,
-      store_id: store,
-      reference,
-      reason,
-      document_number: documentNumber,
-    },
+    ...{ by: principal, generated_by: generatedBy, store_id: store, reference, reason },
+    document_number: documentNumber,
+    ...(moved && { moved: moved.pieces, from_store: moved.fromStore, to_store: moved.toStore }),
   };
 }

@@ -2,7 +2,7 @@ import { type Static, Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { Problem } from "../../../api/wire/problem.js";
 import { reasonField } from "../../../api/wire/request-fields.js";
-import { withStrays } from "../../../api/wire/stray-fields.js";
+import { lostChanges, withStrays } from "../../../api/wire/stray-fields.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import type { StockPort } from "../inventory/port.js";
@@ -10,7 +10,7 @@ import { ANSWERS } from "../orders/answer-schemas.js";
 import { sendData } from "../wire/envelope.js";
 import { described } from "../wire/field-schemas.js";
 import { stockAuthorOf } from "../wire/route-options.js";
-import { asNew, changeOf, newProduct } from "./product-routes.js";
+import { asNew, changeOf, newProduct, shownProduct } from "./product-routes.js";
 
 const ITEMS_MAX = 100;
 const LIST_BYTES_MAX = 1024 * 1024;
@@ -77,9 +77,13 @@ async function putProducts(
 ): Promise<readonly object[]> {
   const told = { author, ...(reason === undefined ? {} : { reason }) };
   const known = await Promise.all(products.map(({ product_id: id }) => stock.product(id)));
-  const there = products.filter((_, place) => known[place] !== undefined);
+  // A line that says what is there already is no conflict, whatever its version.
+  const differing = products.filter((product, place) => {
+    const stored = known[place];
+    return stored !== undefined && lostChanges(product, { ...shownProduct(stored) }, Object.keys(fields)).length > 0;
+  });
   const absent = products.filter((_, place) => known[place] === undefined);
-  const results = new Map<ListedProduct, object>(there.map((product) => [product, { result: "kept" }]));
+  const results = new Map<ListedProduct, object>(products.map((product) => [product, { result: "kept" }]));
   const run = async (items: readonly ListedProduct[], result: string, body: StockCommand["body"]) => {
     if (items.length === 0) return;
     const outcomes = await stock.change({ ...told, body });
@@ -94,6 +98,6 @@ async function putProducts(
     return { ...changeOf(product), ...fields, available: available + ofStores };
   });
   await run(absent, "created", { $case: "create", value: { products: created } });
-  if (update) await run(there, "changed", { $case: "set", value: { products: there.map(changeOf) } });
+  if (update) await run(differing, "changed", { $case: "set", value: { products: differing.map(changeOf) } });
   return products.map((product) => ({ product_id: product.product_id, ...results.get(product) }));
 }

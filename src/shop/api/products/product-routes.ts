@@ -126,7 +126,7 @@ export function asNew({ name = "", available = 0, price = 0, version = 0 }: Sent
   return { name, available, price, version };
 }
 
-function shownProduct(product: Product): object {
+export function shownProduct(product: Product): object {
   const { productId, name, available, price, lastUpdated, version, setAside, details } = product;
   const { location = "", supplier = "", reorderLevel = 0 } = details ?? {};
   return {

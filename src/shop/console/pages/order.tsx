@@ -27,7 +27,8 @@ export function OrderPage({ id }: { readonly id: string }) {
   );
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
   const { data: order, etag } = value;
-  const next = NEXT_STATUS[order.status];
+  const isFinal = order.status === "cancelled" && order.lines !== undefined && order.invoice_number !== "";
+  const next = isFinal ? undefined : NEXT_STATUS[order.status];
   const goOn = async (status: OrderStatus): Promise<void> => {
     try {
       const { data } = await withKey(() => connection.put<One<Order>>(path, { status }, etag));
@@ -38,8 +39,9 @@ export function OrderPage({ id }: { readonly id: string }) {
     reload();
   };
   const cancel = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
-    await connection.put(path, { status: "cancelled", reason }, etag);
-    tell(`Order ${id} is cancelled${order.invoice_number === "" ? "" : `, and ${order.invoice_number} is void`}`);
+    const { data } = await connection.put<One<Order>>(path, { status: "cancelled", reason }, etag);
+    const fate = data.cancellation?.number_gone ? "gone from its sequence" : "void";
+    tell(`Order ${id} is cancelled${order.invoice_number === "" ? "" : `, and ${order.invoice_number} is ${fate}`}`);
     reload();
   };
   const credit = async ({ reason, restock }: Readonly<Record<string, string>>): Promise<void> => {
@@ -48,27 +50,32 @@ export function OrderPage({ id }: { readonly id: string }) {
     tell(`${data.number} credits ${order.invoice_number}`);
     reload();
   };
-  const save = async (): Promise<void> => {
+  const save = async (document: string, number: string): Promise<void> => {
     try {
-      const page = await withKey(() => connection.file(`${path}/invoice`, {}, "text/html"));
-      saveAs(page, `${order.invoice_number}.html`);
+      const page = await withKey(() => connection.file(`${path}/${document}`, {}, "text/html"));
+      saveAs(page, `${number}.html`);
     } catch (failure) {
       tell((failure as Error).message, "bad");
     }
   };
   // Its customer has the invoice.
-  const isCredited = order.lines !== undefined && order.status === "delivered";
+  const isCredited = order.lines !== undefined && (order.status === "delivered" || order.credit_notes !== undefined);
   return (
     <>
       <div class="title">
         <h1>Order {order.id}</h1>
         <Status status={order.status} />
         {order.invoice_number !== "" && (
-          <button type="button" onClick={() => void save()}>
+          <button type="button" onClick={() => void save("invoice", order.invoice_number)}>
             Save the invoice
           </button>
         )}
-        {order.status !== "cancelled" && (
+        {order.credit_notes?.map((note) => (
+          <button key={note.id} type="button" onClick={() => void save(`credit-notes/${note.id}`, note.number)}>
+            Save credit note {note.number}
+          </button>
+        ))}
+        {order.status !== "cancelled" && order.fully_credited !== true && (
           <button type="button" onClick={() => setEnding(true)}>
             {isCredited ? "Credit the rest" : "Cancel the order"}
           </button>

@@ -139,6 +139,11 @@ function told(change: StockChange): string {
   const { product_id: id, kind, pieces, available, reference, reason, store_id: store, by, generated_by } = change;
   const moved = pieces === null || pieces === 0 ? wordOf(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;
   const who = by === "" && generated_by === "" ? "" : `by ${whoIs({ generated_by, principal: by })}`;
-  const parts = [reference, store && `store ${store}`, who].filter((part) => part !== "");
+  const way = [
+    change.moved,
+    change.from_store && ` from ${change.from_store}`,
+    change.to_store && ` to ${change.to_store}`,
+  ];
+  const parts = [way.join(""), reference, store && `store ${store}`, who].filter((part) => part !== "");
   return [`${id} ${moved} (${count(available)} left)`, ...parts].join(", ") + (reason && `: ${reason}`);
 }

@@ -4,12 +4,14 @@ import { Field } from "../../../console/parts/field.js";
 import { FormDialog } from "../../../console/parts/form-dialog.js";
 import { useShared } from "../../../console/state.js";
 import { count } from "../../../console/words.js";
-import type { One, Product, StockChange } from "../shop.js";
+import type { One, Product } from "../shop.js";
 
 export interface StockTask {
   readonly kind: "Top up" | "Count";
   readonly product: Product;
 }
+
+type Changed = { readonly available: number; readonly held?: number };
 
 interface StockFormProps {
   readonly task: StockTask;
@@ -28,8 +30,9 @@ export function StockForm({ task: { kind, product }, onClose, onSaved }: StockFo
     const changed = isCount ? { counted: Number(pieces) } : { pieces: Number(pieces) };
     const told = Object.entries({ reference, reason, generated_by }).filter(([, text]) => text);
     const body = { product_id, ...changed, ...Object.fromEntries(told) };
-    const { data } = await connection.post<One<StockChange>>("api/v1/stock/changes", { body, key });
-    tell(`${product.name}: ${count(data.available)} are available`);
+    const { data } = await connection.post<One<Changed>>("api/v1/stock/changes", { body, key });
+    const held = data.held ? `, and ${count(data.held)} are held for orders` : "";
+    tell(`${product.name}: ${count(data.available)} are available${held}`);
     onSaved();
   };
   return (

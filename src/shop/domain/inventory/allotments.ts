@@ -15,12 +15,7 @@ export function allot(state: StockState, allotment: Allotment, context: StockCon
   const share = state.share(storeId, productId);
   const more = quantity - share;
   if (more === 0) return outcomeOf(product);
-  if (more < 0 && !force) {
-    return refused(
-      "share_in_use",
-      `the share of ${storeId} is ${share}, and some of it may be sold already: force lowers it all the same`,
-    );
-  }
+  if (more < 0 && !force) return shareInUse(storeId, share);
   if (more > product.available) {
     return refused(
       "insufficient_inventory",
@@ -38,8 +33,15 @@ export function allot(state: StockState, allotment: Allotment, context: StockCon
     lastUpdated: context.time,
   };
   changeShare(state, { storeId, productId }, more);
-  recordChange(state, { kind: "set_aside", before: product, after: changed }, context);
+  const moved = { pieces: Math.abs(more), fromStore: more < 0 ? storeId : "", toStore: more > 0 ? storeId : "" };
+  recordChange(state, { kind: "set_aside", before: product, after: changed, moved }, context);
   return outcomeOf(changed);
+}
+
+/** A store that is cut off keeps selling its share. */
+export function shareInUse(storeId: string, share: number): Outcome {
+  const doubt = `the share of ${storeId} is ${share}, and some of it may be sold already`;
+  return refused("share_in_use", `${doubt}: force lowers it all the same`);
 }
 
 interface SharePlace {

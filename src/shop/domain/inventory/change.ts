@@ -1,6 +1,6 @@
 import type { Change, Outcome } from "../../../generated/folio/inventory/v1/inventory.js";
-import { changeShare } from "./allotments.js";
-import { recordChange } from "./history.js";
+import { changeShare, shareInUse } from "./allotments.js";
+import { recordChange, SHELF_LEVEL } from "./history.js";
 import {
   CHANGE_KNOWN_MS,
   KEYED_REQUEST_LEVEL,
@@ -18,7 +18,11 @@ export interface AskedChange {
   /** "": it names none. */
   readonly storeId: string;
   readonly keyRetentionMs: number;
+  readonly ofOrder?: boolean | undefined;
 }
+
+/** An order may have come or gone since the held pieces were added up. The node tries again with the same key. */
+export const STALE_COUNT = "stale_count";
 
 /** What a change comes to; nothing of it has happened. */
 export interface Decision {
@@ -47,7 +51,7 @@ interface Move {
  * version is the one that the caller saw, if he names one; the stock stays within bounds.
  */
 export function decide(state: StockState, asked: AskedChange, context: StockContext): Decision {
-  const { productId, version, idempotencyKey, anyVersion = false } = asked.change;
+  const { productId, version, idempotencyKey, anyVersion = false, counted, held } = asked.change;
   if (productId === "") return refuses(refused("missing_product_id", "invalid request: productId is missing"));
   if (idempotencyKey === "") return refuses(refused("invalid_request", "invalid request: idempotencyKey is missing"));
   const known = knownUnderKey(state, asked, context);
@@ -55,6 +59,8 @@ export function decide(state: StockState, asked: AskedChange, context: StockCont
   const product = state.product(productId);
   if (product === undefined) return refuses(refused("product_not_found", `product not found: ${productId}`));
   if (version !== product.version && !anyVersion) return refuses(versionConflict(product, version));
+  const doubt = context.level < SHELF_LEVEL ? undefined : shelfProblem(state, asked.change, product);
+  if (doubt !== undefined) return refuses(doubt);
   const moves = movesOf(asked.change, product);
   const problem = moves.map((move) => problemOf(state, product, move)).find((found) => found !== undefined);
   if (problem !== undefined) return refuses(problem);
@@ -68,13 +74,29 @@ export function decide(state: StockState, asked: AskedChange, context: StockCont
   const outcome = {
     ...outcomeOf(after),
     documentNumber: context.told?.[0] ?? "",
-    ...(asked.change.counted === undefined ? {} : { difference: after.available - product.available }),
+    ...(counted === undefined ? {} : { difference: after.available - product.available, held: held?.pieces }),
   };
   return { verdict: "acts", isKeyTaken: false, outcome, effect: { before: product, after, moves } };
 }
 
-function movesOf({ delta, counted, transfer }: Change, { available }: Product): readonly Move[] {
-  if (transfer === undefined) return [{ storeId: "", more: counted === undefined ? delta : counted - available }];
+function shelfProblem(state: StockState, change: Change, { productId, version }: Product): Outcome | undefined {
+  const { counted = 0, held, transfer, delta } = change;
+  if (held !== undefined && held.version !== version) return refused(STALE_COUNT, `${productId} keeps changing: retry`);
+  if (held !== undefined && held.pieces > counted) {
+    const detail = `${counted} were counted, but ${held.pieces} are held for orders: ship or cancel those first`;
+    return refused("insufficient_inventory", detail);
+  }
+  if (transfer === undefined) return undefined;
+  const { fromStore, toStore, force } = transfer;
+  const unknown = [fromStore, toStore].find((storeId) => storeId !== "" && !state.hasStore(storeId));
+  if (unknown !== undefined) return refused("not_found", `there is no store ${unknown}: allot it a share first`);
+  const share = state.share(fromStore, productId);
+  return fromStore === "" || force === true || share < delta ? undefined : shareInUse(fromStore, share);
+}
+
+function movesOf({ delta, counted, held, transfer }: Change, { available }: Product): readonly Move[] {
+  const more = counted === undefined ? delta : counted - (held?.pieces ?? 0) - available;
+  if (transfer === undefined) return [{ storeId: "", more }];
   return [
     { storeId: transfer.fromStore, more: -delta },
     { storeId: transfer.toStore, more: delta },
@@ -125,7 +147,8 @@ export function applyChange(state: StockState, asked: AskedChange, context: Stoc
     const { productId } = after;
     for (const { storeId, more } of moves) if (storeId !== "") changeShare(state, { storeId, productId }, more);
     const { documentNumber } = outcome;
-    recordChange(state, { kind: kindOf(asked.change), before, after, documentNumber }, context);
+    const moved = asked.change.transfer && { ...asked.change.transfer, pieces: asked.change.delta };
+    recordChange(state, { kind: kindOf(asked.change), before, after, documentNumber, moved }, context);
   }
   if (!isKeyTaken) keep(state, asked, outcome, context);
   return outcome;
@@ -149,8 +172,10 @@ export function forgoChange(state: StockState, asked: AskedChange, why: string, 
 function keep(state: StockState, asked: AskedChange, outcome: Outcome, context: StockContext): void {
   const { change, storeId } = asked;
   const { productId, idempotencyKey } = change;
-  if (productId === "" || idempotencyKey === "") return;
+  if (productId === "" || idempotencyKey === "" || outcome.refusal === STALE_COUNT) return;
   const { steadyTime, level } = context;
+  // An order guards against repeats itself.
+  if (asked.ofOrder === true && level >= SHELF_LEVEL) return;
   const request = level < KEYED_REQUEST_LEVEL ? undefined : keyedRequest(change, storeId, steadyTime);
   const expires = steadyTime + knownMs(asked, outcome, level);
   state.keepOutcome(idempotencyKey, { outcome, expires, request }, steadyTime);

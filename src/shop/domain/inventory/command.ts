@@ -134,8 +134,8 @@ export function forgoCommand(state: StockState, command: StockCommand, why: stri
 
 function changesOf({ author, body }: StockCommand): readonly AskedChange[] {
   if (body.$case !== "update") return [];
-  const { changes, keyRetentionMs } = body.value;
-  return changes.map((change) => ({ change, storeId: author?.storeId ?? "", keyRetentionMs }));
+  const { changes, keyRetentionMs, ofOrder } = body.value;
+  return changes.map((change) => ({ change, storeId: author?.storeId ?? "", keyRetentionMs, ofOrder }));
 }
 
 /** Several changes are each on their own, and so none of them goes together with anything, unless they are one order's. */

@@ -1,10 +1,12 @@
-import type { Command, Movement, ProductDetails } from "../../../generated/folio/inventory/v1/inventory.js";
+import type { Command, Held, Movement, ProductDetails } from "../../../generated/folio/inventory/v1/inventory.js";
 import type { EventKind, Product, StockContext, StockEvent, StockState } from "./state.js";
 
-export type { Movement, ProductDetails };
+export type { Held, Movement, ProductDetails };
 
 /** The cluster's level from which on each change tells who asked for it and why, and stock can be counted and transferred. */
 export const HISTORY_LEVEL = 5;
+/** From this one on counts allow for orders, moves are checked and recorded with their stores, and orders leave no keys. */
+export const SHELF_LEVEL = 6;
 
 /** What a change was, as the history names it, and what events call it. */
 const EVENT_KINDS = {
@@ -39,6 +41,7 @@ interface ProductChange {
   /** Of one that was deleted, as it was, with the next version. */
   readonly after: Product;
   readonly documentNumber?: string;
+  readonly moved?: Movement["moved"];
 }
 
 /** Keeps what became of a product: the product itself, unless it was deleted, and the event that tells of it. */
@@ -58,6 +61,7 @@ export function recordChange(state: StockState, change: ProductChange, context: 
     kind,
     available: (isThere ? after.available : 0) - (before?.available ?? 0),
     setAside: (isThere ? after.setAside : 0) - (before?.setAside ?? 0),
+    moved: context.level < SHELF_LEVEL ? undefined : change.moved,
   };
   state.addEvent({ ...event, kind: EVENT_KINDS[kind], movement });
   if (!isThere || !isLow(after) || (before !== undefined && isLow(before))) return;

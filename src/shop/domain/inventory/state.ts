@@ -70,6 +70,8 @@ export interface StockState {
   share(storeId: string, productId: string): number;
   putShare(storeId: string, productId: string, quantity: number): void;
   store(storeId: string): KnownStore;
+  /** Whether it was ever opened or given a share. */
+  hasStore(storeId: string): boolean;
   putStore(storeId: string, store: KnownStore): void;
   /** Number of a journal's last sale that was settled; 0: none was. */
   settledSales(journal: string): number;

@@ -9,6 +9,8 @@ export const CANCELLED: OrderStatus = "cancelled";
 
 /** The level from which on orders have several lines and an invoice that stays as it was. */
 export const INVOICES_LEVEL = 5;
+/** From this one on an order keeps why it was cancelled, and cancelling an invoice with lines is final. */
+const CANCELLATIONS_LEVEL = 6;
 
 /** Its pieces are with whoever ordered them, or on their way. */
 export function hasLeft({ status }: { readonly status: string }): boolean {
@@ -76,6 +78,7 @@ export function orderChanged(state: OrdersState, change: ChangeOrder, context: O
   if (problem !== undefined) return refuses("conflict", problem);
   const { time, by } = context;
   const isRevived = order.status === CANCELLED && change.status !== CANCELLED;
+  const cancellation = isRevived ? undefined : (change.cancellation ?? order.cancellation);
   const respelled = change.productId === "" ? {} : { productId: change.productId, askedProductId: askedOf(order) };
   return acts({
     order: {
@@ -92,6 +95,7 @@ export function orderChanged(state: OrdersState, change: ChangeOrder, context: O
       cart: change.cart ?? order.cart,
       uncheckedUser: order.uncheckedUser && !change.userChecked,
       ...(context.level < INVOICES_LEVEL ? {} : { customer: order.customer ?? change.customer }),
+      ...(context.level < CANCELLATIONS_LEVEL ? {} : { cancellation }),
     },
   });
 }
@@ -107,11 +111,15 @@ function isHeld(status: string): boolean {
 }
 
 /** Orders of the older dialects may change to any status. */
-function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steadyTime }: OrdersContext) {
+function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steadyTime, level }: OrdersContext) {
   const { id, cart, hold, creditNotes } = order;
   if (endsHold === true && (hold === undefined || hold.freeAt > steadyTime))
     return `order ${id} is not held, or still is`;
   if (cart === undefined || status === order.status) return undefined;
+  // Payment providers repeat their messages, even after a refund.
+  if (order.status === CANCELLED && order.invoiceNumber !== "" && level >= CANCELLATIONS_LEVEL) {
+    return `order ${id} and its invoice ${order.invoiceNumber} were cancelled: place a new order`;
+  }
   if (order.status === "delivered") return `order ${id} was delivered: credit what comes back`;
   return status === CANCELLED && creditNotes.length > 0 ? `order ${id} has credit notes: credit the rest` : undefined;
 }

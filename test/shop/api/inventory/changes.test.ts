@@ -16,8 +16,10 @@ interface Answer {
 
 /** At the node's own port. */
 async function start(t: Test, level = NEWEST_LEVEL): Promise<Call> {
+  const replica = new LoneReplica(level);
+  for (const store of ["s1", "s2"]) replica.inventory.tables.putStore(store, { journal: store, setAside: 0 });
   const access = new ApiKeys({ clients: [{ name: "till", key: "c" }], admins: [{ name: "boss", key: "a" }] });
-  const orders = { stock: stockOf(new LoneReplica(level)), orders: {} as OrdersAtRest["orders"] };
+  const orders = { stock: stockOf(replica), orders: {} as OrdersAtRest["orders"] };
   const { app } = await startEdge(t, { access, guests: [shopRoutes(orders)] });
   return async (method, path, payload, headers = {}) => {
     const key = method === "PUT" || path === "products" ? "a" : "c";
@@ -37,7 +39,9 @@ t.test("stock is topped up, counted and moved between stores, and its history te
   }
   t.match(await change({ counted: 13, reason: "two were broken" }), { body: { data: { available: 13, pieces: -2 } } });
   t.match(await change({ pieces: 4, to_store: "s1" }), { body: { data: { available: 9 } } });
-  t.match(await change({ pieces: 3, from_store: "s1", to_store: "s2" }), { body: { data: { available: 9 } } });
+  t.match(await change({ pieces: 3, from_store: "s1", to_store: "s2", force: true }), {
+    body: { data: { available: 9 } },
+  });
   t.match(await change({ pieces: 2, from_store: "s1" }), {
     status: 409,
     body: { error: { message: /1 at store s1/ } },
@@ -122,7 +126,9 @@ t.test("lists of products are written and read a page at a time, also at the por
       data: [{ result: "kept" }, { result: "refused", message: /name/ }],
     });
     t.match((await put({ products: changed, update: true })).body, { data: [{ result: "changed" }, {}] });
-    t.match((await put({ products: changed, update: true })).body, { data: [{ message: /version conflict/ }, {}] });
+    t.match((await put({ products: changed, update: true })).body, { data: [{ result: "kept" }, {}] });
+    const outdated = [{ ...changed[0], reorder_level: 4 }];
+    t.match((await put({ products: outdated, update: true })).body, { data: [{ message: /version conflict/ }] });
     const read: unknown[] = [];
     for (let cursor = ""; ; ) {
       const { data, meta } = (await ask("GET", `products?page_size=1${cursor}`)).body as {

@@ -11,6 +11,7 @@ import { StockBackend } from "../../../../src/shop/backend/stock-backend.js";
 import type { InventoryMachine } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
 import type { OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
+import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
 import type { StateStore } from "../../../../src/storage/state-store.js";
 
 /** A node without a cluster, as those who propose to a replica see it. */
@@ -24,6 +25,7 @@ export class LoneReplica {
   readonly sequence: SequenceMachine;
   readonly orders: OrdersMachine;
   readonly queries: InventoryQueries;
+  readonly orderQueries: OrdersQueries;
   readonly #memory: MemoryState;
 
   constructor(level: number) {
@@ -33,6 +35,7 @@ export class LoneReplica {
     this.inventory = machines.inventory;
     this.sequence = machines.sequence;
     this.orders = machines.orders;
+    this.orderQueries = new OrdersQueries(state, this.orders, () => Promise.resolve());
     this.queries = new InventoryQueries(state, this.inventory, () => Promise.resolve());
   }
 
@@ -58,8 +61,15 @@ export class LoneReplica {
 
 /** What edges see of such a node. @param way to it; directly unless given */
 export function stockOf(node: LoneReplica, replica: Pick<Replica, "propose" | "read" | "level"> = node): StockBackend {
-  const { inventory: machine, queries } = node;
-  return new StockBackend({ replica, machine, queries, requestDeadlineMs: 1000, prepareDraws: () => undefined });
+  const { inventory: machine, queries, orderQueries: orders } = node;
+  return new StockBackend({
+    replica,
+    machine,
+    queries,
+    orders,
+    requestDeadlineMs: 1000,
+    prepareDraws: () => undefined,
+  });
 }
 
 interface Answer {

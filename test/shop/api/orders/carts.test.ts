@@ -43,10 +43,6 @@ t.test("a cart is one order with one number, and takes all of its pieces or none
   t.strictSame(left(services), [3, 1]);
   t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }), { status: 200 });
   t.strictSame(left(services), [5, 2]);
-  t.match(await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }), {
-    body: { data: { invoice_number: "INV000002", lines: [{ product_id: "LAMP" }, {}] } },
-  });
-  t.strictSame(left(services), [3, 1]);
   t.match(await orders("GET", "/api/v1/orders?product_id=TEAPOT"), { body: { meta: { total_count: 1 } } });
 });
 

@@ -5,7 +5,6 @@ import { SequenceQueries } from "../../../../src/sequence/machine/queries.js";
 import { buildServiceApp, type ServiceName, type ServiceOptions } from "../../../../src/shop/api/orders/app.js";
 import { OrdersBackend } from "../../../../src/shop/backend/orders-backend.js";
 import { AuditTrail } from "../../../../src/shop/domain/orders/machine/audit-trail.js";
-import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
 import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
 
 interface Answer {
@@ -43,6 +42,7 @@ interface Settings extends Partial<ServiceOptions> {
   /** The cluster's. */
   readonly level?: number;
   readonly sellsStockOnly?: boolean;
+  readonly currency?: string;
 }
 
 const READING = { servedBy: 1, leaderId: 1, appliedIndex: 0, lag: 0, clusterHealthy: true };
@@ -50,7 +50,7 @@ const READING = { servedBy: 1, leaderId: 1, appliedIndex: 0, lag: 0, clusterHeal
 /** Both services over the real domain; they end with the test. */
 export async function startServices(
   t: Test,
-  { level = NEWEST_LEVEL, sellsStockOnly = false, directory, ...options }: Settings = {},
+  { level = NEWEST_LEVEL, sellsStockOnly = false, currency = "", directory, ...options }: Settings = {},
 ): Promise<Services> {
   const replica = new LoneReplica(level);
   const pause = () => Promise.resolve();
@@ -61,10 +61,11 @@ export async function startServices(
   });
   const backend = new OrdersBackend({
     replica,
-    queries: new OrdersQueries(replica.state, replica.orders, pause),
+    queries: replica.orderQueries,
     trail: new AuditTrail(replica.state, pause),
     products: replica.queries,
     sellsStockOnly,
+    currency,
     numbers: { query: async (query) => ({ ...READING, answer: await numbers.run(query, Date.now()) }) },
     invoicePrefix: "INV",
     requestDeadlineMs: 1000,

@@ -40,6 +40,12 @@ function change(key: string, productId: string, more: object): StockCommand["bod
   return { $case: "update", value: { changes: [{ ...plain, ...more }], keyRetentionMs: 1000 } };
 }
 
+function openStores(world: World): void {
+  for (const storeId of STORES) {
+    world.run({ author: undefined, body: { $case: "openStore", value: { storeId, journal: "j", closes: false } } });
+  }
+}
+
 function requestOf(asked: Step, number: number): Request {
   const {
     kind,
@@ -59,7 +65,7 @@ function requestOf(asked: Step, number: number): Request {
     return { command: plain({ counted: pieces }), isOrder: false, moves };
   }
   if (kind === "transfer") {
-    const command = plain({ delta: pieces, transfer: { fromStore: from, toStore: to } });
+    const command = plain({ delta: pieces, transfer: { fromStore: from, toStore: to, force: true } });
     const moves = () => [[from, productId, -pieces] as const, [to, productId, pieces] as const];
     return { command, isOrder: false, moves };
   }
@@ -89,6 +95,7 @@ t.test("stock is what was delivered and returned, less what was sold, with count
     fc.asyncProperty(fc.array(step, { maxLength: 60, size: "max" }), async (steps) => {
       let world = new World();
       for (const id of PRODUCTS) world.create(id, 5);
+      openStores(world);
       world = world.restarted();
       const ledger = new Map(PRODUCTS.map((id) => [`/${id}`, 5]));
       const at = (place: string, id: string) => ledger.get(`${place}/${id}`) ?? 0;
@@ -105,7 +112,8 @@ t.test("stock is what was delivered and returned, less what was sold, with count
           continue;
         }
         const request = "ago" in one ? asked.at(-one.ago) : requestOf(one, number + 1);
-        if (request === undefined) continue;
+        // The orders machine recognises a repeated order, so stock never sees it (api/orders/histories.test.ts).
+        if (request === undefined || (request.isOrder && done.has(request))) continue;
         asked.push(request);
         sinceCheckpoint.push(request);
         const outcomes = run(request);
@@ -171,6 +179,7 @@ t.test("what is moved to stores stays a number that can be read back", async (t)
   const world = new World();
   const most = Number.MAX_SAFE_INTEGER;
   world.create("A", most);
+  openStores(world);
   const move = (delta: number, toStore: string) =>
     world.run({ author: undefined, body: change(toStore, "A", { delta, transfer: { fromStore: "", toStore } }) });
   t.match(move(most, "s1"), [{ refusal: "" }]);

@@ -63,13 +63,26 @@ export interface Change {
     | number
     | undefined;
   /** From level 5 on: `delta` pieces go from one place to another. */
-  transfer?: Transfer | undefined;
+  transfer?:
+    | Transfer
+    | undefined;
+  /** From level 6 on, with `counted`. */
+  held?: Held | undefined;
+}
+
+/** Pieces that are still on the shelf, but belong to orders. */
+export interface Held {
+  pieces: number;
+  /** The product's version when they were added up. */
+  version: number;
 }
 
 /** Places are stores; empty: what is available to all. */
 export interface Transfer {
   fromStore: string;
   toStore: string;
+  /** From level 6 on a share is only lowered with this, as in Allotment. */
+  force?: boolean | undefined;
 }
 
 export interface Create {
@@ -176,7 +189,11 @@ export interface Outcome {
   /** What was drawn in the same command. */
   documentNumber: string;
   /** Of a count: how many more there were than was known. */
-  difference?: number | undefined;
+  difference?:
+    | number
+    | undefined;
+  /** Of a count, from level 6 on: how many of the counted pieces belong to orders. */
+  held?: number | undefined;
 }
 
 export interface StoredProduct {
@@ -226,6 +243,15 @@ export interface Movement {
   reference: string;
   reason: string;
   generatedBy: string;
+  /** From level 6 on. */
+  moved?: Moved | undefined;
+}
+
+/** Places as in Transfer. */
+export interface Moved {
+  pieces: number;
+  fromStore: string;
+  toStore: string;
 }
 
 export interface StoredKey {
@@ -601,6 +627,7 @@ function createBaseChange(): Change {
     numberSequence: undefined,
     counted: undefined,
     transfer: undefined,
+    held: undefined,
   };
 }
 
@@ -629,6 +656,9 @@ export const Change: MessageFns<Change> = {
     }
     if (message.transfer !== undefined) {
       Transfer.encode(message.transfer, writer.uint32(66).fork()).join();
+    }
+    if (message.held !== undefined) {
+      Held.encode(message.held, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -710,6 +740,71 @@ export const Change: MessageFns<Change> = {
             message.transfer = Transfer.decode(reader, reader.uint32());
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.held = Held.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseHeld(): Held {
+  return { pieces: 0, version: 0 };
+}
+
+export const Held: MessageFns<Held> = {
+  encode(message: Held, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.pieces !== 0) {
+      writer.uint32(8).int64(message.pieces);
+    }
+    if (message.version !== 0) {
+      writer.uint32(16).int64(message.version);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Held {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHeld();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.pieces = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.version = longToNumber(reader.int64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -724,7 +819,7 @@ export const Change: MessageFns<Change> = {
 };
 
 function createBaseTransfer(): Transfer {
-  return { fromStore: "", toStore: "" };
+  return { fromStore: "", toStore: "", force: undefined };
 }
 
 export const Transfer: MessageFns<Transfer> = {
@@ -734,6 +829,9 @@ export const Transfer: MessageFns<Transfer> = {
     }
     if (message.toStore !== "") {
       writer.uint32(18).string(message.toStore);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(24).bool(message.force);
     }
     return writer;
   },
@@ -765,6 +863,14 @@ export const Transfer: MessageFns<Transfer> = {
             }
 
             message.toStore = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.force = reader.bool();
             continue;
           }
         }
@@ -1610,6 +1716,7 @@ function createBaseOutcome(): Outcome {
     lastUpdated: 0,
     documentNumber: "",
     difference: undefined,
+    held: undefined,
   };
 }
 
@@ -1635,6 +1742,9 @@ export const Outcome: MessageFns<Outcome> = {
     }
     if (message.difference !== undefined) {
       writer.uint32(56).sint64(message.difference);
+    }
+    if (message.held !== undefined) {
+      writer.uint32(64).int64(message.held);
     }
     return writer;
   },
@@ -1706,6 +1816,14 @@ export const Outcome: MessageFns<Outcome> = {
             }
 
             message.difference = longToNumber(reader.sint64());
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.held = longToNumber(reader.int64());
             continue;
           }
         }
@@ -2058,6 +2176,7 @@ function createBaseMovement(): Movement {
     reference: "",
     reason: "",
     generatedBy: "",
+    moved: undefined,
   };
 }
 
@@ -2086,6 +2205,9 @@ export const Movement: MessageFns<Movement> = {
     }
     if (message.generatedBy !== "") {
       writer.uint32(66).string(message.generatedBy);
+    }
+    if (message.moved !== undefined) {
+      Moved.encode(message.moved, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -2165,6 +2287,82 @@ export const Movement: MessageFns<Movement> = {
             }
 
             message.generatedBy = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.moved = Moved.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseMoved(): Moved {
+  return { pieces: 0, fromStore: "", toStore: "" };
+}
+
+export const Moved: MessageFns<Moved> = {
+  encode(message: Moved, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.pieces !== 0) {
+      writer.uint32(8).int64(message.pieces);
+    }
+    if (message.fromStore !== "") {
+      writer.uint32(18).string(message.fromStore);
+    }
+    if (message.toStore !== "") {
+      writer.uint32(26).string(message.toStore);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Moved {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMoved();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.pieces = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.fromStore = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.toStore = reader.string();
             continue;
           }
         }

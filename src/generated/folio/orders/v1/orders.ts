@@ -165,7 +165,17 @@ export interface ChangeOrder {
     | boolean
     | undefined;
   /** Of a foreign user, where nobody could be asked before. */
-  customer?: Customer | undefined;
+  customer?:
+    | Customer
+    | undefined;
+  /** From level 6 on. */
+  cancellation?: Cancellation | undefined;
+}
+
+export interface Cancellation {
+  reason: string;
+  /** The invoice number could not be voided: its sequence was reset or deleted, or another document has the number now. */
+  numberGone: boolean;
 }
 
 export interface DeleteOrder {
@@ -238,6 +248,7 @@ export interface Order {
   invoicedAt?: number | undefined;
   hold?: Hold | undefined;
   creditNotes: CreditNote[];
+  cancellation?: Cancellation | undefined;
 }
 
 /** Its pieces are held for it, and it has no number yet. */
@@ -1457,6 +1468,7 @@ function createBaseChangeOrder(): ChangeOrder {
     seller: undefined,
     endsHold: undefined,
     customer: undefined,
+    cancellation: undefined,
   };
 }
 
@@ -1491,6 +1503,9 @@ export const ChangeOrder: MessageFns<ChangeOrder> = {
     }
     if (message.customer !== undefined) {
       Customer.encode(message.customer, writer.uint32(82).fork()).join();
+    }
+    if (message.cancellation !== undefined) {
+      Cancellation.encode(message.cancellation, writer.uint32(90).fork()).join();
     }
     return writer;
   },
@@ -1586,6 +1601,71 @@ export const ChangeOrder: MessageFns<ChangeOrder> = {
             }
 
             message.customer = Customer.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.cancellation = Cancellation.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCancellation(): Cancellation {
+  return { reason: "", numberGone: false };
+}
+
+export const Cancellation: MessageFns<Cancellation> = {
+  encode(message: Cancellation, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.reason !== "") {
+      writer.uint32(10).string(message.reason);
+    }
+    if (message.numberGone !== false) {
+      writer.uint32(16).bool(message.numberGone);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Cancellation {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCancellation();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.numberGone = reader.bool();
             continue;
           }
         }
@@ -1930,6 +2010,7 @@ function createBaseOrder(): Order {
     invoicedAt: undefined,
     hold: undefined,
     creditNotes: [],
+    cancellation: undefined,
   };
 }
 
@@ -2003,6 +2084,9 @@ export const Order: MessageFns<Order> = {
     }
     for (const v of message.creditNotes) {
       CreditNote.encode(v!, writer.uint32(186).fork()).join();
+    }
+    if (message.cancellation !== undefined) {
+      Cancellation.encode(message.cancellation, writer.uint32(194).fork()).join();
     }
     return writer;
   },
@@ -2202,6 +2286,14 @@ export const Order: MessageFns<Order> = {
             }
 
             message.creditNotes.push(CreditNote.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.cancellation = Cancellation.decode(reader, reader.uint32());
             continue;
           }
         }

@@ -195,6 +195,10 @@ export class StockTables implements StockState {
     return bytes === undefined ? { journal: "", setAside: 0 } : StoredStore.decode(bytes);
   }
 
+  hasStore(storeId: string): boolean {
+    return this.#state.get(storeKey(storeId)) !== undefined;
+  }
+
   putStore(storeId: string, store: KnownStore): void {
     this.#state.put(storeKey(storeId), StoredStore.encode(store, this.#writer).finish());
   }

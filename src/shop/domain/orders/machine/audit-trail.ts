@@ -54,6 +54,8 @@ export class AuditTrail {
   readonly #resources = new GrowingColumn((length) => new Float64Array(length));
   readonly #actors = new GrowingColumn((length) => new Uint32Array(length));
   readonly #actorPlaces = new Map<string, number>();
+  /** What a cancellation adds to its description. */
+  readonly #remarks = new Map<number, string>();
   #newest = 0;
   #newestOrder = 0;
   #nextIndex = 0;
@@ -131,11 +133,15 @@ export class AuditTrail {
     this.#kinds.set(id, kind);
     this.#resources.set(id, resource.id);
     this.#actors.set(id, place);
+    if (action !== "order.update" || order?.cancellation === undefined) return;
+    const { reason, numberGone } = order.cancellation;
+    const gone = numberGone ? ` (its number ${order.invoiceNumber} is gone from the sequence, and was not voided)` : "";
+    this.#remarks.set(id, `${reason && `: ${reason}`}${gone}`);
   }
 
   #described(id: number): string {
     const { resource, told } = this.#kindOf(id);
-    return `${resource === "user" ? "User" : "Order"} ${this.#resources.values[id]} ${told}`;
+    return `${resource === "user" ? "User" : "Order"} ${this.#resources.values[id]} ${told}${this.#remarks.get(id) ?? ""}`;
   }
 
   #kindOf(id: number): Kind {

@@ -1,4 +1,5 @@
-import { ORDER_STATUSES } from "../orders.js";
+import { creditedLines } from "../credits.js";
+import { CANCELLED, hasLeft, ORDER_STATUSES } from "../orders.js";
 import { type IdPage, type OrderFilter, PageOfIds, type Window } from "../pages.js";
 import type { Order } from "../state.js";
 import { GrowingColumn } from "./growing-column.js";
@@ -23,6 +24,10 @@ export class OrderList {
   readonly #times = new GrowingColumn((length) => new Float64Array(length));
   readonly #totals = new GrowingColumn((length) => new Float64Array(length));
   readonly #invoices = new GrowingColumn((length) => new Uint32Array(length));
+  /** Hashes of their numbers, by order. */
+  readonly #creditNotes = new Map<number, readonly number[]>();
+  /** Pieces that have left stock but not the shelf, by product and order. */
+  readonly #unshipped = new Map<string, Map<number, number>>();
   /** Orders whose user is still to be asked for. */
   readonly #unchecked = new Set<number>();
   #newest = 0;
@@ -49,6 +54,26 @@ export class OrderList {
     this.#times.set(id, order.createdAt);
     this.#totals.set(id, order.totalPrice);
     this.#invoices.set(id, hashOf(order.invoiceNumber));
+    const notes = order.creditNotes.map(({ number }) => hashOf(number));
+    if (notes.length > 0) this.#creditNotes.set(id, notes);
+    this.#putUnshipped(order);
+  }
+
+  /** Only orders with lines: callers of the older services may never report a shipment. */
+  #putUnshipped(order: Order): void {
+    const { id, cart, status, deleted } = order;
+    for (const { productId } of cart?.lines ?? []) this.#unshipped.get(productId)?.delete(id);
+    if (deleted || status === CANCELLED || hasLeft(order)) return;
+    for (const { line, quantity } of creditedLines(order)) {
+      const sold = cart?.lines[line - 1];
+      if (sold?.takesStock !== true) continue;
+      const byOrder = this.#unshipped.get(sold.productId) ?? new Map<number, number>();
+      this.#unshipped.set(sold.productId, byOrder.set(id, (byOrder.get(id) ?? 0) + quantity));
+    }
+  }
+
+  unshipped(productId: string): number {
+    return [...(this.#unshipped.get(productId)?.values() ?? [])].reduce((sum, pieces) => sum + pieces, 0);
   }
 
   #placeOf(productId: string): number {
@@ -75,7 +100,7 @@ export class OrderList {
     for (let id = this.#newest; id > 0; id--) {
       if (!isWanted(statuses[id] ?? UNKNOWN)) continue;
       if (userId !== undefined && users[id] !== userId) continue;
-      if (invoice !== undefined && invoices[id] !== invoice) continue;
+      if (invoice !== undefined && invoices[id] !== invoice && !this.#creditNotes.get(id)?.includes(invoice)) continue;
       const [time = 0, total = 0] = [times[id], totals[id]];
       if (time < from || time >= to || total < totalMin || total > totalMax) continue;
       const isOrdered = places?.has(products[id]) !== false;

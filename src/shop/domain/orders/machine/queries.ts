@@ -66,8 +66,16 @@ export class OrdersQueries {
     const { ids, ...place } = orders.page(filter, invoiceNumber === undefined ? window : FEW);
     const items = ids.flatMap((id) => this.#machine.tables.order(id) ?? []);
     if (invoiceNumber === undefined) return { items, ...place };
-    const exact = items.filter((order) => order.invoiceNumber === invoiceNumber);
+    const exact = items.filter(
+      (order) =>
+        order.invoiceNumber === invoiceNumber || order.creditNotes.some(({ number }) => number === invoiceNumber),
+    );
     return { items: exact, newer: 0, total: exact.length };
+  }
+
+  /** How many pieces are held for carts, or sold and not shipped. @throws StorageFailure */
+  async unshipped(productId: string): Promise<number> {
+    return (await this.#readLists()).orders.unshipped(productId);
   }
 
   /** Orders whose user is still to be asked for. @throws StorageFailure */

@@ -1,0 +1,70 @@
+import t from "tap";
+import { StoredCounts } from "../../../../src/generated/folio/inventory/v1/inventory.js";
+import { COUNTS_KEY } from "../../../../src/shop/domain/inventory/machine/keys.js";
+import { CART, openShop, SINGLE } from "../whole-shop.js";
+
+const refused = (status: number, message: RegExp) => ({ status, body: { error: { message } } });
+
+t.test("a count leaves out the pieces on the shelf that belong to orders", async (t) => {
+  const { place, setStatus, change, lamps, orders } = await openShop(t);
+  await place({ ...CART, hold_seconds: 60 });
+  t.match((await change({ counted: 10 })).body, { data: { available: 8, held: 2, pieces: 0 } });
+  t.match(await change({ counted: 1 }), refused(409, /2 are held for orders/));
+  await setStatus(1, "cancelled");
+  t.equal(lamps(), 10);
+  for (const order of [CART, CART, CART, SINGLE]) await place(order);
+  await setStatus(2, "shipped");
+  await orders("DELETE", "/api/v1/orders/3");
+  await setStatus(4, "confirmed");
+  await orders("POST", "/api/v1/orders/4/credit-notes", { lines: [{ line: 1, quantity: 1 }], restock: true });
+  t.match((await change({ counted: 4 })).body, { data: { available: 3, held: 1, pieces: -1 } });
+});
+
+t.test("a count notices an order that overtakes it on the way to the log", async (t) => {
+  const { place, change, replica } = await openShop(t);
+  const propose = replica.propose.bind(replica);
+  replica.propose = (...count) => {
+    replica.propose = propose;
+    void place().then(() => propose(...count));
+  };
+  t.match((await change({ counted: 10 })).body, { data: { available: 8, held: 2 } });
+});
+
+t.test("a move needs known stores, and force to lower a share; its history names both stores", async (t) => {
+  const { change, history, stock } = await openShop(t);
+  const allotments = ["hamburg", "berlin"].map((storeId) => ({ storeId, productId: "LAMP", quantity: 5 }));
+  await stock.call("PUT", "/v1/admin/allotments/set", { allotments });
+  const move = { pieces: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" };
+  t.match(await change(move), refused(409, /may be sold already: force/));
+  t.match(await change({ ...move, to_store: undefined }), refused(409, /may be sold already: force/));
+  t.match(await change({ ...move, force: true, to_store: "berlim" }), refused(404, /no store berlim/));
+  t.match(await change({ ...move, force: true, from_store: "hamburk" }), refused(404, /no store hamburk/));
+  t.match(await change({ pieces: 1, force: true }), refused(400, /^force/));
+  t.match(await change({ ...move, force: true }), { status: 200 });
+  t.match(await history(), [
+    { moved: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" },
+    { kind: "set_aside", moved: 5, from_store: /^$/, to_store: "berlin" },
+  ]);
+});
+
+t.test("below level 6 moves work as before, and a count that would be wrong has to wait", async (t) => {
+  const { change, history, place } = await openShop(t, { level: 5 });
+  t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });
+  t.match(await change({ pieces: 4, from_store: "new" }), { status: 200 });
+  t.match(await history(), [{ kind: "transferred", moved: undefined }]);
+  t.match(await change({ counted: 9 }), { status: 200 });
+  await place();
+  t.match(await change({ counted: 9 }), { status: 503 });
+});
+
+t.test("from level 6 on, orders leave no idempotency keys in stock", async (t) => {
+  const keysAt = async (level: number) => {
+    const { place, setStatus, orders, replica } = await openShop(t, { level });
+    await place();
+    await setStatus(1, "cancelled");
+    await orders("POST", "/api/v1/orders", { ...SINGLE, user_id: 9 });
+    replica.inventory.flush();
+    return StoredCounts.decode(replica.state.get(COUNTS_KEY) ?? new Uint8Array()).nextKey;
+  };
+  t.strictSame([await keysAt(5), await keysAt(6)], [3, 0]);
+});

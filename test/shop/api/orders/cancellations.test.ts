@@ -1,0 +1,69 @@
+import t from "tap";
+import { NOWHERE } from "../../../../src/sequence/definition/template.js";
+import { CART, openShop, SINGLE } from "../whole-shop.js";
+
+const RESET = { kind: "reset", newValue: 0, reason: "test", force: true, scope: NOWHERE, period: "" };
+const DELETE = { kind: "delete", reason: "test", force: true };
+const WIDER = { kind: "configure", change: { template: "{PREFIX}-{SEQ}" }, ifAbsent: false };
+
+t.test("a repeated webhook doesn't sell a cancelled invoice again", async (t) => {
+  const { place, setStatus, lamps } = await openShop(t);
+  await place({ ...CART, hold_seconds: 60 });
+  await setStatus(1, "confirmed");
+  await setStatus(1, "cancelled");
+  for (const status of ["pending", "confirmed", "shipped", "delivered"]) {
+    t.match(await setStatus(1, status), { status: 409, body: { error: { message: /place a new order/ } } });
+  }
+  t.match(await setStatus(1, "cancelled"), { status: 200 });
+  t.equal(lamps(), 10);
+  await place(SINGLE);
+  await setStatus(2, "cancelled");
+  t.match((await setStatus(2, "confirmed")).body, { data: { invoice_number: "INV000003" } }, "without lines it may");
+});
+
+t.test("an order is cancelled although its number is gone, and another order's number stays valid", async (t) => {
+  const { place, setStatus, lamps, operate, audits, numbers } = await openShop(t);
+  let id = 0;
+  for (const commands of [[DELETE], [RESET], [RESET, WIDER]]) {
+    for (const isDrawnAgain of [false, true]) {
+      await place(SINGLE);
+      const cancelled = ++id;
+      commands.forEach(operate);
+      if (isDrawnAgain) await place({ ...SINGLE, product_id: `other ${++id}` });
+      const answer = await setStatus(cancelled, "cancelled");
+      const history = await audits("GET", "/api/v1/audit-logs?search=gone");
+      const found = await numbers.run({ kind: "gaps", prefix: "INV", after: undefined, limit: 9, states: ["void"] }, 0);
+      t.match(
+        [answer.body.data, lamps(), history.body.data, Object(found).gaps?.length ?? 0],
+        [{ cancellation: { number_gone: true } }, 10, [{ resource_id: `${cancelled}` }], 0],
+      );
+      if (isDrawnAgain || commands[0] !== DELETE) operate(DELETE);
+    }
+  }
+});
+
+t.test("the histories of stock and orders say why pieces came back", async (t) => {
+  const { place, setStatus, history, audits, orders, replica, backend } = await openShop(t);
+  for (const hold of [60, 60, undefined]) await place({ ...CART, hold_seconds: hold });
+  const cancellation = { reason: "wrong colour", number_gone: false };
+  t.match((await setStatus(1, "cancelled", "wrong colour")).body, { data: { cancellation } });
+  t.match((await setStatus(1, "cancelled")).body, { data: { cancellation } }, "a retry keeps it");
+  t.match((await audits("GET", "/api/v1/audit-logs?search=colour")).body, {
+    data: [{ description: "Order 1 is cancelled: wrong colour" }],
+  });
+  replica.time += 60_000;
+  await backend.releaseHeld({ principal: "", requestId: "r" });
+  await orders("POST", "/api/v1/orders/3/credit-notes", { restock: true, reason: "too bright" });
+  t.match(await history(), [{ reason: "too bright" }, { reason: "its hold expired" }, { reason: "wrong colour" }]);
+  t.match((await setStatus(2, "confirmed")).body, { data: { status: "confirmed", cancellation: undefined } });
+});
+
+t.test("below level 6 a cancelled invoice can be reopened, and the order keeps no reason", async (t) => {
+  const { place, setStatus, replica, operate, lamps } = await openShop(t, { level: 5 });
+  await place();
+  await setStatus(1, "cancelled", "wrong colour");
+  t.match(replica.orders.tables.order(1), { status: "cancelled", cancellation: undefined });
+  t.match((await setStatus(1, "confirmed")).body, { data: { invoice_number: "INV000002" } });
+  operate(RESET);
+  t.strictSame([(await setStatus(1, "cancelled")).status, lamps()], [200, 10]);
+});

@@ -1,0 +1,57 @@
+import t from "tap";
+import { CART, openShop } from "../whole-shop.js";
+
+const HTML = { accept: "text/html" };
+const INVOICE = "/api/v1/orders/1/invoice";
+const NOTES = "/api/v1/orders/1/credit-notes";
+
+t.test("prices from stock only apply in the shop's currency", async (t) => {
+  const { orders, place } = await openShop(t, { currency: "EUR" });
+  t.match(await orders("POST", "/api/v1/orders", { ...CART, currency: "JPY" }), {
+    status: 400,
+    body: { error: { message: "lines[0].unit_price: expected an amount in JPY, since prices in stock are in EUR" } },
+  });
+  await place();
+  await place({ ...CART, currency: "JPY", lines: [{ ...CART.lines[0], unit_price: 160 }] });
+  await (await openShop(t)).place({ ...CART, currency: "JPY" });
+});
+
+t.test("invoices and credit notes are dated by their sequence's day, even after it is deleted", async (t) => {
+  const { orders, place, operate, replica } = await openShop(t);
+  const zone = { timeZone: "Pacific/Honolulu", zoneTransitions: [{ from: 0, offsetSeconds: -36_000 }] };
+  operate({ kind: "configure", ifAbsent: false, change: { template: "{PREFIX}-{YYYY}{MM}{DD}-{SEQ}", ...zone } });
+  await place();
+  replica.time += 2 * 86_400_000;
+  t.match((await orders("POST", NOTES, {})).body.data, { number: /20261121/, date: "2026-11-21" });
+  operate({ kind: "delete", reason: "test", force: true });
+  t.match((await orders("GET", INVOICE)).body.data, { number: /20261119/, date: "2026-11-19", issued_at: /-20T08/ });
+  t.match((await orders("GET", INVOICE, undefined, HTML)).text, "<p>2026-11-19 · ");
+});
+
+t.test("a credit note and its invoice lead to each other", async (t) => {
+  const { orders, place, numbers } = await openShop(t);
+  await place();
+  const find = async (number: string) => (await orders("GET", `/api/v1/orders?invoice_number=${number}`)).body;
+  t.match(await find("INV000002"), { meta: { total_count: 0 } });
+  await orders("POST", NOTES, { lines: [{ line: 1, quantity: 1 }] });
+  t.match(await find("INV000002"), {
+    data: [{ id: 1, credit_notes: [{ id: 1, number: "INV000002" }], fully_credited: false }],
+  });
+  await orders("POST", NOTES, {});
+  t.match(await find("INV000001"), { data: [{ fully_credited: true }] });
+  t.match(await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000003" }, 0), {
+    numbers: [{ draw: { correlationId: "order 1, credit note for INV000001" } }],
+  });
+  t.match((await orders("GET", INVOICE, undefined, HTML)).text, `<a href="${NOTES}/2">INV000003</a>`);
+  t.match((await orders("GET", `${NOTES}/2`, undefined, HTML)).text, `<a href="${INVOICE}">INV000001</a>`);
+});
+
+t.test("what browsers repeat on each printed page names the invoice, and has no total", async (t) => {
+  const { orders, place } = await openShop(t);
+  await place();
+  const { text } = await orders("GET", INVOICE, undefined, HTML);
+  const repeated = text.match(/<(thead|tfoot)>.*?<\/\1>/gs)?.join();
+  t.match(repeated, "Invoice INV000001");
+  t.notMatch(repeated, "Total");
+  t.match(text, /@page .*counter\(page\)/);
+});
