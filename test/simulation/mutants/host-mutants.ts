@@ -63,12 +63,12 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "now and then a series does not move on",
     patches: [
       {
-        file: "src/sequence/draws/series.js",
+        file: "src/sequence/state/series.js",
         find: "series.current = range.last;",
         replace: "series.current = draw.time % 97 === 0 ? range.first - step : range.last;",
       },
       {
-        file: "src/sequence/draws/series.js",
+        file: "src/sequence/state/series.js",
         find: 'invariant(range.first > series.guard, "a draw is above everything that the epoch drew before");',
         replace: "",
       },
@@ -79,7 +79,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "now and then a series passes over a number",
     patches: [
       {
-        file: "src/sequence/draws/series.js",
+        file: "src/sequence/state/series.js",
         find: "series.current = range.last;",
         replace: "series.current = draw.time % 97 === 0 ? range.last + step : range.last;",
       },
