@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 // Makes dist/package of the sources: what programs import from "folio-numbers" and its parts, with types beside it.
-import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { build } from "esbuild";
 import { licencesOf } from "./licences.mjs";
-import { compiler, root } from "./paths.mjs";
+import { root } from "./paths.mjs";
+import { emit } from "./step.mjs";
 
 const outdir = join(root, "dist/package");
 const entries = ["client/index", "embedded/start-node", "embedded/testing"];
@@ -42,10 +42,8 @@ const { metafile } = await build({
 writeFileSync(join(outdir, "LICENSES.txt"), licencesOf(Object.keys(metafile.inputs)));
 
 const declarations = mkdtempSync(join(tmpdir(), "folio-types-"));
-const parameters = ["-p", join(root, "scripts/tsconfig.client.json"), "--outDir", declarations];
-const types = spawnSync(process.execPath, [compiler, ...parameters], { stdio: ["ignore", 2, 2] });
-if (types.status !== 0) process.exitCode = 1;
-else copyDeclarations();
+if (await emit("-p", "scripts/tsconfig.client.json", "--outDir", declarations)) copyDeclarations();
+else process.exitCode = 1;
 rmSync(declarations, { recursive: true, force: true });
 
 /** Only what the types of the entries lead to: the compiler writes those of the whole domain. */

@@ -7,7 +7,7 @@ import { root } from "./paths.mjs";
 const run = (script, ...parameters) => [process.execPath, [join(root, script), ...parameters], { stdio: "inherit" }];
 
 // What does not compile waits for the next change.
-if (spawnSync(...run("scripts/prepare.mjs")).status === 0) {
+if (spawnSync(...run("scripts/prepare.mjs", "--folio")).status === 0) {
   const cluster = spawn(...run("dist/bin/folio/main.js", "cluster", ...process.argv.slice(2)));
   // The next run needs the ports: it begins when this process has ended.
   cluster.once("exit", (code) => process.exit(code ?? 0));

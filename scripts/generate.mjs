@@ -2,26 +2,14 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { filesUnder, hashFiles, root } from "./paths.mjs";
+import { filesUnder, root } from "./paths.mjs";
 
 const templates = ["buf.gen.yaml", "buf.gen.public.yaml"];
 /** Whatever else lies there has no source any more. */
 const generatedFolders = ["src/generated", "src/client/generated"];
 /** Here generated files lie among others, and say so in their first line. */
 const sharedFolders = ["clients/python/src/folio_numbers", "clients/go"];
-const clientSurface = ["clients/surface.yaml", ...filesUnder(join(root, "clients/surface"))];
-/** buf, once it is installed. */
-export const generator = join(root, "node_modules/@bufbuild/buf/bin/buf");
-
-/** What the generated code is made from: the protocols, the templates, and the generators' versions. */
-export function generationInputs() {
-  const protocols = filesUnder(join(root, "proto"));
-  return hashFiles([...protocols, ...clientSurface, ...templates, "buf.yaml", "package-lock.json"]);
-}
-
-export function generatedHash() {
-  return hashFiles(generatedPaths());
-}
+const generator = join(root, "node_modules/@bufbuild/buf/bin/buf");
 
 function generatedPaths() {
   const marked = sharedFolders

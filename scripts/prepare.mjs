@@ -1,33 +1,37 @@
 #!/usr/bin/env node
-// Makes the checkout ready: dependencies, generated code, compiled code; skips what is up to date.
-// With --folio it makes only what `npm start` runs, from a third of the packages and without a compiler. With --dependencies it
-// stops when all are installed; with --tests it makes tap ready as well. Plain Node without dependencies, because it is what
-// installs them. npm runs it, too, as the package's script `prepare`: after `npm ci`, before `npm pack`, and where somebody
-// installs Folio from git.
+// Installs and builds what a command needs, and skips what is up to date. It imports no library, because it installs them.
+// npm also runs it as the `prepare` script: after `npm ci`, before `npm pack`, and when Folio is installed from git.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
-import { generate, generatedHash, generationInputs, generator } from "./generate.mjs";
+import { generate } from "./generate.mjs";
 import { install } from "./install.mjs";
-import { compiler, filesUnder, hashFiles, root, sourceFolders, typescriptSources } from "./paths.mjs";
-import { PrepareError, runScript, say } from "./step.mjs";
+import { compiler, filesUnder, hashFiles, root } from "./paths.mjs";
+import { PrepareError, run, say } from "./step.mjs";
 
-const stampPath = join(root, "dist/.prepare.json");
+/** Each part is built by the script of its name. */
+const parts = {
+  bundle: { what: "folio", folders: ["src", "cluster"], result: "dist/bin/folio/main.js" },
+  console: { what: "the console", folders: ["src", "docs/operations"], result: "dist/bin/console/console.js" },
+  client: { what: "the client", folders: ["src"], result: "dist/package/client/index.js" },
+  compile: { what: "tests and benchmarks", folders: ["src", "cluster", "bench", "test"], result: "dist/test/main.js" },
+};
+
+const targets = {
+  "--folio": { workspaces: [], parts: ["bundle", "console"] },
+  "--package": { workspaces: [], parts: ["bundle", "console", "client"] },
+  "--tests": { workspaces: ["test", "bench"], parts: Object.keys(parts) },
+  "--dependencies": { workspaces: ["test", "bench", ".ci"], parts: [] },
+  // Generated code is committed, so no other target needs the generators.
+  "--all": { workspaces: ["test", "bench", ".ci"], parts: Object.keys(parts), generates: true },
+};
+
 const leastNode = [20, 19];
+const stamps = join(root, "dist/.built");
 
 function checkNode() {
   const [major, minor] = process.versions.node.split(".").map(Number);
   if (major > leastNode[0] || (major === leastNode[0] && minor >= leastNode[1])) return;
   throw new PrepareError(`Folio needs Node ${leastNode.join(".")} or later; this is ${process.version}.`);
-}
-
-function readJson(path) {
-  try {
-    return JSON.parse(readFileSync(path, "utf8"));
-  } catch (error) {
-    if (error.code === "ENOENT" || error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }
 
 /** After an installation that another run of this script asked for, or that left out what it takes to build. */
@@ -37,132 +41,38 @@ function isNeedless() {
   return underWay === "1" || (["ci", "install"].includes(command) && !existsSync(compiler));
 }
 
-/** Where only `folio` is made, the generators may be absent: then src/generated is as it was committed. */
-function regenerate(stamp) {
-  if (!existsSync(generator)) return;
-  const inputs = generationInputs();
-  if (stamp.generationInputs === inputs && stamp.generated === generatedHash()) return;
-  const changed = generate();
-  if (changed.length > 0) say(`generated ${changed.join(", ")} from proto/`);
-  stamp.generationInputs = inputs;
-  stamp.generated = generatedHash();
-}
-
-function compiledPath(source) {
-  return `dist/${source.replace(/\.ts$/, ".js")}`;
-}
-
-/** A source that is gone must not leave a program or a test behind that still runs. */
-function removeStale(sources) {
-  const wanted = new Set(sources.map(compiledPath));
-  for (const folder of sourceFolders) {
-    for (const path of filesUnder(join(root, "dist", folder))) {
-      const owner = path.replace(/\.map$/, "");
-      if (/\.js(\.map)?$/.test(path) && !wanted.has(owner)) rmSync(join(root, path));
-    }
-  }
-}
-
-async function compile(stamp) {
-  const sources = typescriptSources();
-  const hash = hashFiles([...sources, "tsconfig.json", "package-lock.json"]);
-  // Declarations alone, as of a library without its own, compile to nothing.
-  const missing = sources.filter(
-    (source) => !source.endsWith(".d.ts") && !existsSync(join(root, compiledPath(source))),
+async function build(name) {
+  const { what, folders, result } = parts[name];
+  const files = [...folders, "scripts"].flatMap((folder) => filesUnder(join(root, folder)));
+  const sources = files.filter(
+    (path) => !/README\.md$|\/node_modules\/|^(cluster|bench|test)\/.*(?<!\.ts)$/.test(path),
   );
-  if (stamp.sources === hash && missing.length === 0) return;
-  say(`compiling ${sources.length} files`);
-  removeStale(sources);
-  // The compiler's own memory does not notice outputs that were removed.
-  if (missing.length > 0) rmSync(join(root, "dist/.tsbuildinfo"), { force: true });
-  await runScript("the sources do not compile; the compiler's messages are above.", compiler, "-p", ".");
-  stamp.sources = hash;
-}
-
-/**
- * One of the parts that a script makes of sources.
- *
- * @param result a file of it
- */
-async function make(stamp, { name, what, script, sources, result, failure }) {
-  const wanted = hashFiles([...sources(), script, "scripts/licences.mjs", "package.json", "package-lock.json"]);
-  if (stamp[name] === wanted && existsSync(join(root, result))) return;
+  const hash = hashFiles([...sources, "tsconfig.json", "package.json", "package-lock.json"]);
+  const stamp = join(stamps, name);
+  if (existsSync(join(root, result)) && existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return;
   say(`building ${what}`);
-  await runScript(failure, join(root, script));
-  stamp[name] = wanted;
+  rmSync(stamp, { force: true });
+  const outcome = await run(process.execPath, [join(root, `scripts/${name}.mjs`)]);
+  if (outcome !== 0) throw new PrepareError(`could not build ${what}; the reason is above.`);
+  mkdirSync(stamps, { recursive: true });
+  writeFileSync(stamp, hash);
 }
 
-const runningSources = () => typescriptSources().filter((path) => /^(src|cluster)\//.test(path));
-
-/** `folio` itself, in few files. */
-const folio = {
-  name: "bundle",
-  what: "folio",
-  script: "scripts/bundle.mjs",
-  sources: runningSources,
-  result: "dist/bin/folio/main.js",
-  failure: "folio could not be bundled; the reason is above.",
-};
-
-/** What a browser loads from a node. */
-const consolePages = {
-  name: "console",
-  what: "the console",
-  script: "scripts/console.mjs",
-  sources: () => [...filesUnder(join(root, "src")), "docs/operations/alerts.md"],
-  result: "dist/bin/console/console.js",
-  failure: "the console could not be built; the reason is above.",
-};
-
-/** What programs import. */
-const client = {
-  name: "client",
-  what: "the client",
-  script: "scripts/client.mjs",
-  sources: () => [...runningSources(), "scripts/tsconfig.client.json"],
-  result: "dist/package/client/index.js",
-  failure: "the client could not be packaged; the reason is above.",
-};
-
-/**
- * tap puts itself together from the plugins in .taprc. Left to itself it does so in the middle of its first run, which then
- * still loads what was left out before every single test file.
- */
-async function buildTap() {
-  const markPath = join(root, "node_modules/.tap-built");
-  const wanted = hashFiles([".taprc"]);
-  if (existsSync(markPath) && readFileSync(markPath, "utf8") === wanted) return;
-  say("building tap");
-  await runScript(
-    "tap could not be built; its message is above.",
-    join(root, "node_modules/tap/dist/esm/run.mjs"),
-    "build",
-  );
-  writeFileSync(markPath, wanted);
-}
-
-async function prepare({ folio: isForStart, package: isPackage, dependencies: isInstallation, tests: areTests }) {
+async function prepare(option = "--all") {
+  if (!Object.hasOwn(targets, option)) {
+    throw new PrepareError(`unknown option ${option}; expected one of ${Object.keys(targets).join(", ")}.`);
+  }
   checkNode();
   if (isNeedless()) return;
-  const isPart = isForStart || isPackage;
-  await install({ everything: !isPart });
-  if (isInstallation) return;
-  const stamp = readJson(stampPath) ?? {};
-  const before = JSON.stringify(stamp);
-  regenerate(stamp);
-  const parts = [folio, consolePages, ...(isForStart ? [] : [client])].map((part) => make(stamp, part));
-  await Promise.all(isPart ? parts : [compile(stamp), ...parts]);
-  if (JSON.stringify(stamp) !== before) {
-    mkdirSync(join(root, "dist"), { recursive: true });
-    writeFileSync(stampPath, `${JSON.stringify(stamp, undefined, 2)}\n`);
-  }
-  if (areTests) await buildTap();
+  const target = targets[option];
+  await install(target.workspaces);
+  const changed = target.generates ? generate() : [];
+  if (changed.length > 0) say(`generated ${changed.join(", ")} from proto/`);
+  await Promise.all(target.parts.map(build));
 }
 
-const flag = { type: "boolean", default: false };
-
 try {
-  await prepare(parseArgs({ options: { folio: flag, package: flag, dependencies: flag, tests: flag } }).values);
+  await prepare(process.argv[2]);
 } catch (error) {
   say(error instanceof PrepareError ? error.message : error.stack);
   process.exitCode = 1;

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { root } from "./paths.mjs";
+import { compiler, root } from "./paths.mjs";
 
 /** Why the checkout could not be made ready, for a reader. */
 export class PrepareError extends Error {}
@@ -17,8 +17,9 @@ export function run(program, parameters, options = {}) {
   });
 }
 
-/** Runs a script with this Node. @throws PrepareError with the text that says what is not there now, if it fails */
-export async function runScript(failure, script, ...parameters) {
-  const outcome = await run(process.execPath, [script, ...parameters]);
-  if (outcome !== 0) throw new PrepareError(failure);
+/** Runs the compiler without checking types. @returns whether it succeeded */
+export async function emit(...parameters) {
+  // Other parts are built at the same time. One thread and fewer garbage collections take a third of the CPU time.
+  const env = { ...process.env, GOGC: "400" };
+  return (await run(process.execPath, [compiler, "--noCheck", "--singleThreaded", ...parameters], { env })) === 0;
 }
