@@ -1,64 +1,74 @@
-import { spawn } from "node:child_process";
-import { relative } from "node:path";
-import { fileURLToPath } from "node:url";
-import { withoutPostgres } from "./postgres.js";
-import { putTogether, startsProcesses, testFilesIn } from "./suite.js";
+import { availableParallelism, constants } from "node:os";
+import { Command, InvalidArgumentError } from "commander";
+import { compiledOf, testsAt } from "./runner/files.js";
+import { runFiles } from "./runner/pool.js";
+import { describeFile, describeRun } from "./runner/report.js";
+import { readSlowFiles, recordSlowFiles, slowestFirst } from "./runner/slow-files.js";
+import type { FileResult } from "./runner/worker-process.js";
 
-// `npm test`: tap runs what it is told to. Where no file is named it runs everything, and those that start no process together.
-
-const QUICK = "--quick";
-/** Only what .ci/run adds: earlier versions that are upgraded, chaos, endurance, planted bugs. */
-const LONG = "--long";
-const LONG_FOLDER = /[\\/]long[\\/][\w-]+\.test\.js$/;
-/** They run many seeds, which takes a third of the time that those have that start no process. */
-const SEEDS = /[\\/]random-[\w-]+\.test\.js$/;
-const pathTo = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
-const tapPath = fileURLToPath(new URL("./run.mjs", import.meta.resolve("tap")));
-
-/** @returns tap's exit code */
-function runTap(parameters: readonly string[]): Promise<number> {
-  const tap = spawn(process.execPath, [tapPath, ...parameters], { stdio: "inherit" });
-  process.on("SIGTERM", () => tap.kill("SIGTERM"));
-  // Ctrl-C reaches both: whoever started the tests waits until tap has ended them.
-  process.on("SIGINT", () => undefined);
-  return new Promise((resolve, reject) => {
-    tap.once("error", reject).once("exit", (code) => resolve(code ?? 1));
-  });
+interface Options {
+  readonly quick?: true;
+  readonly long?: true;
+  readonly jobs: number;
+  readonly timeout: number;
+  readonly grep?: string;
+  readonly verbose?: true;
+  readonly record?: true;
 }
 
-async function run(given: readonly string[]): Promise<number> {
-  const options = given.filter((parameter) => parameter !== QUICK && parameter !== LONG);
-  const isQuick = options.length < given.length;
-  // The value of an option counts as well (`--reporter min`): then tap finds all files itself, and runs each for itself.
-  const isChosen = options.some((parameter) => !parameter.startsWith("-"));
-  if (isChosen && isQuick) {
-    process.stderr.write(`${QUICK} chooses the files itself: name files, or give ${QUICK}\n`);
-    return 2;
-  }
-  if (isChosen) return runTap(options);
-  const all = testFilesIn(pathTo("."));
-  if (given.includes(LONG)) return runTap([...options, ...all.filter((file) => LONG_FOLDER.test(file))]);
-  const files = all.filter((file) => !LONG_FOLDER.test(file));
-  const alone = files.filter((file) => startsProcesses(file) || (isQuick && SEEDS.test(file)));
-  const together = putTogether(
-    files.filter((file) => !alone.includes(file)),
-    pathTo("../together"),
-  );
-  if (!isQuick) {
-    // The longest first: begun last, they would run on alone.
-    const code = await runTap([...options, ...together, ...alone]);
-    const leftOut = withoutPostgres();
-    if (leftOut !== false) process.stdout.write(`\nTests with a database were ${leftOut}.\n`);
-    process.stdout.write("\nLong runs (upgrades, chaos, endurance) are `npm run test:long`.\n");
-    return code;
-  }
-  const code = await runTap([...options, ...together]);
-  const names = alone.map((file) => relative(pathTo("."), file).replace(/\.test\.js$/, ""));
-  process.stdout.write(
-    `\n${files.length - alone.length} of ${files.length} test files ran. Left out, because they start processes or run many seeds: ` +
-      `${names.join(", ")}. \`npm test\` runs all.\n`,
-  );
-  return code;
+/** More workers than cores, because many tests wait for nodes, disks and timers. */
+const JOBS = Math.min(availableParallelism() + 2, 8);
+
+function count(text: string): number {
+  if (!/^[1-9]\d{0,4}$/.test(text)) throw new InvalidArgumentError("Expected a whole number from 1 to 99999.");
+  return Number(text);
 }
 
-process.exitCode = await run(process.argv.slice(2));
+const command = new Command("npm test --")
+  .argument("[paths...]", "test files or folders (default: everything except test/long)")
+  .option("--quick", "leave out the files in test/runner/slow-files.json")
+  .option("--long", "run test/long by default")
+  .option("--jobs <count>", "how many files run at the same time", count, JOBS)
+  .option("--timeout <seconds>", "the time limit for each file", count, 600)
+  .option("--grep <pattern>", "run only the top-level tests whose name matches")
+  .option("--verbose", "print every assertion")
+  .option("--record", "update test/runner/slow-files.json with the times of this run")
+  .parse();
+const options = command.opts<Options>();
+
+function chosenFiles(paths: readonly string[]): string[] {
+  if (paths.length === 0)
+    return testsAt("test").filter((file) => file.startsWith("test/long/") === (options.long ?? false));
+  for (const path of paths) if (testsAt(path).length === 0) command.error(`error: no tests found at ${path}`);
+  return [...new Set(paths.flatMap(testsAt))];
+}
+
+const slow = readSlowFiles();
+const chosen = chosenFiles(command.args);
+const files = options.quick ? chosen.filter((file) => !(file in slow)) : slowestFirst(chosen, slow);
+if (files.length === 0) command.error("error: --quick leaves out all of these files");
+
+// Workers have their own process groups, so Ctrl-C doesn't reach them. The pool kills them on exit.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+  process.on(signal, () => process.exit(128 + constants.signals[signal]));
+}
+
+const results: FileResult[] = [];
+process.stdout.write("TAP version 14\n");
+await runFiles(files.map(compiledOf), {
+  jobs: options.jobs,
+  timeoutSeconds: options.timeout,
+  // Every machine tests the same nodes, however many cores it has. Tests of front processes ask for some.
+  env: { FRONT_PROCESSES: "0", ...process.env, TAP_GREP: options.grep },
+  onResult(result) {
+    results.push(result);
+    process.stdout.write(describeFile(result, results.length, options.verbose ?? false));
+  },
+});
+
+const notes: string[] = [];
+if (options.quick) notes.push(`--quick left out ${chosen.length - files.length} slow files.`);
+if (command.args.length === 0 && !options.long) notes.push("`npm run test:long` runs upgrades, chaos and endurance.");
+process.stdout.write(describeRun(results, process.uptime(), notes));
+if (options.record) recordSlowFiles(results);
+process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;

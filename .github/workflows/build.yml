@@ -31,10 +31,10 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: npm test -- --quick
-      - run: npm test -- dist/test/cluster/{crashes,backup}.test.js
+      - run: npm test -- test/cluster/{crashes,backup}.test.ts
         shell: bash
 
-  # Behind the seeds that .ci/run tries.
+  # More seeds than .ci/run has time for.
   simulate:
     runs-on: ubuntu-latest
     container: node:20-bookworm
@@ -42,7 +42,10 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: npm run simulate -- --from 201 --seeds 2000 --jobs 2
+      - run: npm run simulate -- --from 6 --seeds 2195 --jobs 2
+      - run: npm test -- test/raft/random-{run,upheaval}.test.ts test/replica/random-lives.test.ts
+        shell: bash
+        env: { FOLIO_RAFT_FIRST: 201, FOLIO_RAFT_SEEDS: 300, FOLIO_FIRST_LIFE: 11, FOLIO_LIVES: 10 }
 
   # From git, too, and with each release of Node that is supported.
   installed:

@@ -12,7 +12,7 @@ const compiler = join(root, "node_modules/@typescript/native/bin/tsc");
 /** npm installs everything that builds Folio once more, which takes minutes: a job of its own does. */
 const isLong = process.env["FOLIO_TEST_PACKAGE"] === "long";
 /** In `dist`, while they run. */
-const WRITTEN_BY_TESTS: ReadonlySet<string> = new Set(["earlier", "together"]);
+const WRITTEN_BY_TESTS: ReadonlySet<string> = new Set(["earlier", "docs"]);
 const aNumber = /^INV\d{4}-0001\n$/;
 
 /** The three commands of the page, and its program. */

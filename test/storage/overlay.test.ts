@@ -18,7 +18,7 @@ const value = fc.oneof(
 );
 const change = fc.tuple(key, fc.option(value, { freq: 4, nil: undefined }));
 
-function told(row: Buffer | "deleted" | undefined): string | undefined {
+function hexOf(row: Buffer | "deleted" | undefined): string | undefined {
   return row === undefined || row === "deleted" ? row : valueIn(row).toString("hex");
 }
 
@@ -36,7 +36,7 @@ test("an overlay has the newest change of each key, as a map has", async (t) => 
     }
     for (const [name, content] of wanted) {
       bytes += name.length + (content === "deleted" ? 0 : content.length / 2);
-      if (told(overlay.get(name)) !== content) throw new Error(`${name.slice(-20)} is another`);
+      if (hexOf(overlay.get(name)) !== content) throw new Error(`${name.slice(-20)} is another`);
     }
     if (overlay.get("m1/a/nobody's") !== undefined) throw new Error("a key is there that nobody put");
     if (overlay.bytes !== bytes) throw new Error(`${overlay.bytes} bytes, not ${bytes}`);
@@ -45,14 +45,14 @@ test("an overlay has the newest change of each key, as a map has", async (t) => 
     const inRange = [...wanted].filter(([name]) => name >= gte && name < lt);
     if (collected.size !== inRange.length) throw new Error(`${collected.size} in the range, not ${inRange.length}`);
     for (const [name, content] of inRange) {
-      if (told(collected.get(name)) !== content) throw new Error(`${name.slice(-20)} is another in the range`);
+      if (hexOf(collected.get(name)) !== content) throw new Error(`${name.slice(-20)} is another in the range`);
     }
     const written = new Map([...overlay.operations()].map((operation) => [operation.key, operation]));
     if (written.size !== wanted.size) throw new Error(`${written.size} operations, not ${wanted.size}`);
     for (const [name, content] of wanted) {
       const operation = written.get(name);
       const row = operation?.type === "put" ? operation.value : "deleted";
-      if (told(row) !== content) throw new Error(`${name.slice(-20)} is written as another`);
+      if (hexOf(row) !== content) throw new Error(`${name.slice(-20)} is written as another`);
       if (row !== "deleted" && !isSealed(name, row)) throw new Error(`${name.slice(-20)} is not sealed`);
     }
   });

@@ -1,0 +1,34 @@
+// The runner prints TAP with one test point for each file.
+import { sourceOf } from "./files.js";
+import type { FileResult } from "./worker-process.js";
+
+const ROUTINE = /^\s*(ok \d+|# Subtest|1\.\.\d+|TAP version|$)/;
+
+function comments(lines: readonly string[]): string {
+  return lines.map((line) => `${line.replace(/^/gm, "# ")}\n`).join("");
+}
+
+function details({ ok, output, problem }: FileResult): string[] {
+  if (ok) return [...new Set(output.match(/(?<=# SKIP ).+|left out: .+/g))];
+  return [...output.split("\n"), problem ?? ""].filter((line) => !ROUTINE.test(line));
+}
+
+export function describeFile(result: FileResult, number: number, isVerbose: boolean): string {
+  const { ok, file, pass, seconds, cpuSeconds, output } = result;
+  const figures = `${pass} passed, ${seconds.toFixed(1)} s, CPU ${cpuSeconds.toFixed(1)} s`;
+  const line = `${ok ? "ok" : "not ok"} ${number} - ${sourceOf(file)} (${figures})\n`;
+  return `${comments(isVerbose ? [output.trimEnd()] : [])}${line}${comments(details(result))}`;
+}
+
+export function describeRun(results: readonly FileResult[], seconds: number, notes: readonly string[]): string {
+  const sum = (figure: "pass" | "fail" | "skip" | "cpuSeconds") => results.reduce((all, one) => all + one[figure], 0);
+  const [pass, fail, skip] = [sum("pass"), sum("fail"), sum("skip")];
+  const failed = results.filter(({ ok }) => !ok);
+  const time = `${seconds.toFixed(0)} s (CPU ${sum("cpuSeconds").toFixed(0)} s)`;
+  return `1..${results.length}\n${comments([
+    ...notes,
+    `{ total: ${pass + fail + skip}, pass: ${pass}, fail: ${fail}, skip: ${skip} }`,
+    `${results.length - failed.length} of ${results.length} files passed in ${time}`,
+    ...failed.map(({ file }) => `FAILED ${sourceOf(file)}`),
+  ])}`;
+}

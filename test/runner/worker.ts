@@ -1,0 +1,98 @@
+// A process that runs one test file after another. Loading the libraries takes longer than most files do.
+import "./untracked-promises.js";
+import type { ChildProcess } from "node:child_process";
+import { subscribe } from "node:diagnostics_channel";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import t from "tap";
+
+export interface FileReport {
+  readonly ok: boolean;
+  /** Numbers of assertions. */
+  readonly pass: number;
+  readonly fail: number;
+  readonly skip: number;
+  readonly cpuSeconds: number;
+}
+
+export interface WorkerMessage {
+  readonly report?: FileReport;
+  /** The name of a top-level test that has started. */
+  readonly test?: string;
+  /** The ids of the child processes that are running now. */
+  readonly children?: readonly number[];
+}
+
+const STAT = "/proc/self/stat";
+const TICKS_PER_SECOND = 100;
+const directory = process.cwd();
+const environment = { ...process.env };
+
+/** On Linux this includes child processes that have exited. */
+function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  const children = existsSync(STAT)
+    ? readFileSync(STAT, "utf8")
+        .replace(/^.*\) /, "")
+        .split(" ")
+        .slice(13, 15)
+    : [];
+  return children.reduce((sum, ticks) => sum + Number(ticks) / TICKS_PER_SECOND, (user + system) / 1e6);
+}
+
+function restoreProcess(): void {
+  process.chdir(directory);
+  for (const name of Object.keys(process.env)) if (!(name in environment)) delete process.env[name];
+  Object.assign(process.env, environment);
+}
+
+async function run(file: string): Promise<FileReport> {
+  const before = { ...t.counts, tests: t.count, cpuSeconds: cpuSeconds() };
+  await import(pathToFileURL(file).href).catch((error) => t.error(error, "the file loads"));
+  do {
+    if (!t.idle) await once(t, "idle");
+    // An unhandled rejection is reported at the end of the turn, and belongs to this file.
+    await nextTurn();
+  } while (!t.idle);
+  if (t.count === before.tests) t.fail("the file has no tests");
+  restoreProcess();
+  return {
+    ok: t.passing(),
+    pass: t.counts.pass - before.pass,
+    fail: Math.max(t.counts.fail - before.fail, t.passing() ? 0 : 1),
+    skip: t.counts.skip - before.skip,
+    cpuSeconds: cpuSeconds() - before.cpuSeconds,
+  };
+}
+
+function send(message: WorkerMessage): void {
+  if (process.connected) process.send?.(message);
+}
+
+// Nodes have their own process groups. The runner needs their ids to stop them if this process crashes or hangs.
+const running = new Set<ChildProcess>();
+subscribe("child_process", (message) => {
+  const { process: child } = message as { readonly process: ChildProcess };
+  const sendChildren = () => send({ children: [...running].flatMap(({ pid }) => pid ?? []) });
+  running.add(child);
+  child.once("spawn", sendChildren).once("exit", () => {
+    running.delete(child);
+    sendChildren();
+  });
+});
+
+t.on("subtestStart", ({ name }) => send({ test: name }));
+process.setSourceMapsEnabled(true);
+// Tests in different workers may have the same name.
+t.testdirName = resolve(".tap/fixtures", String(process.pid));
+
+process.on("message", async (file: string) => {
+  // A test that waits for something that can't happen any more then fails at once, not at the time limit.
+  process.channel?.unref();
+  const report = await run(file);
+  process.channel?.ref();
+  send({ report });
+});
