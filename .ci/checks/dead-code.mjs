@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { root, typescriptSources } from "../../scripts/paths.mjs";
+import { typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool, withSeededCopy } from "./outcome.mjs";
 
 export const name = "dead-code";
@@ -17,17 +17,15 @@ function knip(folder) {
 }
 
 export function run() {
-  const { found, processed, hints } = knip(root);
-  if (found.length + hints.length > 0) {
-    const lines = found.map(({ type, path, symbol }) => `${type}: ${relative(root, path)} ${symbol}`.trim());
-    throw new CheckFailure([...lines, ...hints].join("\n"));
-  }
-  const looked = atLeast(processed, typescriptSources().length, "files");
-  withSeededCopy((folder) => {
+  return withSeededCopy((folder) => {
     writeFileSync(join(folder, "src/seeded.ts"), "export const unused = 1;\n");
-    const seeded = knip(folder).found;
-    if (seeded.some(({ path }) => path.endsWith("src/seeded.ts"))) return;
-    throw new CheckFailure("knip did not find a seeded file that nothing imports: the check is not working.");
+    const { found, processed, hints } = knip(folder);
+    const real = found.filter(({ path }) => !path.endsWith("src/seeded.ts"));
+    const lines = real.map(({ type, path, symbol }) => `${type}: ${relative(folder, path)} ${symbol}`.trim());
+    if (lines.length + hints.length > 0) throw new CheckFailure([...lines, ...hints].join("\n"));
+    if (found.length === 0) {
+      throw new CheckFailure("knip did not find a seeded file that nothing imports: the check is not working.");
+    }
+    return `${atLeast(processed, typescriptSources().length, "files")}, a seeded dead file was found`;
   });
-  return `${looked}, a seeded dead file was found`;
 }

@@ -1,5 +1,5 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join, posix } from "node:path";
 import { root, sourceFolders, typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool, withSeededCopy } from "./outcome.mjs";
 
@@ -51,7 +51,14 @@ const seeds = [
 ];
 
 function cruise(folder) {
-  const parameters = [...sourceFolders, "--config", ".dependency-cruiser.cjs", "--output-type", "json"];
+  const parameters = [
+    ...sourceFolders,
+    "--config",
+    ".dependency-cruiser.cjs",
+    "--output-type",
+    "json",
+    "--preserve-symlinks",
+  ];
   const { stdout, output } = runTool("dependency-cruiser/bin/dependency-cruise.mjs", parameters, { cwd: folder });
   try {
     return JSON.parse(stdout);
@@ -70,25 +77,30 @@ function seed(folder) {
   writeFileSync(join(folder, "test/seeded.ts"), 'import "../bench/seeded.js";\n');
   for (const [, path, target] of seeds) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), `import ${JSON.stringify(target)};\n`);
+    appendFileSync(join(folder, path), `import ${JSON.stringify(target)};\n`);
   }
 }
 
-/** A rule with a mistyped path forbids nothing: each one must catch the violation made for it. */
-function uncaught() {
-  return withSeededCopy((folder) => {
-    seed(folder);
-    const caught = new Set(cruise(folder).summary.violations.map(({ rule, from }) => `${rule.name} ${from}`));
-    return seeds.filter(([rule, path]) => !caught.has(`${rule} ${path}`));
-  });
+/** Seeded files are new, except where a rule is about one particular file. */
+function isSeeded({ from, to }) {
+  const resolved = (target) => posix.join(posix.dirname(from), target).replace(/\.js$/, ".ts");
+  if (!existsSync(join(root, from))) return true;
+  const source = readFileSync(join(root, from), "utf8");
+  return seeds.some(([, path, target]) => path === from && resolved(target) === to && !source.includes(target));
 }
 
 export function run() {
-  const { summary, modules } = cruise(root);
-  if (summary.violations.length > 0) throw new CheckFailure(summary.violations.map(describeViolation).join("\n"));
-  const seen = modules.filter(({ source }) => source.endsWith(".ts") && !source.startsWith("node_modules/")).length;
+  const { summary, modules } = withSeededCopy((folder) => {
+    seed(folder);
+    return cruise(folder);
+  });
+  const real = summary.violations.filter((violation) => !isSeeded(violation));
+  if (real.length > 0) throw new CheckFailure(real.map(describeViolation).join("\n"));
+  const seen = modules.filter(({ source }) => source.endsWith(".ts") && !/node_modules\/|seeded/.test(source)).length;
   const looked = atLeast(seen, typescriptSources().length, "modules");
-  const missed = uncaught();
+  // A rule with a mistyped path forbids nothing: each one must catch the violation made for it.
+  const caught = new Set(summary.violations.map(({ rule, from }) => `${rule.name} ${from}`));
+  const missed = seeds.filter(([rule, path]) => !caught.has(`${rule} ${path}`));
   if (missed.length > 0) {
     throw new CheckFailure(missed.map(([rule, path, to]) => `${rule} did not catch ${path} → ${to}`).join("\n"));
   }

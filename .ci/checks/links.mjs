@@ -1,21 +1,10 @@
-import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { root } from "../../scripts/paths.mjs";
-import { atLeast, CheckFailure } from "./outcome.mjs";
+import { atLeast, CheckFailure, projectFiles } from "./outcome.mjs";
 
 export const name = "links";
 export const about = "every relative link, anchor and file name in the Markdown files leads somewhere";
-
-/** What git knows or would add, as paths from the root. */
-function projectFiles() {
-  const listed = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
-    cwd: root,
-    encoding: "utf8",
-    maxBuffer: 64 * 1024 * 1024,
-  });
-  return listed.split("\0").filter((path) => path !== "" && existsSync(join(root, path)));
-}
 
 function withoutFences(text) {
   return text.replace(/^( *)(```+|~~~+)[^\n]*\n[\s\S]*?^\1\2 *$/gm, "");

@@ -1,5 +1,5 @@
-import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../scripts/paths.mjs";
@@ -30,23 +30,31 @@ export function atLeast(count, least, what) {
 
 /** Builds, and runs one file of tests: for what cannot be judged without running it. @returns how many assertions passed */
 export function runTests(test, least) {
-  const prepared = spawnSync(process.execPath, [join(root, "scripts/prepare.mjs")], { cwd: root, encoding: "utf8" });
-  if (prepared.status !== 0) throw new CheckFailure(prepared.stderr);
-  const { status, output } = runTool("tap/dist/esm/run.mjs", ["--reporter=tap", test]);
+  const { status, stdout, stderr } = spawnSync(`npm test --silent -- ${test}`, {
+    cwd: root,
+    encoding: "utf8",
+    shell: true,
+  });
+  const output = `${stderr}${stdout}`;
   if (status !== 0) throw new CheckFailure(output);
   return atLeast(Number(/^# \{ total: \d+, pass: (\d+)/m.exec(output)?.[1]), least, "assertions");
 }
 
-const copied = [
-  ...["src", "cluster", "bench", "test", "proto", "scripts", ".ci"],
-  ...["package.json", "tsconfig.json", "knip.json", ".dependency-cruiser.cjs"],
-];
+/** What git knows or would add, as paths from the root. */
+export function projectFiles() {
+  const listed = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
+    cwd: root,
+    encoding: "utf8",
+    maxBuffer: 64 * 1024 * 1024,
+  });
+  return listed.split("\0").filter((path) => path !== "" && existsSync(join(root, path)));
+}
 
 /** Hands `use` a temporary copy of the sources, in which violations can be seeded, and removes it. */
 export function withSeededCopy(use) {
   const folder = mkdtempSync(join(tmpdir(), "folio-seeded-"));
   try {
-    for (const name of copied) cpSync(join(root, name), join(folder, name), { recursive: true });
+    for (const name of projectFiles()) cpSync(join(root, name), join(folder, name));
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"), "dir");
     return use(folder);
   } finally {
