@@ -6,7 +6,7 @@ import { LEVEL_NEEDED } from "./sequence/command.js";
 type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
 
 /** For a command that needs a higher level than the node has reached. */
-export function levelFailure({ isStarting }: Levelled): OperatingFailure {
+function levelFailure({ isStarting }: Levelled): OperatingFailure {
   return isStarting === true
     ? new OperatingFailure("NOT_EXECUTED", "The node is still starting.", 1000)
     : new OperatingFailure("NOT_EXECUTED", LEVEL_NEEDED, 10_000);

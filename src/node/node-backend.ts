@@ -3,7 +3,7 @@ import { OperatingFailure } from "../failure.js";
 import { WireWriter } from "../machine/wire-writer.js";
 import type { Replica } from "../replica/replica.js";
 import type { MemberReport } from "../replica/report.js";
-import { caughtUp, levelFailure } from "../replica-calls.js";
+import { caughtUp, proposed } from "../replica-calls.js";
 import { drawAtLevel } from "../sequence/caller-names.js";
 import { type Command, levelOf, type SeedSettings } from "../sequence/command.js";
 import type { Pause } from "../sequence/machine/audit.js";
@@ -111,26 +111,18 @@ export class NodeBackend implements Backend {
   }
 
   #submit(command: Command, deadlineMs: number): Promise<CommandResult> {
-    if (this.#replica.level < levelOf(command)) {
-      return Promise.reject(levelFailure(this.#replica));
-    }
-    return new Promise((resolve, reject) => {
-      const payload = this.#encode(command.kind === "draw" ? drawAtLevel(command, this.#replica.level) : command);
-      this.#replica.propose({ machine: SEQUENCE_MACHINE_ID, payload }, deadlineMs, {
-        // What the sequence machine's apply returns is a CommandResult; the replica carries it unread.
-        settle: (result) => resolve(result as CommandResult),
-        fail: (code, message, retryAfterMs) => reject(new OperatingFailure(code, message, retryAfterMs)),
-      });
-    });
-  }
-
-  #encode(command: Command): Uint8Array {
     try {
-      return encodeCommand(command, this.#writer);
+      const payload = encodeCommand(
+        command.kind === "draw" ? drawAtLevel(command, this.#replica.level) : command,
+        this.#writer,
+      );
+      const limits = { level: levelOf(command), deadlineMs };
+      // What the sequence machine's apply returns is a CommandResult; the replica carries it unread.
+      return proposed(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, limits) as Promise<CommandResult>;
     } catch (error) {
       // A writer that was left in the middle of a command would prepend it to the next one.
       this.#writer = new WireWriter();
-      throw error;
+      return Promise.reject(error);
     }
   }
 
