@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { clusterReportedBy, type NodeAccess, serves } from "./readiness.js";
 
-/** Whether a node that does not serve belongs to the cluster, by the word of the others that run. */
+/** Whether a node that isn't serving is still a member, according to the running nodes. */
 export type Belonging = "member" | "out" | "not known yet";
 
 /** What one of the others has to say about it. */
@@ -22,7 +22,7 @@ export async function belongingOf(id: number, others: readonly NodeAccess[]): Pr
 
 async function wordOf(other: NodeAccess, id: number): Promise<Word> {
   const report = await clusterReportedBy(other);
-  // It serves and does not tell of its cluster: there is nothing to wait for.
+  // It serves but doesn't report its members, so waiting wouldn't help.
   if (report === undefined)
     return (await serves(other.origin, other.ca)()) === undefined ? "nothing" : "may serve without it";
   const counts = report.nodes.some((node) => node.id === id);

@@ -14,7 +14,7 @@ export type ControlHandler = (request: ControlRequest) => Promise<string>;
 
 const host = "127.0.0.1";
 const bodyBytesMax = 1000;
-/** A joiner takes in a whole state. */
+/** Long, because a joining node copies the whole state. */
 const answerMsMax = 120_000;
 
 interface Door {
@@ -25,7 +25,7 @@ interface Door {
   readonly ca?: string | undefined;
 }
 
-/** Listens on loopback for `folio cluster add` and `remove`, one at a time; where, stands in the data folder. */
+/** Listens on loopback for `folio cluster add` and `remove`, one at a time; the port is written to the data folder. */
 export class ControlServer {
   readonly #server: Server;
   readonly #path: string;
@@ -56,7 +56,7 @@ export class ControlServer {
   }
 
   close(): void {
-    // Another launcher may run on this folder, if this one never came so far.
+    // If this launcher never opened its port, the control file may belong to another.
     if (!this.#isOpen) return;
     rmSync(this.#path, { force: true });
     this.#server.closeAllConnections();
@@ -134,7 +134,7 @@ export async function askLauncher(dataDir: string, wanted: ControlRequest): Prom
   }
 }
 
-/** The authority whose certificates the nodes have that run on this data folder; undefined: none do, or without TLS. */
+/** The certificate authority of the nodes running on this data folder; undefined if none run or they use no TLS. */
 export function authorityOf(dataDir: string): string | undefined {
   const { ca } = readDoor(dataDir);
   return ca;

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { makeFolders } from "../src/storage/durable-directory.js";
 import { LaunchError } from "./launch-error.js";
 
-/** With what a local cluster was founded: its founders and their addresses are in its log since then. */
+/** The settings a local cluster was created with. They can't change, because its log holds the founders' addresses. */
 export interface Founding {
   readonly nodes: number;
   readonly portOffset: number;
@@ -22,7 +22,7 @@ const fileName = "cluster.json";
 export const CONTROL_FILE = "control.json";
 
 /**
- * With what the cluster in this folder was founded, and who belongs to it; undefined where there is none.
+ * The initial settings and current members of the cluster in this folder; undefined if there is none.
  *
  * @throws LaunchError if that is damaged
  */
@@ -65,7 +65,7 @@ function writeShape(dataDir: string, shape: Founding & Partial<Members>): void {
 }
 
 /**
- * Notes with what the cluster in `dataDir` is founded, or compares with what was noted.
+ * Saves the initial settings of the cluster in `dataDir`, or checks them against the saved ones.
  *
  * @returns who belongs to it
  * @throws FolderFailure if the folder cannot be made, LaunchError if it holds a cluster of another shape: its nodes would not find each other

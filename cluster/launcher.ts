@@ -26,7 +26,7 @@ import { type OtherMembers, removalOrder, removeMember, whyUndecided, withdraw }
 const readyMsDefault = 30_000;
 const lateMsDefault = 10_000;
 const graceMsDefault = 25_000;
-/** Between two words about a node that does not serve yet; a founder that is counted no more may be found out then. */
+/** How often to report a node that isn't serving yet, and to check whether it was removed. */
 const waitingMs = 4000;
 const removalMsDefault = 20_000;
 /** After these the process still exists. */
@@ -167,7 +167,7 @@ export class LocalCluster {
     }
   }
 
-  /** A node that did not come to serve is none of the cluster's, member or not. @returns what became of it */
+  /** Withdraws a node that never became ready, whether or not it had joined. @returns what happened to it */
   async #withdraw(id: number): Promise<string> {
     const running = this.#running.get(id);
     if (running !== undefined) await this.#stopNode(running);

@@ -3,7 +3,7 @@ import { LaunchError } from "./launch-error.js";
 /** A member that the others go on without. */
 export interface Absence {
   readonly id: number;
-  /** What it said last, too. */
+  /** The reason, including the node's last output. */
   readonly why: string;
 }
 

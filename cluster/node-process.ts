@@ -9,7 +9,7 @@ export interface NodeProcessOptions {
   readonly id: number;
   /** Program and parameters, run with this Node. */
   readonly command: readonly string[];
-  /** What runs Node, with its parameters, such as nsenter(1), and is gone then; default: nothing. */
+  /** A wrapper that execs Node, with its arguments, such as nsenter(1); default: none. */
   readonly within?: readonly string[];
   /** The whole environment of the process. */
   readonly env: NodeJS.ProcessEnv;

@@ -16,7 +16,7 @@ export interface LocalClusterOptions {
   readonly ca?: string;
   /** Called when a node joins or leaves, early enough for a later start to resume with the same members. */
   readonly onMembers?: (members: Members) => void;
-  /** Called when a node does not run any more that was started, and that the cluster does not count as a member. */
+  /** Called when a started node is left out because it is no longer a member. */
   readonly onLeftOut?: (id: number) => void;
   /** Called now and then while a node that was started does not serve yet; `why` is its own answer. */
   readonly onWaiting?: (id: number, why: string) => void;

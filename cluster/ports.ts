@@ -25,7 +25,7 @@ export function storePorts(place: number, offset: number): { readonly store: num
   return { store: 8082 + place + offset, page: 3009 + place + offset };
 }
 
-/** By how much the nodes of a local cluster make way for these. */
+/** How far a local cluster's own ports move up to leave these free. */
 export const NODES_MOVE_BY = 100;
 
 export function listen(port: number, host: string): Promise<Server> {

@@ -3,7 +3,7 @@ import { trustedFetch } from "../src/client/trusted-fetch.js";
 import { LaunchError } from "./launch-error.js";
 import { describeExit, type NodeRun } from "./node-process.js";
 
-/** Asks once. @returns undefined if it is so, else what stands against it */
+/** Checks once. @returns undefined if the condition holds, otherwise why not */
 export type Question = () => Promise<string | undefined>;
 
 /** Seldom enough to leave the processor to the nodes that are waited for. */
@@ -18,7 +18,7 @@ export function serves(origin: string, ca?: string): Question {
   return () => get(`${origin}/ready`, judge, { ca });
 }
 
-/** In the node's own words, without what is around them for programs. */
+/** The node's reason, without the JSON around it. */
 function refusal({ status }: Response, text: string): string {
   if (!text.startsWith("{")) return `${status} ${text}`;
   const { reason } = JSON.parse(text) as { readonly reason?: unknown };
@@ -130,7 +130,7 @@ export interface Coming {
   readonly what: string;
   readonly question: Question;
   readonly withinMs: number;
-  /** Ends the waiting before. */
+  /** Aborts the wait early. */
   readonly late: AbortSignal | undefined;
 }
 

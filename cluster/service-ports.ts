@@ -11,7 +11,7 @@ export const SERVICE_PORTS = [
 ] as const;
 type Variable = (typeof SERVICE_PORTS)[number];
 
-/** Beyond all nodes that a local cluster comes to have. */
+/** More nodes than a local cluster ever has. */
 const NODES_MAX = 50;
 
 /**
@@ -20,7 +20,7 @@ const NODES_MAX = 50;
  */
 export class ServicePorts {
   readonly #first: readonly (readonly [Variable, number])[];
-  /** Any free port, or what is no port: nodes say so. */
+  /** Values that are 0 or invalid, passed on for the nodes to handle. */
   readonly #others: NodeJS.ProcessEnv;
   readonly #step: number;
 
@@ -69,7 +69,7 @@ export class ServicePorts {
   }
 }
 
-/** The smallest distance by which no node's port is another variable's of another node. */
+/** The smallest step between nodes at which no two ports collide. */
 function stepBetween(ports: readonly number[]): number {
   const distances = ports.flatMap((port) => ports.map((other) => Math.abs(port - other)).filter((apart) => apart > 0));
   const meets = (step: number) => distances.some((apart) => apart % step === 0 && apart / step < NODES_MAX);

@@ -129,7 +129,7 @@ export class LocalStores {
     await grace;
   }
 
-  /** For those who test what comes then: it is started again. */
+  /** For tests: kills a store, which is then restarted. */
   kill(place: number): void {
     this.#running.get(place)?.signal("SIGKILL");
   }

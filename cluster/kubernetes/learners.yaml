@@ -5,7 +5,7 @@ metadata:
   name: folio-learner
   labels: { app.kubernetes.io/name: folio }
 spec:
-  # How many there are is the autoscaler's alone.
+  # No `replicas`: the autoscaler sets the count.
   selector:
     matchLabels: { app.kubernetes.io/name: folio, app.kubernetes.io/component: learner }
   template:
@@ -32,7 +32,7 @@ spec:
             - name: API_KEYS
               valueFrom: { secretKeyRef: { name: folio, key: API_KEYS } }
             - { name: NODE_ID, value: auto }
-            # Of the founders' settings this one does not go together with JOIN.
+            # The voters' PEERS can't be combined with JOIN.
             - { name: PEERS, value: "" }
             - { name: JOIN, value: "folio-1.folio-peers:7070,folio-2.folio-peers:7070,folio-3.folio-peers:7070" }
             - { name: VOTER, value: "false" }

@@ -64,7 +64,7 @@ interface ClusterKey {
 
 /** The keys that the cluster holds, as this node knows them now. */
 export interface ClusterKeys {
-  /** Of all who have one. */
+  /** The roles of all clients that have a key. */
   readonly roles: ReadonlySet<string>;
   /** API keys are mandatory. */
   readonly isClosed: boolean;
@@ -267,7 +267,7 @@ function earlier(names: readonly string[]): { readonly earlierPrincipals?: reado
   return names.length === 0 ? {} : { earlierPrincipals: names };
 }
 
-/** By which a key is known that has no caller's name. */
+/** The name that identifies a key without a client name. */
 function nameOfKey(digest: Buffer): string {
   return `key:${digest.toString("hex").slice(0, PRINCIPAL_DIGITS)}`;
 }

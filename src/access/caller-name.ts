@@ -6,7 +6,7 @@ export interface NamedKey {
 }
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
-/** Whom the journal calls so already. */
+/** Names that the journal already uses for other callers. */
 const TAKEN: ReadonlySet<string> = new Set(["anonymous", "node"]);
 
 /** What a caller's name may be, as it ends a sentence. */

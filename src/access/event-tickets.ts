@@ -9,8 +9,8 @@ export interface Credentials {
 export const TICKET_SECONDS = 60;
 
 /**
- * What pages put into a URL where a browser lets them send no header. A ticket holds the credentials themselves, sealed: whatever ends
- * them ends what was begun with it.
+ * A ticket goes into the URL where a browser can't send headers. It holds the sealed credentials, so revoking them also ends the
+ * stream that the ticket opened.
  */
 export class EventTickets {
   readonly #key: Uint8Array;
@@ -26,7 +26,7 @@ export class EventTickets {
   }
 
   async issue(credentials: Credentials): Promise<string> {
-    // Few ask for one, and each start would load what only they need.
+    // Loaded on demand: tickets are rare, and the library slows every start.
     const { EncryptJWT } = await import("jose");
     return new EncryptJWT({ ...credentials })
       .setProtectedHeader({ alg: "dir", enc: "A256GCM" })

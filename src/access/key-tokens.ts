@@ -11,7 +11,7 @@ const TOKEN_LENGTH_MAX = 2048;
  * what the key is worth at the time, and nothing once it has ended.
  */
 export class KeyTokens implements KnownTokens {
-  /** Who has none needs none: keys decide that. */
+  /** Enabling these tokens doesn't make credentials mandatory. Only keys do. */
   readonly areNeeded: boolean;
   readonly #key: Uint8Array;
   readonly #now: () => number;

@@ -2,7 +2,7 @@ import type { ClusterKeys, KeySettings } from "./api-keys.js";
 
 const CLUSTER_KEY = "a key that the cluster holds";
 
-/** Who needs a key at this node, in a sentence without any: a variable that came empty shows nowhere else. */
+/** Says which calls need a key, without revealing any. An accidentally empty variable shows nowhere else. */
 export function neededKeys(
   { clients, admins }: KeySettings,
   { roles, isClosed }: Pick<ClusterKeys, "roles" | "isClosed">,
@@ -22,7 +22,7 @@ export function neededKeys(
   return `${forClients}; ${forAdministrators}`;
 }
 
-/** With the callers' names: a setting that was meant to have one and has none shows here. */
+/** Includes the clients' names, so that a missing name is noticed. */
 function counted(keys: KeySettings["clients"]): string {
   const names = new Set(keys.flatMap((key) => (typeof key === "string" ? [] : [key.name])));
   return names.size === 0 ? String(keys.length) : `${keys.length}, with the names ${[...names].join(", ")},`;

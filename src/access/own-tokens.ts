@@ -12,7 +12,7 @@ export interface LoginSettings {
   readonly clientSecret: string;
   /** The roles of a client that logs in. */
   readonly clientRoles: readonly string[];
-  /** As whom this node calls others, and what it is there. */
+  /** The subject and roles that this node uses when it calls other services. */
   readonly serviceSubject: string;
   readonly serviceRoles: readonly string[];
 }
@@ -54,7 +54,7 @@ export class OwnTokens {
   /** @param roles undefined: all that there are */
   async login(clientId: string, clientSecret: string, roles?: readonly string[]): Promise<LoginOutcome> {
     const { clientRoles, ...known } = this.#settings;
-    // Both are compared, so that the time tells neither.
+    // Always compare both, so that timing doesn't reveal which was wrong.
     const isKnown = [isSame(clientId, known.clientId), isSame(clientSecret, known.clientSecret)].every(Boolean);
     if (!isKnown) return { refusal: "unknown" };
     const foreign = roles?.find((role) => !clientRoles.includes(role));
@@ -103,7 +103,7 @@ export class OwnTokens {
   }
 }
 
-/** In the same time, whatever the texts have in common. */
+/** A constant-time comparison. */
 function isSame(given: string, known: string): boolean {
   const [one, other] = [given, known].map((text) => createHash("sha256").update(text).digest());
   return one !== undefined && other !== undefined && timingSafeEqual(one, other);

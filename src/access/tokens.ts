@@ -134,7 +134,7 @@ class ProviderKeys {
   constructor(url: string, { now, repeat }: Time) {
     this.#provider = createRemoteJWKSet(new URL(url), { timeoutDuration: 5000, [customFetch]: fetchShort });
     this.#now = now;
-    // The keys before count if it fails.
+    // If the refresh fails, the previous keys stay valid.
     repeat(() => this.#ask().catch(() => undefined), REFRESH_MS);
   }
 
@@ -178,7 +178,7 @@ class ProviderKeys {
   }
 }
 
-/** A key without a name shows by nothing else that it is another one. */
+/** Without a key id, a failed signature is the only sign that the key has changed. */
 function mayBeOfNewKey(error: unknown, token: string): boolean {
   if (error instanceof errors.JWKSNoMatchingKey) return true;
   return error instanceof errors.JWSSignatureVerificationFailed && decodeProtectedHeader(token).kid === undefined;

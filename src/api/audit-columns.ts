@@ -3,9 +3,9 @@ import { snakeCase } from "./wire/problem.js";
 
 const FIRST = ["time", "kind", "prefix", "first_full_number", "last_full_number", "count", "document_ref", "reason"];
 const AUTHORS = ["principal", "client_id", "generated_by", "correlation_id", "request_id", "message_id"];
-const told = Object.keys(AUDIT_FIELDS).map(snakeCase);
+const details = Object.keys(AUDIT_FIELDS).map(snakeCase);
 
 /** What a spreadsheet shows of the audit trail's records. */
-export const AUDIT_COLUMNS: readonly string[] = [...new Set([...FIRST, ...AUTHORS, ...told])].filter(
+export const AUDIT_COLUMNS: readonly string[] = [...new Set([...FIRST, ...AUTHORS, ...details])].filter(
   (name) => name !== "remaining" && name !== "filled",
 );

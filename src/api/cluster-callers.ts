@@ -9,7 +9,7 @@ interface Credentials {
   readonly key: string | undefined;
 }
 
-/** Callers with a token, or a key that the cluster holds: they are at ports with ways of their own who they are at the node's others. */
+/** Identifies callers by token or cluster key, so that ports with their own authentication know them under the same name. */
 export class ClusterCallers {
   readonly #access: ApiKeys;
 
@@ -28,7 +28,7 @@ export class ClusterCallers {
     const access = this.#access;
     const token = access.tokens && tokenIn(authorization);
     const sent = token === undefined ? undefined : await access.tokens?.bearer(token);
-    // Earlier callers come with a key alone, and what stands before the node may add a token that is for others.
+    // Older clients send only a key, and a proxy may add a token meant for another service.
     const bearer = sent !== undefined && "fault" in sent && (key ?? "") !== "" ? undefined : sent;
     if (bearer === undefined && !access.isHeldByCluster(key)) return undefined;
     const found = access.authorise(key, needed, bearer);

@@ -9,7 +9,7 @@ import { VOID } from "./commands/void.js";
 import type { CommandPort, EdgeCommand } from "./edge-command.js";
 import type { RpcNamed } from "./wire/rpc.js";
 
-/** What a node gives by itself, and no caller. */
+/** Commands that only the node itself proposes. */
 type Internal = "seedSettings" | "noteMember";
 
 /** Commands with code of their own at the edges: one of the domain without a line here or in calls.ts does not compile. */

@@ -1,7 +1,7 @@
 import type { Server, Socket } from "node:net";
 import type { Logger } from "pino";
 
-/** Whoever opens connections without end must not fill the log with them. */
+/** A flood of connections must not flood the log. */
 const SAY_EVERY_MS = 60_000;
 /** Room beyond the limit for new connections that have not replaced an idle one yet, as during a TLS handshake. */
 const NEWCOMERS_SHARE = 1 / 16;
@@ -11,7 +11,7 @@ export interface ConnectionCapOptions {
   readonly edge: string;
   readonly connectionsMax: number;
   readonly logger: Logger;
-  /** Another process takes the connections, and would hand over again, and again, what is not let in here by Node itself. */
+  /** Another process accepts the connections. It would keep handing over any that Node's own limit refuses. */
   readonly isHandedOver?: boolean | undefined;
   /** How long the log says nothing more of what is dropped, ms; default one minute. */
   readonly sayEveryMs?: number;
@@ -27,7 +27,7 @@ export type IdleSince = () => number | undefined;
 export class ConnectionCap {
   readonly #options: ConnectionCapOptions;
   readonly #open = new Map<Socket, IdleSince>();
-  /** Since the log was told. */
+  /** Since the last log line. */
   #dropped = 0;
   /** While the log says nothing more of them. */
   #silence: NodeJS.Timeout | undefined;
@@ -71,17 +71,17 @@ export class ConnectionCap {
   /** No connection comes any more. */
   close(): void {
     clearTimeout(this.#silence);
-    this.#tellRest();
+    this.#logRest();
     clearTimeout(this.#silence);
   }
 
   #drop(): void {
     this.#dropped += 1;
-    // The first one is told at once, what follows it when the silence after that is over.
-    if (this.#silence === undefined) this.#tellRest();
+    // The first drop is logged at once, later ones after the quiet interval.
+    if (this.#silence === undefined) this.#logRest();
   }
 
-  #tellRest(): void {
+  #logRest(): void {
     this.#silence = undefined;
     if (this.#dropped === 0) return;
     const { edge, connectionsMax, logger, sayEveryMs = SAY_EVERY_MS } = this.#options;
@@ -90,7 +90,7 @@ export class ConnectionCap {
       `the ${edge} port has all the connections it may: idle ones are closed, or else new ones`,
     );
     this.#dropped = 0;
-    this.#silence = setTimeout(() => this.#tellRest(), sayEveryMs);
+    this.#silence = setTimeout(() => this.#logRest(), sayEveryMs);
     this.#silence.unref();
   }
 }

@@ -1,7 +1,7 @@
 import type { ZoneTransition } from "../sequence/definition/definition.js";
 import { localDate } from "../sequence/definition/zone.js";
 
-/** Every zone's midnight is the beginning of one. */
+/** Midnight in every time zone falls on a slot boundary. */
 const SLOT_MS = 15 * 60_000;
 const SLOTS_PER_HOUR = 4;
 export const TALLIED_HOURS = 24;
@@ -15,7 +15,7 @@ export class DrawTally {
   /** The latest quarter that counts, from 1970 on. */
   #latest = 0;
 
-  /** Begins of what is still counted. */
+  /** The start of the window that is still counted. */
   beginsAt(): number {
     return (this.#latest - SLOTS + 1) * SLOT_MS;
   }
@@ -50,7 +50,7 @@ export class DrawTally {
     return hours;
   }
 
-  /** Since midnight, where the sequence is at home. */
+  /** Since midnight in the sequence's time zone. */
   today(prefix: string, zone: readonly ZoneTransition[]): number {
     const day = (slot: number) => JSON.stringify(localDate(slot * SLOT_MS, zone));
     const today = day(this.#latest);

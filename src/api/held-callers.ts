@@ -6,7 +6,7 @@ import type { Backend, Consistency } from "./port.js";
 import { Problem } from "./wire/problem.js";
 import { answerOf } from "./wire/results.js";
 
-/** Who calls, as far as it matters what about. */
+/** The caller, with its restrictions. */
 interface HeldCaller {
   readonly principal: string;
   /** Sequences that it is held to; undefined: none. */

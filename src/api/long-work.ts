@@ -6,8 +6,8 @@ const waiting: (() => void)[] = [];
 let isTaken = false;
 
 /**
- * Lets everything else that is due happen first. Of all who wait here one goes on at a time, and as long as that took, others have the
- * thread to themselves: a draw needs several turns of the event loop, and would wait for a piece of a long list in each of them.
+ * Yields to other work. Waiters resume one at a time, each followed by a pause as long as its own run: a draw needs several turns of
+ * the event loop, and would otherwise wait behind a long list in each.
  */
 export function ownTurn(): Promise<void> {
   return new Promise((resolve) => {

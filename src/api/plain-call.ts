@@ -50,7 +50,7 @@ export interface PlainCall<Name extends RpcName, Fields extends TProperties, Ans
   readonly fields: Fields;
   /** Absent: as of any call. */
   readonly bodyBytesMax?: number;
-  /** For how long nothing may be heard of the answer, beside what its caller allows; absent: the same. */
+  /** How long the connection may stay silent beyond the caller's deadline; absent: the usual time. */
   readonly silenceMs?: number;
   /** 200 if absent. */
   readonly status?: 201;

@@ -44,15 +44,15 @@ export interface Door {
   readonly connections?: ConnectionCap | undefined;
   /** Undefined: callers connect without TLS. */
   readonly tls?: CallerSecurity | undefined;
-  /** Those who may say where a call came from; undefined: nobody. */
+  /** Proxies whose X-Forwarded-For is trusted; undefined: none. */
   readonly proxies?: TrustedProxies | undefined;
   /** Where calls are written down; undefined: nowhere. */
   readonly requests?: { readonly log: RequestLog; readonly edge: string } | undefined;
 }
 
 /**
- * How callers come in, and how they are seen out. What must end before the last of them leave is to be told so before this is called.
- * @param drainMs how long they may take over an answer once the app closes
+ * Sets up how connections are accepted and drained. Register anything that must stop before the drain first.
+ * @param drainMs how long clients may take over an answer once the app closes
  */
 export function openTo(app: RestApp, door: Door, drainMs: number): void {
   speakTls(app, door.tls);
@@ -79,18 +79,18 @@ interface Description {
   readonly title: string;
   readonly version: string;
   readonly description?: string;
-  /** Whether callers send keys; else nobody is asked for one. */
+  /** Whether this port takes API keys. */
   readonly hasKeys: boolean;
 }
 
 /** /openapi.json and /swagger, of all routes that are added from now on. */
-export async function describe(app: RestApp, { hasKeys, ...told }: Description): Promise<void> {
+export async function describe(app: RestApp, { hasKeys, ...about }: Description): Promise<void> {
   const key = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
   const keys = { components: { securitySchemes: { key } }, security: [{ key: [] }] };
   await app.register(swagger, {
     openapi: {
       openapi: "3.1.0",
-      info: { ...told, license: { name: "MIT", identifier: "MIT" } },
+      info: { ...about, license: { name: "MIT", identifier: "MIT" } },
       ...(hasKeys ? keys : {}),
     },
   });

@@ -66,7 +66,7 @@ export interface ClusterView {
   readonly reason: string;
   /** How far the cluster's time, by which numbers are dated, is ahead of this node's clock. */
   readonly timeAheadMs: number;
-  /** What an operator should see to although the node may serve, in a sentence; "": nothing. */
+  /** A problem that doesn't stop requests yet, in a sentence; "": none. */
   readonly warning: string;
   /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;

@@ -28,7 +28,7 @@ export interface RecordPage {
 /** Each holds a page in memory, and its connection as long as its caller reads. */
 const EXPORTS_MAX = 16;
 
-/** So many at a time at one edge: who comes then goes to another node, or comes again. */
+/** Limits concurrent exports per edge. Further callers must retry or use another node. */
 export class RecordExports {
   readonly #backend: Backend;
   readonly #open = new Set<object>();

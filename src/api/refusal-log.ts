@@ -39,7 +39,7 @@ export class RefusalLog {
     this.#windowMs = windowMs;
   }
 
-  /** What a port answered that speaks in a way of its own. Reading changes nothing. */
+  /** Logs a refusal from a port with its own dialect. Reads are ignored. */
   answered(
     { id, method, routeOptions, principal: known }: FastifyRequest,
     {

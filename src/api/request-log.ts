@@ -35,7 +35,7 @@ export interface RefusedCall {
   readonly principal?: string;
 }
 
-/** Which refusals are about who calls, and not about what. */
+/** Refusals caused by the caller's identity rather than the request. */
 const OF_CALLERS: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "FORBIDDEN"]);
 const URL_LENGTH_MAX = 200;
 
@@ -88,7 +88,7 @@ export class RequestLog {
     const { code, message: detail, principal = refused.principal } = problem;
     if (role === "reader" || !OF_CALLERS.has(code)) return;
     const { url, ...call } = describe();
-    // What stands behind the ? may be anything.
+    // Drop the query, which may contain secrets.
     const path = url === undefined ? {} : { url: url.split("?", 1)[0]?.slice(0, URL_LENGTH_MAX) };
     this.#refusals.refused({ role, ...call, principal, method, ...path, code, detail });
   }

@@ -69,7 +69,7 @@ const answerProperties = {
 };
 type SettledAnswer = Static<TObject<typeof answerProperties>>;
 
-interface Asked {
+interface SettlingContext {
   readonly port: CommandPort;
   readonly caller: Caller;
   readonly options: ProposeOptions | undefined;
@@ -89,7 +89,7 @@ export function settlingCommand<Name extends Rpcs, Fields extends TProperties>(
   const checkReservation = fieldCheck(Type.Object({ reservation_id: reservationIdField, ...inReservation }, closed));
 
   /** @param given has been checked */
-  const carryOut = async (given: NamingFields, asked: Asked): Promise<SettledAnswer> => {
+  const carryOut = async (given: NamingFields, asked: SettlingContext): Promise<SettledAnswer> => {
     const { port, caller, options } = asked;
     const author = provenance(authorFieldsOf(given), caller);
     const find = () => namedNumber(given, port.backend, settling.state === "released" ? author : undefined);
@@ -102,7 +102,7 @@ export function settlingCommand<Name extends Rpcs, Fields extends TProperties>(
     const result = resultOf(await port.backend.propose(command, options), settling.result, wireName);
     return settledAnswer(settling.state, result, named.fullNumber, port.answers);
   };
-  const run = async (request: object, asked: Asked): Promise<unknown> => {
+  const run = async (request: object, asked: SettlingContext): Promise<unknown> => {
     const given: NamingFields = fieldsOf(request, requestNames);
     const check: FieldCheck = given.reservation_id === undefined ? checkNumber : checkReservation;
     const errors = check(given);
@@ -115,7 +115,7 @@ export function settlingCommand<Name extends Rpcs, Fields extends TProperties>(
       const ofReserved = { ...config, sequencesIn: sequenceOfReservation };
       const response = { 200: Type.Object(answerProperties, { examples: [exampleOf(settling.state)] }) };
       const shared = { tags: ["numbers"], response: { ...response, ...problemResponses } };
-      const askedBy = (request: Parameters<typeof callerOf>[0]): Asked => {
+      const askedBy = (request: Parameters<typeof callerOf>[0]): SettlingContext => {
         return { port, caller: callerOf(request), options: proposeOptionsOf(request) };
       };
       const body = { ...numberBody, examples: [{ prefix: "INV", full_number: "INV2026-0003", ...settling.example }] };

@@ -71,7 +71,7 @@ async function planFor(client: FolioRestClient, sequences: readonly FileSequence
   return (answer as { readonly sequences: readonly Planned[] }).sequences;
 }
 
-/** Each only where the version that was looked at is still in force: nothing happens that was not shown. */
+/** Applies each change only to the version that was previewed. */
 async function carryOut(
   client: FolioRestClient,
   plan: readonly Planned[],

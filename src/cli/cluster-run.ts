@@ -33,7 +33,7 @@ export interface ClusterOptions {
   readonly restart: boolean;
 }
 
-/** Beyond all nodes that a local cluster comes to have. */
+/** More nodes than a local cluster ever has. */
 const STORE_NODES = 50;
 
 export const adminKey = "admin-demo";
@@ -274,7 +274,7 @@ If its data is damaged or lost, replace the node. Its folder is kept:
   }
 
   #nodeEnded(exit: NodeExit): void {
-    // Of a node that did not serve before the start itself tells.
+    // During startup, the start itself reports nodes that exit.
     if (this.#phase === "starting") this.#endedEarly.push(exit);
     if (this.#phase === "serving") this.#supervisor.ended(exit.id, howEnded(exit));
   }
@@ -323,7 +323,7 @@ function row(cluster: LocalCluster, id: number): string {
   return `  node ${id}   REST ${cluster.rest(id)}   gRPC ${cluster.grpc(id)}   log ${cluster.logPath(id)}`;
 }
 
-/** The one that rules: what the environment says counts only in a new cluster. */
+/** The cluster's actual time zone. TIME_ZONE only applies to a new cluster. */
 async function timeZoneOf(servers: readonly string[], ca: string | undefined): Promise<string> {
   const client = new FolioRestClient({ servers, apiKey: adminKey, ...(ca === undefined ? {} : { ca }) });
   const cluster = await client.call({ method: "GET", path: "/cluster", repeatability: "read" });
@@ -344,7 +344,7 @@ function securityOf(id: number, certified: Certified | undefined): NodeJS.Proces
   return { PEER_TLS_DIR: folder, TLS_DIR: folder };
 }
 
-/** With stores, stock has its one place. */
+/** With stores, the inventory port is fixed. */
 function givenPorts({ stores }: PlacedOptions): NodeJS.ProcessEnv {
   const env = nodeEnvironment(process.env);
   return stores === 0 ? env : { ...env, INVENTORY_PORT: "", INVENTORY_METRICS_PORT: "" };

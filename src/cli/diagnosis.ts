@@ -34,12 +34,12 @@ export function diagnose(looks: readonly NodeLook[], now: number): readonly Find
   if (best === undefined) return silent.map(silence);
   const { cluster } = best;
   const nodes = list(cluster, "nodes");
-  // Of those that the others miss, too, it is said once.
+  // A node that the others also miss is reported only once.
   const missed = nodes.filter((node) => property(node, "reachable") !== true).map(restOf);
   const certificates = answering.flatMap((look) => ofCertificates(look, now / 1000));
   const findings = [
     ...ofClusters(answering),
-    // Nodes that refuse each other for it look as if they were down.
+    // Nodes that reject each other's expired certificates look as if they were down.
     ...certificates.filter(({ isOver }) => isOver).map(({ finding }) => finding),
     ...ofMajority(cluster),
     ...answering.flatMap(readiness),
@@ -51,7 +51,7 @@ export function diagnose(looks: readonly NodeLook[], now: number): readonly Find
     ...certificates.filter(({ isOver }) => !isOver).map(({ finding }) => finding),
     ...answering.flatMap(ofMetrics),
   ];
-  // Of a sequence every node tells.
+  // Every node reports the same finding about a sequence, so remove duplicates.
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
 }
 

@@ -21,7 +21,7 @@ export async function sendPacks(
   send: (fields: object, pack: readonly ImportRun[]) => Promise<unknown>,
 ): Promise<Counts> {
   const done = { takenOver: 0, repeated: 0 };
-  // What is only rehearsed is not there for the next call, which follows it.
+  // A dry run writes nothing, so each call must say where the previous one ended.
   let behind: readonly string[] = [];
   for (let from = 0; from < runs.length; from += RUNS_PER_CALL) {
     const pack = runs.slice(from, from + RUNS_PER_CALL);

@@ -12,6 +12,6 @@ export interface NodeLook {
   readonly metricsRefusal?: number | undefined;
   /** Why there is no `cluster`, in a sentence; "" where there is one. */
   readonly failure: string;
-  /** The cluster named it, and no caller. */
+  /** The node was discovered through the cluster, not named by the user. */
   readonly isFound: boolean;
 }

@@ -80,7 +80,7 @@ function daysNamed([definition]: readonly Definition[], name: string): Days {
   );
 }
 
-/** What would make the findings fewer where they say nothing of the numbers. */
+/** Suggests options that would remove findings caused by the list's shape rather than its numbers. */
 function hintsOf(
   { hasOtherDocuments, month }: Reconciliation,
   findings: readonly Finding[],

@@ -87,12 +87,12 @@ interface Repair {
 }
 
 async function run({ dataDir, nodeId, join, peerTlsDir, deadline }: RepairOptions): Promise<Repair> {
-  // A slip in its name must not pass for a lost disk.
+  // A typo in the path must not look like a lost disk.
   await requireFolder(dataDir);
   await requireUnused(dataDir);
   const calls = new PeerClient(await peersOf(peerTlsDir).catch(asUsage));
   const former = await requireLost({ nodeId, dataDir, join }, calls);
-  // Removed first: as long as it is a member, the folder may be the best that there is.
+  // Remove the member first: until that succeeds, its data may be the best copy left.
   await removeMember(nodeId, { calls, join }, deadline);
   const aside = await setAside(dataDir, new Date());
   const seat = former.member === undefined ? "free already" : "freed";

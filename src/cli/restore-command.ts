@@ -106,7 +106,7 @@ async function* readWithProgress(file: string, title: string): AsyncIterable<Uin
   progress.done({ isResult: false });
 }
 
-/** What else would hand out numbers twice. */
+/** Warns about the remaining ways to issue a number twice. */
 function warningOf({ backup }: RestoreReport, { safetyDistance }: RestoreOptions): string {
   const both = `Stop the nodes of cluster ${backup.clusterId}, which the backup is of, before you start this one: both would hand out the same numbers.`;
   if (safetyDistance > 0) return both;

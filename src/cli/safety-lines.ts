@@ -17,7 +17,7 @@ export function safetyLines(looks: readonly NodeLook[]): readonly SafetyLine[] |
   const lines = new Map<string, SafetyLine & { readonly ids: string[] }>();
   for (const { cluster } of reporting) {
     for (const note of list(cluster, "safety")) {
-      // Of backups the findings tell, and of those that are old, too.
+      // The findings already cover missing and old backups.
       if (property(note, "about") === "backups") continue;
       const [problem, remedy] = [String(property(note, "problem")), String(property(note, "remedy"))];
       const line = lines.get(problem) ?? { nodes: "", problem, remedy, is_exposed: false, ids: [] };

@@ -71,7 +71,7 @@ async function verifyBackup(path: string, checkpoints: readonly SignedCheckpoint
   else writeVerdict({ what: `${entries} entries`, unit: "entry", provenTo, last: last ?? 0 });
 }
 
-/** What a file cannot show by itself is said with it. */
+/** Prints the verdict, including what the file alone can't prove. */
 function writeVerdict(found: {
   readonly what: string;
   readonly unit: string;

@@ -21,7 +21,7 @@ export async function* exportedRecords(
         if (next === "") return;
       }
     } catch (error) {
-      // The node went away, which is what the others are for; whatever else is wrong `open` will hear of as well.
+      // The node failed: continue with another. Any other error shows up again in `open`.
       if (!(error instanceof FolioError)) throw error;
     } finally {
       stream.close();

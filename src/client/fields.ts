@@ -18,7 +18,7 @@ export function optionalInt64(value: number | undefined, field: string): bigint 
   throw new FolioError("VALIDATION_ERROR", `${field} must be an integer of at most 2^53-1`, { field });
 }
 
-/** What the range of the value is, the node decides; that it fits the field, we do. */
+/** The node checks the range. This only checks that the value fits the field. */
 export function optionalInt32(value: number | undefined, field: string): number | undefined {
   if (value === undefined || (Number.isInteger(value) && Math.abs(value) < 2 ** 31)) return value;
   throw new FolioError("VALIDATION_ERROR", `${field} must be an integer of at most 2^31-1`, { field });

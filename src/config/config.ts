@@ -39,7 +39,7 @@ export interface Config extends ShopConfig {
   readonly join: readonly string[];
   /** A node that joins becomes a voter once it has caught up. */
   readonly voter: boolean;
-  /** A learner that is told to stop leaves the cluster. */
+  /** A learner leaves the cluster when it is stopped. */
   readonly leave: boolean;
   readonly dataDir: string;
   /** Holds tls.crt, tls.key and ca.crt for the peer port; "": peers speak without TLS. */
@@ -55,11 +55,11 @@ export interface Config extends ShopConfig {
   readonly logRequests: boolean;
   /** Of an OpenTelemetry collector; "": none. */
   readonly tracesEndpoint: string;
-  /** Anybody who may draw may run demonstrations. */
+  /** Drawers may run demonstrations. */
   readonly demoEnabled: boolean;
   readonly apiKeys: readonly (string | NamedKey)[];
   readonly adminApiKeys: readonly (string | NamedKey)[];
-  /** Of those who read metrics and health; []: everybody may. */
+  /** Keys for metrics and health; []: no key is needed. */
   readonly monitoringKeys: readonly (string | NamedKey)[];
   readonly rateLimitEnabled: boolean;
   readonly rateLimitMax: number;
@@ -89,7 +89,7 @@ export interface Config extends ShopConfig {
   /** 0: never. */
   readonly scrubIntervalHours: number;
   readonly autoCreate: boolean;
-  /** Of sequences that nobody gives one; "": UTC, and nobody chose it. */
+  /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;
   readonly idempotencyRetentionHours: number;
   readonly idempotencyKeysMax: number;
@@ -176,7 +176,7 @@ type VariableName = keyof Environment;
 /** The names of all variables that `loadConfig` reads. */
 export const variableNames = Object.keys(environmentSchema.properties) as readonly VariableName[];
 
-/** The variables of a node as they were meant, whoever wrote them down; all others as they are. */
+/** The environment with Folio's variables cleaned of quotes and spaces. Others are unchanged. */
 export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return plainEnvironment(env, variableNames);
 }
@@ -268,7 +268,7 @@ function checkJoiner(config: Config, variables: Environment): void {
   }
 }
 
-/** Of a log that may hold little, most is cut: a tail that nobody has set never stands against what somebody has. */
+/** The default tail shrinks with the log, so that it never conflicts with a small LOG_ENTRIES_MAX. */
 function presetTail(logEntriesMax: number): number {
   return Math.min(10_000, Math.floor(logEntriesMax / 10));
 }

@@ -1,14 +1,14 @@
 import { isNearly } from "../near-name.js";
 
-/** A variable that nobody reads, and the one that it was probably to be. */
+/** An unknown variable, and the one that was probably meant. */
 export interface Misspelt {
   readonly given: string;
   readonly meant: string;
 }
 
-/** What the Compose file calls its own variables by; a node is not told by these. */
+/** The prefix of the Compose file's own variables. A node doesn't read them. */
 const PREFIX = "FOLIO_";
-/** One letter from NODE_ID, and common where a container is told about its machine. */
+/** One letter from NODE_ID, but commonly set in containers. */
 const OF_OTHERS: readonly string[] = ["NODE_IP"];
 /** Kubernetes sets such for every service: one that is named folio gives FOLIO_PORT. */
 const ADDRESS_OF_A_SERVICE = /^[a-z]+:\/\//;

@@ -12,7 +12,7 @@ interface Related {
   readonly peerPort: number;
 }
 
-/** What a listener binds to in order to be reached by any address is none of them. */
+/** Wildcard addresses can be bound to, but not advertised. */
 export const wildcards: readonly string[] = ["0.0.0.0", "::"];
 
 /** Variables that are right by themselves may contradict each other. @throws ConfigError */

@@ -14,7 +14,7 @@ import { KeyDialog } from "./parts/key-dialog.js";
 import { type Shared, SharedContext, useLoaded } from "./state.js";
 
 const CLUSTER_EVERY_MS = 1000;
-const TOLD_MS = 6000;
+const TOAST_MS = 6000;
 
 const PAGES: readonly Page[] = [
   {
@@ -61,21 +61,21 @@ function useKeys(connection: Connection) {
   return { question, withKey };
 }
 
-function useTold() {
-  const [told, setTold] = useState<{ readonly text: string; readonly kind: string }>();
+function useToast() {
+  const [toast, setToast] = useState<{ readonly text: string; readonly kind: string }>();
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
   const tell = useCallback((text: string, kind: "good" | "bad" = "good") => {
     clearTimeout(timer.current);
-    setTold({ text, kind });
-    timer.current = setTimeout(() => setTold(undefined), TOLD_MS);
+    setToast({ text, kind });
+    timer.current = setTimeout(() => setToast(undefined), TOAST_MS);
   }, []);
-  return { told, tell };
+  return { toast, tell };
 }
 
 export function App({ connection }: { readonly connection: Connection }) {
   const address = useAddress();
   const { question, withKey } = useKeys(connection);
-  const { told, tell } = useTold();
+  const { toast, tell } = useToast();
   const { value: cluster, error } = useLoaded<Cluster>(
     async (signal) => {
       const answer = await connection.get<Cluster>("api/v1/cluster", { signal });
@@ -112,8 +112,8 @@ export function App({ connection }: { readonly connection: Connection }) {
         <Health cluster={cluster} error={error} />
       </header>
       <main tabIndex={-1}>{pageOf(address)}</main>
-      <div class={`told ${told?.kind ?? ""}`} role="status" hidden={told === undefined}>
-        {told?.text}
+      <div class={`toast ${toast?.kind ?? ""}`} role="status" hidden={toast === undefined}>
+        {toast?.text}
       </div>
       {question !== undefined && (
         <KeyDialog reason={question.reason} onKey={question.answer} onClose={() => question.answer(undefined)} />

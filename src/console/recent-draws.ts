@@ -38,7 +38,7 @@ export function useRecentDraws(connection: Connection): RecentDraws {
       while (!signal.aborted) {
         try {
           const { events, next } = await eventsAfter(after, connection, signal);
-          // Who is behind shows what is new instead of what was.
+          // After falling behind, skip to the newest events.
           const isBehind = events.length === PAGE;
           after = isBehind ? "latest" : next;
           setRecent((before) => withMore(before, events, isBehind));

@@ -1,7 +1,7 @@
 import { options } from "preact";
 import { visibleText } from "../telemetry/visible-text.js";
 
-/** Whatever the pages show goes through here: no text of users turns around what stands beside it. */
+/** All rendered text passes through here, so that direction marks in user input can't reorder the page. */
 export function showHiddenCharacters(): void {
   const before = options.vnode;
   options.vnode = (vnode) => {

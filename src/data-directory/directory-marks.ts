@@ -11,11 +11,11 @@ const RESTORING = "restoring";
 /** Lies beside stores that are made a new cluster's, from before the first write until the last. */
 const RECOVERING = "recovering";
 
-/** What says that the stores beside it are not whole. Where these go, they go last. */
+/** Files that mark the stores as incomplete. They are deleted after the stores. */
 export const MARKS: readonly string[] = [RESTORING, RECOVERING];
 
 const RECOVERY_TEXT = /^folio recovery format=1 known-until=(0|[1-9]\d{0,15}) safety-distance=(0|[1-9]\d{0,9})\n$/;
-/** Longer than any sound one. */
+/** Longer than any valid mark. */
 const SHOWN_MAX = 100;
 
 /** Whether a restore into the directory is under way, or was interrupted. */

@@ -35,7 +35,7 @@ export async function fillStores<Result>(
   try {
     return await runOn(await openOrMake(place, requireFilling), async (stores) => {
       const result = await fill(stores);
-      // Before the lock goes: another run would take them for what an interrupted one left.
+      // Before releasing the lock, or another run would mistake the stores for leftovers.
       await unmarkFilling(dataDir);
       return result;
     });
@@ -58,7 +58,7 @@ function isLock(name: string): boolean {
 }
 
 async function begin({ dataDir, notice }: StoresPlace, made: readonly string[]): Promise<void> {
-  // Nor is a lock made in what is another's.
+  // Check first, so that no lock file is created in a directory that is in use.
   await requireFillable(dataDir);
   const lock = await lockLog(dataDir);
   if (lock === undefined) throw inUse(dataDir);
@@ -100,7 +100,7 @@ async function lockLog(dataDir: string): Promise<LevelLock | undefined> {
   return takeLevelLock(directory);
 }
 
-/** Removes what was made, unless it is another's by now. */
+/** Removes what this run created, unless another run has taken it over. */
 async function unmake(dataDir: string, made: readonly string[]): Promise<void> {
   if (!(await isBeingFilled(dataDir))) return;
   const lock = await lockLog(dataDir);

@@ -4,8 +4,8 @@ import { damaged } from "../storage/damage.js";
 import { makeDirectory, syncDirectory } from "../storage/durable-directory.js";
 
 /**
- * Who a node is in the cluster, as far as that must outlive a crash and its stores cannot hold it: they carry the node's id,
- * which a node with NODE_ID=auto asks for under the store id that it noted here before.
+ * The node's identity, saved before its stores exist. They need a node id, which a node with NODE_ID=auto requests under the
+ * store id saved here.
  */
 export interface IdentityClaim {
   /** 32 hexadecimal digits. */
@@ -25,13 +25,13 @@ export interface ClaimedStore {
 export type ClaimStage =
   /** The stores are still to be made, with that id. */
   | "claimed"
-  /** They were made: should they be missing, they are lost, and must not be made again as if they remembered. */
+  /** The stores were created. If they are missing, they are lost, and empty ones must not take their identity. */
   | "opened"
   /** The node left the cluster, or was about to: what is in the directory counts no more. */
   | "leaving";
 
 export const CLAIM = "claim";
-/** Longer than any sound one. */
+/** Longer than any valid claim. */
 const SHOWN_MAX = 100;
 const CLAIM_TEXT =
   /^folio claim format=1 node=(auto|[1-9]\d{0,4}) store=([0-9a-f]{32}) stage=(claimed|opened|leaving)\n$/;
@@ -57,7 +57,7 @@ export async function readClaim(dataDir: string): Promise<IdentityClaim | undefi
   }
   const [, nodeId, storeId, stage] = CLAIM_TEXT.exec(text) ?? [];
   if (storeId === undefined || stage === undefined) {
-    // The id that the way out asks for may still be legible.
+    // Show the content: the node id that a repair needs may still be readable.
     const found = JSON.stringify(text.slice(0, SHOWN_MAX));
     throw damaged(
       path,

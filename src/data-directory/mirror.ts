@@ -36,7 +36,7 @@ async function mirrorStore(from: string, to: string): Promise<void> {
   for (const entry of await readdir(from, { withFileTypes: true })) {
     if (!entry.isFile() || UNREAD.test(entry.name) || isClaim(entry.name)) continue;
     const [source, target] = [resolve(from, entry.name), join(to, entry.name)];
-    // Links are for administrators on Windows.
+    // On Windows, only administrators can create symlinks.
     if (TABLE.test(entry.name)) await symlink(source, target).catch(() => copyFile(source, target));
     else await copyFile(source, target);
   }

@@ -100,7 +100,7 @@ async function openLog(
 /** What shows that there was a log before; undefined where there is nothing, as before the very first start. */
 async function traceOfLog(dataDir: string, store: ClaimedStore | undefined): Promise<string | undefined> {
   if (store?.exists === true) return `The log of store ${store.id} is missing, though it was made before`;
-  // A log is made before its state: one that is made anew must never find, and clear away, what another one went by.
+  // The log is created before the state. A new log must never find and delete an earlier log's state.
   const state = join(dataDir, STATE);
   for (const generation of await generationsAt(state)) {
     const directory = stateDirectory(state, generation);

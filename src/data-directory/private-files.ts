@@ -12,7 +12,7 @@ const OTHERS = 0o007;
  * A directory of another user, as some containers have it, is reached through its group: that one keeps its access.
  */
 export async function keepPrivate(dataDir: string): Promise<void> {
-  // Windows goes by its own lists, which files inherit.
+  // Windows uses ACLs, which files inherit.
   if (process.geteuid === undefined) return;
   const isOwn = (await stat(dataDir)).uid === process.geteuid();
   keepNewFilesFrom(isOwn ? GROUP_AND_OTHERS : OTHERS);

@@ -88,7 +88,7 @@ class NodeThread implements Way {
   #end: FolioError | undefined;
 
   constructor(start: NodeStart, { log, onFailure }: Pick<NodeStartOptions, "log" | "onFailure">) {
-    // Loaders and debuggers are the program's.
+    // Don't inherit the host program's loaders and debugger flags.
     this.#worker = new Worker(threadFile(), { workerData: start, execArgv: [], name: "folio" });
     const begun = settledElsewhere();
     this.started = begun.promise;

@@ -36,7 +36,7 @@ export class TestFolio extends FolioCalls {
     return new Date(this.#clock.now);
   }
 
-  /** The turn of a year in one line. @throws RangeError where it would go back: numbers that were drawn have a date */
+  /** Sets the clock. @throws RangeError where it would go back: numbers that were drawn have a date */
   set now(time: Date | string) {
     const next = timeOf(time);
     if (next < this.#clock.now) {

@@ -106,7 +106,7 @@ function metadataOf(call: Call): Metadata {
   return metadata;
 }
 
-/** The node gives a name back that the caller gave. */
+/** The node echoes a request id that the caller sent. */
 function nameCall(call: Call, initial: Metadata): void {
   const [requestId] = initial.get(REQUEST_ID);
   if (requestId === undefined) return;

@@ -4,7 +4,7 @@ import { comeAgain, EVENT_STREAM } from "../api/rest/event-stream.js";
 import { documentOf, MEDIA_TYPE } from "../api/rest/problem-reply.js";
 import { Problem } from "../api/wire/problem.js";
 
-/** They are about one connection, and there are two (RFC 9110 §7.6.1): Node makes those of the other one. */
+/** Hop-by-hop headers (RFC 9110 §7.6.1). Node sets its own for the second connection. */
 const OF_ONE_CONNECTION: ReadonlySet<string> = new Set([
   ...["connection", "keep-alive", "proxy-connection", "te", "trailer", "upgrade"],
 ]);
@@ -42,7 +42,7 @@ function passBack(onward: ClientRequest, request: IncomingMessage, response: Ser
   onward.once("response", (answer) => {
     const headers = [...headersOf(answer)].filter(([name]) => name.toLowerCase() !== "transfer-encoding");
     response.writeHead(answer.statusCode ?? 502, answer.statusMessage, headers.flat());
-    // Events come when they come.
+    // Send the headers now: the first event may be a long time coming.
     response.flushHeaders();
     answer.pipe(response);
     answer.once("error", () => response.destroy());

@@ -18,7 +18,7 @@ export interface RestFrontOptions extends ServerOptions {
   readonly innerPath: string;
 }
 
-/** As the routes are declared: of any other path the node knows what its caller may have meant. */
+/** Exact paths only. Anything else goes to the node, which can suggest the right path. */
 const DRAWS: Readonly<Record<string, RegExp>> = {
   GET: /^\/api\/v1\/next\/[^/?]+(\?|$)/,
   POST: /^\/api\/v1\/(next|batch|batch\/[^/?]+)(\?|$)/,
@@ -44,7 +44,7 @@ const draws: FastifyPluginAsyncTypebox<{ options: RestFrontOptions }> = async (a
   DRAW.routes(api, { backend: options.draws, answers: new DrawAnswers() });
 };
 
-/** Which pages may call, the node knows. */
+/** Calls from web pages go to the node, which knows the allowed origins. */
 function isDraw({ method = "", url = "", headers }: IncomingMessage): boolean {
   return DRAWS[method]?.test(url) === true && !SENT_FOR_PAGES.some((name) => name in headers);
 }

@@ -83,7 +83,7 @@ export async function isIdentityKnown(dataDir: string, wanted: number | "auto"):
   return claim?.stage !== "leaving" && (wanted !== "auto" || claim?.nodeId !== undefined);
 }
 
-/** A leader of a version before this one does not know that the id matters. */
+/** An older leader ignores the lower limit for ids, and may assign one that the certificate doesn't cover. */
 async function refuseId(joining: Joining, store: OwnStore): Promise<never> {
   await askUntilDone(joining, removalOf(store), "Still giving an id back");
   throw new Error(
@@ -146,7 +146,7 @@ export async function leave(
 }
 
 /**
- * Refusals pass: another change is under way, a leader stops, an operator is to remove the former store first.
+ * Refusals are temporary: another change is under way, a leader stops, an operator is to remove the former store first.
  *
  * @throws Interrupted
  */
@@ -176,7 +176,7 @@ export interface Promotion {
   stop(): void;
 }
 
-/** What a node that runs asks with. Whom: as it knows the cluster by then, which may have replaced all of JOIN. */
+/** What a running node needs to ask the leader. It uses the current members' addresses, because those in JOIN may be gone. */
 type Asking = Pick<Joining, "ask" | "notice"> & { readonly addresses: () => readonly string[] };
 
 /** Asks for a vote until this node has one; `kind` says what it is. One that is no member asks for nothing. */

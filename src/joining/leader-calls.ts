@@ -52,7 +52,7 @@ export async function askLeader(
   const path = new Path(addresses);
   const lastBeginsAt = endsAt - Math.min(LAST_ATTEMPT_MIN_MS, deadlineMs / 4);
   let why = "no node was asked in time";
-  /** Why it may have happened, once it may. */
+  /** Set once an attempt has had an unknown outcome. */
   let doubt: string | undefined;
   while (performance.now() < lastBeginsAt) {
     const leftMs = Math.ceil(endsAt - performance.now());

@@ -11,7 +11,7 @@ const PAUSE_MS_MAX = 5000;
 
 export interface Asking {
   readonly calls: Pick<PeerCalls, "describe">;
-  readonly replica: Pick<Replica, "told" | "isHeard">;
+  readonly replica: Pick<Replica, "noteCluster" | "isHeard">;
 }
 
 type Place = Pick<Config, "nodeId" | "peers" | "advertiseAddress" | "peerPort">;
@@ -46,7 +46,7 @@ async function askAgainAndAgain(address: string, asking: Asking, signal: AbortSi
     // A connected peer reports its cluster unasked.
     const clusterId = replica.isHeard(address) ? undefined : await clusterAt(address, calls);
     if (signal.aborted) return;
-    if (clusterId !== undefined) replica.told(address, clusterId);
+    if (clusterId !== undefined) replica.noteCluster(address, clusterId);
     await pause(pauseMs, undefined, { signal }).catch(() => undefined);
   }
 }

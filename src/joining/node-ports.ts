@@ -6,9 +6,9 @@ import { listenFailure } from "../failure.js";
 
 /**
  * Whether this node could listen on all its ports now, in the words of the listeners themselves. A node asks before it
- * asks to be let in: once it is a member that nobody reaches, the cluster counts a member that never comes. The ports are
- * tried and let go rather than held: neither grpc-js nor fastify takes over a socket that listens already, and what is
- * left open is the moment in which another process takes a port meanwhile, after which a new start is the same member.
+ * asks to be let in: otherwise the cluster would count a member that it can never reach. The ports are tried and let go
+ * rather than held: neither grpc-js nor fastify takes over a socket that listens already, and what is left open is the
+ * moment in which another process takes a port meanwhile, after which a new start is the same member.
  *
  * @throws ListenFailure for gRPC and the peer port, the system's own error for REST; each names the address
  */

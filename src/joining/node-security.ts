@@ -11,9 +11,9 @@ export interface NodeSecurity {
   readonly peers: PeerSecurity;
   /** undefined: they speak without TLS. */
   readonly callers: CallerSecurity | undefined;
-  /** Those in force. */
+  /** The certificates in use. */
   certificates(): readonly { readonly to: "peers" | "callers"; readonly expiresAt: number }[];
-  /** Files are looked at no more. */
+  /** Stops watching the certificate files. */
   close(): void;
 }
 

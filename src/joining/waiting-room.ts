@@ -4,8 +4,8 @@ import { connectionsMax } from "../config/connections-max.js";
 import { type CallerSecurity, secureServer } from "../tls/secure-server.js";
 
 /**
- * What is at the REST port of a node that asks to be let in, which may take long: it lives, as a probe wants to know, and
- * says why it is not ready. The app that follows it at the port needs the stores and the membership, and is built after them.
+ * Serves the REST port while the node waits to join: it passes liveness probes and says why the node isn't ready. The real
+ * app replaces it once the stores are open and the membership is known.
  */
 export class WaitingRoom {
   readonly #server: Server;

@@ -1,7 +1,10 @@
 import type { ClusterKeys } from "../access/api-keys.js";
 import { type KeyRing, keyIdOf } from "../sequence/state/key-ring.js";
 
-/** The keys that the cluster holds, for this node's edges. Whatever they let in too long, apply refuses (key-ring.ts). */
+/**
+ * The keys that the cluster holds, for this node's edges. If this copy is stale, apply still rejects a revoked key
+ * (key-ring.ts).
+ */
 export class HeldKeys implements ClusterKeys {
   readonly #ring: () => KeyRing;
   readonly #steadyTime: () => number;

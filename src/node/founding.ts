@@ -11,8 +11,8 @@ const DEFINITIONS_AT_ONCE = 100;
 const RETRY_MS = 500;
 
 /**
- * Brings a new cluster what it begins with: the definitions first, then the settings, whose being there says that the
- * definitions stand. Every founder does it, and who comes second changes nothing.
+ * Seeds a new cluster: definitions first, then the settings, which mark the seeding as complete. Every founder does
+ * this, and repeats change nothing.
  */
 export class Founding {
   readonly #beginning: Beginning;

@@ -13,23 +13,23 @@ import { openSecurity } from "../joining/node-security.js";
 import { createLogger } from "../telemetry/logger.js";
 import { GUESTS } from "./guests.js";
 
-/** One of a node's front processes (front-processes.ts), from its first message until it is told to close. */
+/** One of a node's front processes (front-processes.ts), from its first message until the node closes it. */
 export async function runFrontProcess(config: Config): Promise<void> {
-  const tell = (message: ToNode): void => {
+  const post = (message: ToNode): void => {
     // The node may have ended, and this process ends with it.
     if (process.connected) process.send?.(message, undefined, undefined, () => undefined);
   };
-  const told = once(process, "message") as Promise<[ToFront]>;
-  tell({ kind: "starts" });
-  const [begin] = await told;
+  const firstMessage = once(process, "message") as Promise<[ToFront]>;
+  post({ kind: "starts" });
+  const [begin] = await firstMessage;
   if (begin.kind !== "begin") return;
   const { nodeId } = begin;
-  const logger = createLogger({ level: config.logLevel, nodeId }, { write: (line) => tell({ kind: "line", line }) });
+  const logger = createLogger({ level: config.logLevel, nodeId }, { write: (line) => post({ kind: "line", line }) });
   process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));
   // Only the node speaks with its peers.
   const security = await openSecurity({ ...config, nodeId, peerTlsDir: "" }, logger);
   const access = new CarriedCredentials(config.tokens !== undefined || config.tokenSecret !== "");
-  const draws = new CarriedDraws(access, tell);
+  const draws = new CarriedDraws(access, post);
   const shared = {
     logger,
     logRequests: config.logRequests,
@@ -56,7 +56,7 @@ export async function runFrontProcess(config: Config): Promise<void> {
     if (message.kind === "answers") draws.take(message.answers);
     if (message.kind === "sendAway") {
       grpc.sendAway();
-      void rest.endKeepAlive().then(() => tell({ kind: "sentAway" }));
+      void rest.endKeepAlive().then(() => post({ kind: "sentAway" }));
     }
     if (message.kind === "close") void Promise.all([rest.close(), grpc.drain()]).then(() => process.exit());
   });
@@ -65,9 +65,9 @@ export async function runFrontProcess(config: Config): Promise<void> {
       throw listenFailure("REST", addressAt(host, port), error);
     });
     await grpc.listen(host, grpcPort);
-    tell({ kind: "listens" });
+    post({ kind: "listens" });
   } catch (error) {
-    tell({ kind: "fails", sentence: (error as Error).message });
+    post({ kind: "fails", sentence: (error as Error).message });
     process.disconnect();
   }
 }

@@ -136,7 +136,7 @@ export class FrontProcesses {
       worker.once("exit", (code, signal) => end({ code, signal }));
       worker.on("error", (error) => {
         this.#options.logger.warn({ err: error }, "a front process cannot be reached");
-        // One that never ran does not end.
+        // A process that never started emits no exit event.
         if (worker.process.pid === undefined) end({ code: null, signal: null });
         else worker.process.kill("SIGKILL");
       });

@@ -2,7 +2,7 @@ import type { Logger } from "pino";
 import type { BegunMemberChange } from "../replica/ports.js";
 import type { NodeBackend } from "./node-backend.js";
 
-/** By the names that the journal has for those who act without a caller. */
+/** The journal's name for changes that a node makes without a caller. */
 const NODE = "node";
 
 /** Puts into the audit trail who changes the membership: at the leader, through which every change goes. */

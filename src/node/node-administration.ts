@@ -36,7 +36,7 @@ const DESCRIBE_PAUSE_MS = 250;
 const SEARCH_SHARE = 0.75;
 /** Callers may give a node that is added more time than other calls have: it may be starting just now. */
 const ADDING_MS_MAX = 120_000;
-/** One that asks has no peer listener yet: it is no member that could speak. */
+/** A node that asks to join has no peer listener yet. */
 const LETTING_IN =
   "a node that was started with JOIN asks to be let in by itself; one that is let in by hand must run, with PEERS that name it and the members";
 const PROMOTION_PAUSE_MS = 100;
@@ -44,7 +44,7 @@ const PROMOTION_PAUSE_MS = 100;
 const VIEW_LAG_MS = 500;
 const VIEW_PAUSE_MS = 20;
 
-/** Brings an operator's wishes to the leader, from whichever node was asked. */
+/** Forwards an operator's requests to the leader, from any node. */
 export class NodeAdministration implements Administration {
   readonly #node: AdministeredNode;
   readonly #calls: PeerCalls;
@@ -106,7 +106,7 @@ export class NodeAdministration implements Administration {
     if (found.clusterId === "" && !found.empty) {
       return { detail: `node ${id} at ${address} is not empty: its store may belong to another cluster` };
     }
-    // It would not come back: what displaced it may have acted in its place.
+    // A displaced store can't return: its replacement may have acted under the same id.
     if (found.configuration !== undefined && isDisplaced(found.configuration, found)) {
       const known = `node ${id} at ${address} holds store ${found.storeId}, and knows that its id was given to another store`;
       return { detail: `${known}: let it begin anew with \`folio repair --rejoin\`` };

@@ -206,7 +206,7 @@ function memberView(member: MemberReport, leaderLastIndex: number | undefined): 
 }
 
 function roleOf({ kind, role, reachable }: MemberReport): MemberView["role"] {
-  // What a node that is out of reach said last is no news of it.
+  // An unreachable node's last report is stale.
   if (!reachable) return "unknown";
   if (kind === "learner") return "learner";
   return role === "preCandidate" ? "candidate" : role;

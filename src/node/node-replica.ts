@@ -28,7 +28,7 @@ export interface NodeOptions {
   readonly logger: Logger;
   /** What becomes of the logger's lines, for the metrics. */
   readonly logLines?: LineCounts;
-  /** Which of its ports it opens; default: all. Whoever has none is alone, and called by the program that it runs in. */
+  /** Which of its ports it opens; default: all. A node without ports runs alone, embedded in a program. */
   readonly opens?: { readonly rest: boolean; readonly grpc: boolean; readonly peers: boolean };
   /** Default: those of guests.ts. */
   readonly guests?: readonly Guest[];
@@ -36,7 +36,7 @@ export interface NodeOptions {
   readonly fronts?: ((desk: FrontDesk) => FrontProcesses) | undefined;
   /** How long a founder that is alone listens before it founds, and a lone voter before it serves, ms; for tests. */
   readonly loneFounderMs?: number;
-  /** Aborted when the node is told to stop before it runs: it asks to be let in no longer. */
+  /** Aborted if the node is stopped during startup, which ends its attempts to join. */
   readonly stopping?: AbortSignal;
   /** The process must end now: this node can no longer be trusted. Called at most once. */
   readonly fatal: (failure: Error) => void;

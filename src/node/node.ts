@@ -38,8 +38,8 @@ import { buildReplica, buildTransport, type NodeOptions, type SecuredOptions } f
 import { startScrub } from "./node-scrub.js";
 import { startUpkeep } from "./node-upkeep.js";
 import { watchRanges } from "./range-watch.js";
-import { tellSafety } from "./safety.js";
-import { seedOf, tellZone } from "./seed.js";
+import { logSafety } from "./safety.js";
+import { logZone, seedOf } from "./seed.js";
 import { startTracing } from "./tracing.js";
 import { watchYearEnd } from "./year-end.js";
 import { compareZones } from "./zone-tables.js";
@@ -52,8 +52,8 @@ export interface RunningNode {
   /** Keys that took the place of those in its settings. */
   takeKeys(keys: KeySettings): void;
   /**
-   * Ends in order: no longer ready, leadership handed over, calls under way answered (at most
-   * `graceMs`; what still waits then is told so), a last checkpoint, listeners closed, stores closed.
+   * Ends in order: no longer ready, leadership handed over, calls under way answered (at most `graceMs`; what still
+   * waits then fails), a last checkpoint, listeners closed, stores closed.
    */
   stop(graceMs: number): Promise<void>;
 }
@@ -63,7 +63,7 @@ interface Parts extends Edges {
   readonly replica: Replica;
   readonly backend: NodeBackend;
   readonly membership: NodeMembership;
-  /** Undefined: nobody keeps traces. */
+  /** Undefined: tracing is off. */
   readonly tracing: Tracing | undefined;
 }
 
@@ -129,7 +129,7 @@ async function startOn(
     requestDeadlineMs: config.requestDeadlineMs,
     wall: systemClock.wall,
     seed,
-    // Whoever joins does not know whether the founders have a file.
+    // A joining node does not know whether the founders have a file.
     seedIsAwaited: isDefining || !isFounder || config.timeZone !== "",
     remembered: sequence,
   });
@@ -149,11 +149,11 @@ async function startOn(
     await stopParts(parts, 0);
     throw error;
   }
-  tellListening(options, log.storeId, edges, keys);
-  tellSafety(edges.safety(), config, logger);
+  logListening(options, log.storeId, edges, keys);
+  logSafety(edges.safety(), config, logger);
   const founding = new Founding({ beginning, seed, backend: inner, logger });
   const founded = isFounder ? founding.run() : Promise.resolve();
-  founded.then(() => tellZone(config.timeZone, sequence, logger)).catch(fatal);
+  founded.then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
   membership.start();
   const named = askNamedPeers(namedPeers(config), {
     calls: new PeerClient(security.peers),
@@ -203,7 +203,7 @@ async function listen({ replica, rest, grpc, fronts, guests }: Parts, { config, 
   await guests.listen(config.host);
 }
 
-/** Metrics that are read when somebody asks for them. */
+/** Metrics that are computed at each scrape. */
 function registerViews(
   { registry }: NodeMetrics,
   { config, logLines, security }: SecuredOptions,
@@ -216,7 +216,7 @@ function registerViews(
   if (logLines !== undefined) registerLogMetrics(registry, logLines);
 }
 
-/** What is told of the sequences' time zones; it ends with the node. */
+/** Logs warnings about the sequences' time zones until the node stops. */
 async function watchZones(backend: NodeBackend, logger: Logger, signal: AbortSignal): Promise<void> {
   try {
     await compareZones(backend, { logger, pause: systemPause, signal });
@@ -227,7 +227,7 @@ async function watchZones(backend: NodeBackend, logger: Logger, signal: AbortSig
 }
 
 /** Where, and who may call there. */
-function tellListening({ config, logger }: NodeOptions, storeId: string, { guests }: Edges, keys: ClusterKeys): void {
+function logListening({ config, logger }: NodeOptions, storeId: string, { guests }: Edges, keys: ClusterKeys): void {
   const { host, port, grpcPort, peerPort, dataDir } = config;
   const ports = { port, grpcPort, peerPort, ...Object.fromEntries(guests.ports.map((one) => [one.name, one.port])) };
   logger.info({ host, ...ports, dataDir, storeId }, "folio node listens");
@@ -285,7 +285,7 @@ async function stopParts(
   if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
   await until(() => backend.callsWaiting === 0);
   const hasLeft = mayLeave && (await membership.giveUp());
-  // What outlasted the grace is told so: the edges end when their calls have.
+  // Fails the calls that outlasted the grace period, so that the edges can close.
   await replica.stop();
   const closed = [fronts?.close(), rest.close(), guests.close()];
   await Promise.all([grpc.drain(), ...closed, transport.stop()]);

@@ -61,8 +61,8 @@ function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): rea
   ];
 }
 
-/** What concerns this machine alone is no warning. */
-export function tellSafety(notes: readonly SafetyNote[], { host }: Pick<Config, "host">, logger: Logger): void {
+/** Risks limited to this machine aren't warnings. */
+export function logSafety(notes: readonly SafetyNote[], { host }: Pick<Config, "host">, logger: Logger): void {
   if (isLoopback(host)) logger.info("only this machine can reach this node (HOST)");
   for (const { problem, remedy, isExposed } of notes) {
     logger[isExposed ? "warn" : "info"](`${problem}. To change that: ${remedy}`);

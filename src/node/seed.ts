@@ -41,7 +41,7 @@ function zoneOf(name: string): ExpandedZone {
  * Which time zone rules where a sequence has none of its own: the one that the cluster was founded with.
  * @param configured this node's TIME_ZONE, which counts only in a new cluster
  */
-export function tellZone(configured: string, cluster: { readonly timeZone: string }, logger: Logger): void {
+export function logZone(configured: string, cluster: { readonly timeZone: string }, logger: Logger): void {
   const { timeZone } = cluster;
   const sentence = `sequences without a time zone of their own go by ${timeZone === "" ? "UTC, the default" : timeZone}`;
   if (configured === "" || configured.toLowerCase() === timeZone.toLowerCase()) logger.info(sentence);

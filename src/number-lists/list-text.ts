@@ -36,7 +36,7 @@ export function textOf(file: Buffer, named?: string): ListText {
   return { bytes: inUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
 }
 
-/** Characters of several bytes do not come about by chance: a broken one among them is no reason to take all others for something else. */
+/** Valid multi-byte characters don't occur by chance, so one broken character doesn't mean another encoding. */
 function requireNoUtf8(file: Buffer): void {
   const text = file.toString("utf8");
   const broken = text.indexOf(REPLACEMENT);

@@ -51,7 +51,7 @@ export function numberColumn(
   return best[0]?.place;
 }
 
-/** Where nothing there is a number as it should be: the list then says of each what is wrong. */
+/** The fallback if no column has valid numbers, so that each row's error can be reported. */
 function named(all: readonly Candidate[]): number | undefined {
   const likely = all.filter(({ role, texts }) => role === "number" && texts.some((text) => /\d/.test(text)));
   const [best, other] = likely.sort((one, two) => two.rank - one.rank || one.place - two.place);

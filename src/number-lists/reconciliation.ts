@@ -312,7 +312,7 @@ function endedAt(ranges: readonly Ended[], counter: number): Ended | undefined {
   return found !== undefined && found.first <= counter ? found : undefined;
 }
 
-/** The sequence's may have been another one then. */
+/** The sequence may have had another step when these were drawn. */
 function stepOf({ ranges, count }: Issue): number {
   const distance = ranges.reduce((sum, { first, last }) => sum + last - first, 0);
   return distance === 0 ? 1 : distance / (count - ranges.length);

@@ -25,7 +25,7 @@ export function readWrittenDate(text: string): WrittenDate {
   const [, one, mark, two, three] = YEAR_LAST.exec(day) ?? [];
   if (one === undefined) return /\p{L}{3}/u.test(day) ? inAnyOrder(withMonthName(day)) : {};
   const dmy = civil(three, two, one);
-  // Points stand behind days and months wherever there are points in dates.
+  // Dates with dots always put the day first.
   if (mark === ".") return dated({ dmy });
   const mdy = civil(three, one, two);
   return dated(mark === "-" && three?.length === 2 ? { dmy, mdy, ymd: civil(one, two, three) } : { dmy, mdy });

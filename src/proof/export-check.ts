@@ -15,9 +15,9 @@ export interface ExportReport {
   readonly records: number;
   readonly first: number | undefined;
   readonly last: number | undefined;
-  /** Records of before there were chains that no checkpoint proves. */
+  /** Records from before chains existed that no checkpoint proves. */
   readonly unproven: number;
-  /** Those that one proves. */
+  /** Records from before chains existed that a checkpoint proves. */
   readonly earlier: number;
   /** Whether a checkpoint shows that no such record is missing either; older ones do not tell of them. */
   readonly isBeginningProven: boolean;
@@ -163,7 +163,7 @@ export class ExportCheck {
     const end = lines.at(-1);
     if (begin === undefined || end === undefined) return;
     const places = lines.map((line) => this.#placeOf(line));
-    // What does not belong here leaves no trace in what follows.
+    // An inserted or moved record must not affect the checks of later ones.
     if (places.includes("behind")) return;
     const isInOrder = !places.includes("ahead");
     this.#records += lines.length;

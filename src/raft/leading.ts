@@ -150,7 +150,7 @@ function answerReads(state: CoreState, leader: Leader): void {
 export function beginTransfer(state: CoreState, leader: Leader, target: NodeId): boolean {
   const { options, log, now } = state;
   if (target === options.id || leader.transfer !== undefined || !isVoter(log.configuration, target)) return false;
-  leader.transfer = { target, deadline: now + options.electionTimeoutMs, told: false };
+  leader.transfer = { target, deadline: now + options.electionTimeoutMs, isSent: false };
   return true;
 }
 
@@ -169,7 +169,7 @@ export function replicate(state: CoreState, leader: Leader): void {
     leader.heartbeatDue = false;
     leader.heartbeatAt = state.now;
   }
-  tellTransferTarget(state, leader);
+  sendTimeoutNow(state, leader);
   if (leader.leaves) leave(state, leader);
 }
 
@@ -177,7 +177,7 @@ function replicateTo(state: CoreState, leader: Leader, peer: NodeId, progress: P
   const { log, options } = state;
   if (leader.heartbeatDue) progress.probeOutstanding = false;
   if (progress.nextIndex <= log.base.index || progress.nextIndex <= progress.joinedIndex) {
-    tellToInstall(state, leader, peer, progress);
+    sendInstallSnapshot(state, leader, peer, progress);
     return;
   }
   if (progress.mode === "replicate") {
@@ -195,14 +195,14 @@ function replicateTo(state: CoreState, leader: Leader, peer: NodeId, progress: P
   if (leader.heartbeatDue || progress.roundSent < leader.round) {
     sendAppend(state, peer, progress, { lastIndex, round: leader.round });
   } else if (progress.mode === "replicate" && isCommitAwaited(state, leader, progress)) {
-    // Nobody waits for an answer to this one; under load they were a third of all answers.
+    // This needs no answer; under load such answers were a third of all answers.
     sendAppend(state, peer, progress, { lastIndex, round: NO_ROUND });
   }
 }
 
 /** Whether the peer should hear now that something has committed, and not with the next request only. */
 function isCommitAwaited({ commitIndex, log }: CoreState, leader: Leader, progress: Progress): boolean {
-  // The opening of a term and a change of members concern everybody.
+  // The opening of a term and a change of members concern all members.
   const awaited = Math.max(progress.awaitedIndex, leader.openingIndex, log.configurationIndex);
   return progress.commitSent < Math.min(commitIndex, awaited);
 }
@@ -225,7 +225,7 @@ function lastOfRequest(state: CoreState, firstIndex: LogIndex): LogIndex {
 }
 
 /** Instead of a request: fetch what cannot be sent. Again with every heartbeat and every round. */
-function tellToInstall(state: CoreState, leader: Leader, peer: NodeId, progress: Progress): void {
+function sendInstallSnapshot(state: CoreState, leader: Leader, peer: NodeId, progress: Progress): void {
   const { log, options } = state;
   progress.awaitSnapshot();
   const least = progress.floor(log.base.index);
@@ -271,17 +271,17 @@ function sendAppend(
   if (round !== NO_ROUND) progress.roundSent = round;
 }
 
-function tellTransferTarget(state: CoreState, leader: Leader): void {
+function sendTimeoutNow(state: CoreState, leader: Leader): void {
   const { transfer } = leader;
-  if (transfer === undefined || transfer.told) return;
+  if (transfer === undefined || transfer.isSent) return;
   if (leader.progress.get(transfer.target)?.matchIndex !== state.log.lastIndex) return;
-  transfer.told = true;
+  transfer.isSent = true;
   state.effects.send.push({ type: "timeoutNow", from: state.options.id, to: transfer.target, term: state.term });
 }
 
 /** Its removal has committed and was announced with this turn: the furthest voter takes over (§4.2.2). */
 function leave(state: CoreState, leader: Leader): void {
-  if (leader.transfer?.told !== true) {
+  if (leader.transfer?.isSent !== true) {
     const successor = furthestVoter(state, leader);
     state.effects.send.push({ type: "timeoutNow", from: state.options.id, to: successor, term: state.term });
   }
@@ -290,7 +290,7 @@ function leave(state: CoreState, leader: Leader): void {
 
 function furthestVoter(state: CoreState, leader: Leader): NodeId {
   const [first, ...others] = state.log.voters;
-  invariant(first !== undefined, "somebody votes");
+  invariant(first !== undefined, "there is a voter");
   return others.reduce((best, id) => {
     const [one, other] = [leader.progress.get(best), leader.progress.get(id)];
     if (one === undefined || other === undefined) return best;

@@ -8,7 +8,7 @@ import type { Configuration, Member, MemberChange, MemberChangeAnswer, MemberCha
 /** What a change leads to: another configuration, the same one, or a refusal. */
 type Outcome = Configuration | "unchanged" | MemberChangeRefusal;
 
-/** Who answered none of so many in a row is not counted on for a change. */
+/** A voter that missed this many heartbeats in a row isn't counted on for a change. */
 const HEARTBEATS_MISSED_MAX = 3;
 
 /**

@@ -31,7 +31,7 @@ export class Progress {
   roundAcked = 0;
   /** Monotonic ms of the last answer of this term; the start of the term before the first. */
   contactAt: number;
-  /** It has answered in this term: before, that it is there is only hoped. */
+  /** Whether the peer has answered in this term. Until then, it is only assumed to be alive. */
   hasAnswered = false;
   /** The newest entry that a caller at the peer waits for. Its commit is announced at once. */
   awaitedIndex: LogIndex = 0;

@@ -21,7 +21,7 @@ function endLeadership(state: CoreState): void {
     if (read.from === state.options.id) state.effects.reads.push({ readId: read.readId, kind: "refused" });
   }
   const { transfer } = state.role;
-  if (transfer?.told === true) {
+  if (transfer?.isSent === true) {
     report(state, { kind: "transferEnded", target: transfer.target, outcome: "handedOver" });
   }
 }

@@ -52,7 +52,7 @@ export function installSnapshot(state: CoreState, snapshot: InstalledSnapshot): 
   // A leader holds whatever committed before its term, and commits the rest itself.
   if (position.index <= state.commitIndex || state.role.name === "leader") return "overtaken";
   if (term > state.term) adoptTerm(state, term, "a snapshot from a higher term");
-  // What it asked votes for may be gone.
+  // The log that it campaigned with may have been replaced.
   else if (state.role.name !== "follower") becomeFollower(state, undefined, "a snapshot was installed");
   const configurationBefore = state.log.configuration;
   // Where the log holds that very entry, what follows it stays (§5.2); else all of it is shorter or divergent.
@@ -119,7 +119,7 @@ export function compactLog(state: CoreState, index: LogIndex): void {
   moveBase(state, { position: log.base, configuration, keepsTail: true, stateGeneration: undefined });
 }
 
-/** Joins the cut that waits for the next write, if there is one: the later one counts, and what either says goes. */
+/** Merges with a pending cut, if any: the later base wins, and entries that either one removes are removed. */
 function moveBase(
   { pending }: CoreState,
   cut: Pick<LogCut, "position" | "configuration" | "keepsTail"> & { readonly stateGeneration: number | undefined },

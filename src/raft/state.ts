@@ -84,7 +84,7 @@ export interface Leader {
   roundWanted: boolean;
   heartbeatDue: boolean;
   reads: PendingRead[];
-  transfer: { readonly target: NodeId; readonly deadline: number; told: boolean } | undefined;
+  transfer: { readonly target: NodeId; readonly deadline: number; isSent: boolean } | undefined;
 }
 
 /** Built afresh per term: what only a leader has does not exist on a follower. */

@@ -32,8 +32,8 @@ export function takeWrite(state: CoreState): Write | undefined {
 }
 
 /**
- * A promise made in an earlier term is of no use to anyone any more; nor is a request for votes of
- * one who stands no more: the log that it speaks of may be gone.
+ * Drops promises from an earlier term, and vote requests of a node that is no longer a candidate: their log may be
+ * gone.
  */
 export function isStillTrue({ term, role }: CoreState, message: OutgoingMessage): boolean {
   return message.term === term && (message.type !== "voteRequest" || role.name === "candidate");
@@ -41,7 +41,7 @@ export function isStillTrue({ term, role }: CoreState, message: OutgoingMessage)
 
 const ANSWERS: ReadonlySet<OutgoingMessage["type"]> = new Set(["voteReply", "appendReply", "readReply"]);
 
-/** Answers to the peer that have not left yet never will: it asks again. */
+/** Drops unsent answers to the peer, which will ask again. */
 export function forgetAnswers({ effects, pending, inFlight }: CoreState, peer: NodeId): void {
   for (const queue of [effects.send, pending.after, inFlight?.after ?? []]) {
     for (let place = queue.length - 1; place >= 0; place--) {

@@ -50,9 +50,9 @@ export class Applier {
   readonly #resumed: () => void;
   readonly #msPerTurnMax: number;
   #underWay: EntryUnderWay | undefined;
-  /** What threw in the middle of an entry is not gone on with. */
+  /** Set after an exception in the middle of an entry. Apply never resumes then. */
   #isBroken = false;
-  /** How many read what must be whole. */
+  /** How many queries in progress need fully applied entries. */
   #readers = 0;
   #checkpointAt: number;
   #checkpointed: Checkpointed;

@@ -62,7 +62,7 @@ interface Hooks {
   readonly core: () => RaftCore | undefined;
   readonly clusterId: () => string;
   readonly mayHear: (peer: NodeId) => boolean;
-  readonly levelToldBy: (peer: NodeId) => number | undefined;
+  readonly reportedLevel: (peer: NodeId) => number | undefined;
   readonly levelHeldBy: (peer: NodeId) => number | undefined;
   readonly stateReplaced: () => void;
   readonly leaderMoved: () => void;
@@ -78,7 +78,7 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
     core: () => membership.core,
     clusterId: () => membership.clusterId,
     mayHear: (peer) => membership.mayHear(peer),
-    levelToldBy: (peer) => membership.levelToldBy(peer),
+    reportedLevel: (peer) => membership.reportedLevel(peer),
     levelHeldBy: (peer) => membership.levelHeldBy(peer),
     stateReplaced: () => turn.stateReplaced(),
     leaderMoved: () => turn.leaderIs(membership.core?.leader),
@@ -145,7 +145,7 @@ function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
     newest: options.newestLevel,
     isHeld: options.holdsLevel === true && !recovery.empty,
     applied: () => ({ level: replicated.level, index: replicated.applied.index }),
-    toldBy: hooks.levelToldBy,
+    reportedBy: hooks.reportedLevel,
     heldBy: hooks.levelHeldBy,
     observer,
   });
@@ -229,14 +229,14 @@ function assembleDesk(
   const sessions = new SessionKeeper({ nodeId, storeId, nonce: randomness.id(), repeatMs: 2 * electionTimeoutMs });
   const dispatch = new Dispatch({ nodeId, heartbeatMs, proposals, sessions, transport, clock, observer, level });
   const own = sessions.ownOutcomes({
-    // What went under a session that was closed in the same portion of entries never acts.
+    // Commands sent under a session that this batch of entries closed will never execute.
     opened: leaderMoved,
     settled: (request, result) => proposals.settled(request, result),
   });
   return { proposals, reads, sessions, dispatch, own };
 }
 
-/** What happens when its time has come. */
+/** The parts that run on timers. */
 function assembleTimes(options: ReplicaOptions, ports: ReplicaPorts, { wake, upkeepDue }: Hooks) {
   const { nodeId, electionTimeoutMs, heartbeatMs, maxClockSkewMs: skewMaxMs } = options;
   const { timers, clock, observer } = ports;

@@ -7,7 +7,7 @@ import type { EntryCache } from "./entry-cache.js";
 import type { Life } from "./life.js";
 import type { Clock, ReplicaObserver } from "./ports.js";
 
-/** What a leader says to a member, and not to whoever else runs under its id. */
+/** Messages that a leader sends only to the member's own store, not to another process with its id. */
 const MEANT_FOR_THE_MEMBER: ReadonlySet<RaftMessage["type"]> = new Set([
   "appendRequest",
   "installSnapshot",
@@ -76,7 +76,7 @@ export class CoreIo {
     return effects;
   }
 
-  /** Answers go to whoever asked: that it is a member may be news to this node. */
+  /** Answers always go to the sender, which may be a member that this node doesn't know of yet. */
   #hearable(peer: NodeId, messages: readonly RaftMessage[]): readonly RaftMessage[] {
     return this.#mayHear(peer) ? messages : messages.filter(({ type }) => !MEANT_FOR_THE_MEMBER.has(type));
   }

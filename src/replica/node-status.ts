@@ -15,7 +15,7 @@ import type { SnapshotFetching } from "./snapshots/snapshot-fetching.js";
 
 export const STOPPING = "The node is shutting down.";
 
-/** How this node stands: what it tells its peers and whoever asks. */
+/** This node's status, for its peers and for callers. */
 export class NodeStatus {
   readonly #options: ReplicaOptions;
   readonly #life: Life;
@@ -83,20 +83,20 @@ export class NodeStatus {
     const { doubt } = this.#digests;
     if (doubt !== "") return doubt;
     if (core.leader === undefined) return this.#reasonLeaderless();
-    // A voter would stand; a learner goes by the leader that it had.
+    // A voter would start an election, but a learner keeps naming its last leader.
     if (!core.hasQuorum && !isVoter(core.configuration, core.id)) return "The leader has not been heard for a while.";
     if (this.#fetching.isUnderway) return "The node is too far behind, and fetches a snapshot.";
     return this.#sessions.session === 0 ? this.#reasonUnregistered(core) : "";
   }
 
-  /** Its registration comes after all that it missed. */
+  /** The node's session only opens once it has applied all the entries it missed. */
   #reasonUnregistered({ commitIndex }: RaftCore): string {
     const applied = this.#appliedIndex();
     if (applied === commitIndex) return "The node has not registered its session yet.";
     return `The node applies what it missed: it is at entry ${applied} of ${commitIndex}.`;
   }
 
-  /** One that was removed while it was away is told of no leader: the others do not serve it any more. */
+  /** A node that was removed while it was down never hears from a leader again. */
   #reasonLeaderless(): string {
     const { strangersTo, wayBack } = this.#membership;
     if (strangersTo.length === 0) return "No leader is known.";

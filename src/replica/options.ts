@@ -22,7 +22,7 @@ export interface ReplicaOptions {
   readonly sequencesHash?: string;
   /** Whom a node that joins keeps streams with until it is a member. */
   readonly contacts?: readonly PeerAddress[];
-  /** host:port of everybody else that PEERS or JOIN names, where the host asks them for their cluster (`Replica.told`). */
+  /** host:port of the other nodes that PEERS or JOIN names, where the host asks them for their cluster (`Replica.noteCluster`). */
   readonly named?: readonly string[];
   /** How long a founder that is alone listens before it founds, and a lone voter before it serves. */
   readonly loneFounderMs?: number;
@@ -54,13 +54,13 @@ export interface ReplicaPorts {
   readonly timers: Timers;
   readonly randomness: Randomness;
   readonly observer: ReplicaObserver;
-  /** For whoever keeps a trail of them. */
+  /** For the audit trail. */
   readonly memberChangeBegun?: (change: BegunMemberChange) => void;
   /** The process must end: what is on disk can no longer be trusted or reached. */
   readonly fatal: (failure: StorageFailure | Error) => void;
 }
 
-/** Limits on everything that could grow (STYLE rule 6). */
+/** Limits on everything that could grow. */
 export const LIMITS = {
   /** Commands waiting at their origin. */
   waitersMax: 32_768,
@@ -95,7 +95,7 @@ export const LIMITS = {
   checkpointIntervalMs: 500,
   /** Deadlines, retries and reports are looked at this often, */
   housekeepingMs: 100,
-  /** and no more than this often while nobody waits for anything. */
+  /** and no more than this often while the node is idle. */
   idleHousekeepingMs: 1000,
   statusIntervalMs: 500,
   /** A log write that takes this long makes the node unready. */
@@ -136,7 +136,7 @@ export const LIMITS = {
   addressPatienceMs: 3_000,
 } as const;
 
-/** What a node goes by unless it is told otherwise. */
+/** Used for options that are omitted. */
 export const DEFAULTS = {
   logEntriesMax: 100_000,
   logBytesMax: 67_108_864,

@@ -30,12 +30,12 @@ export class RepeatingTimer {
     this.#sleep(this.#intervalMs);
   }
 
-  /** The next call may wait for the longer interval; to be said in each. */
+  /** Allows the longer interval before the next call. Must be repeated in every call. */
   idle(): void {
     this.#isIdle = true;
   }
 
-  /** There is something to look after. */
+  /** Returns to the short interval, because work is pending. */
   hasten(): void {
     if (!this.#isIdle || this.#isCancelled) return;
     this.#isIdle = false;

@@ -84,7 +84,7 @@ export class Replica {
     return this.#parts.replicated.time;
   }
 
-  /** How much later it would be if nobody had set the cluster's time back, ms. */
+  /** How far the cluster's clock has been set back in total, ms. */
   get setBackMs(): number {
     return this.#parts.replicated.setBackMs;
   }
@@ -104,9 +104,9 @@ export class Replica {
     return this.#parts.membership.core;
   }
 
-  /** Who answers at an address that PEERS or JOIN names says that it belongs to that cluster; "": to none. */
-  told(address: string, clusterId: string): void {
-    this.#parts.membership.told(address, clusterId);
+  /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
+  noteCluster(address: string, clusterId: string): void {
+    this.#parts.membership.noteCluster(address, clusterId);
     this.#parts.turn.wake();
   }
 
@@ -156,15 +156,15 @@ export class Replica {
     const { life, changes, membership } = this.#parts;
     const nowhere = { leaderAddress: "", nodeId: 0 } as const;
     if (life.isStopping) done({ outcome: "refused", reason: STOPPING, ...nowhere });
-    // Whoever was let in there would speak for a cluster that may not be the one it asked for.
+    // A node admitted now might end up in a different cluster than the one it meant to join.
     else if (membership.core !== undefined && membership.service !== "open") {
       done({ outcome: "notLeader", reason: membership.reason, ...nowhere });
     } else changes.request(request, done);
   }
 
   /**
-   * A consistent copy of this node's state, for a backup: `done` is called once, perhaps at once. Whoever
-   * gets the source closes it.
+   * A consistent copy of this node's state, for a backup: `done` is called once, perhaps at once. The caller closes the
+   * source.
    */
   openSnapshot(done: (answer: SnapshotAnswer) => void): void {
     this.#parts.serving.open(undefined, this.appliedIndex, done);
@@ -175,7 +175,7 @@ export class Replica {
     this.#parts.life.drain();
   }
 
-  /** Writes a last checkpoint and ends; what still waits is told so. The ports stay the caller's. */
+  /** Writes a last checkpoint, fails pending calls, and stops. The caller closes the ports. */
   stop(): Promise<void> {
     const { life, applier, serving, fetching } = this.#parts;
     return life.stop((done) => {

@@ -42,7 +42,7 @@ export interface ReplicaView {
   readonly reason: string;
   /** How far the cluster's time is ahead of this node's clock. */
   readonly timeAheadMs: number;
-  /** What an operator should see to although the node may serve; "": nothing. */
+  /** A problem that doesn't stop requests yet; "": none. */
   readonly warning: string;
 }
 

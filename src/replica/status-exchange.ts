@@ -38,7 +38,7 @@ export class StatusExchange {
   }
 
   /** Sends the status to all peers, periodically. */
-  tellAllIfDue(now: number, core: RaftCore, selfReport: () => SelfReport): void {
+  sendAllIfDue(now: number, core: RaftCore, selfReport: () => SelfReport): void {
     if (now - this.#sentAt < LIMITS.statusIntervalMs) return;
     this.#sentAt = now;
     const self = selfReport();

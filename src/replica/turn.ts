@@ -120,7 +120,7 @@ export class Turn {
     dispatch.checkSession((session) => replicated.isSessionOpen(session));
     const { isMember } = membership;
     if (!isMember) this.#endOutside();
-    // What a node registers while it is far behind, it sees when it has caught up, and not before.
+    // A node that is far behind wouldn't see its own registration until it has caught up.
     const mayRegister = life.isServing && isMember && !fetching.isNeeded(now);
     if (mayRegister) dispatch.register(core, now);
     if (core.roleName !== "leader") {

@@ -42,12 +42,12 @@ export class Upkeep {
     skew.watch(core, { now, wall: clock.wall() });
     disk.watch(core, now);
     time.watch();
-    statuses.tellAllIfDue(now, core, () => nodeStatus.selfReport());
+    statuses.sendAllIfDue(now, core, () => nodeStatus.selfReport());
     if (this.#isIdle(core)) timer.idle();
     wake();
   }
 
-  /** Nobody waits for an answer, a disk or a snapshot: clocks and reports have time. */
+  /** No call, write or snapshot is pending, so clock checks and reports can wait. */
   #isIdle(core: RaftCore): boolean {
     const { proposals, reads, fetching, membership } = this.#parts;
     if (proposals.waitingCount > 0 || reads.count > 0 || fetching.isUnderway) return false;

@@ -15,7 +15,7 @@ export type ResultMessage = NonNullable<stored.Result["body"]>;
 
 type Named<Message extends { readonly $case: string }, Name> = Extract<Message, { readonly $case: Name }>;
 
-/** What few commands need: left out it costs nothing. */
+/** Optional fields that few commands use. */
 type Rare = NormalForms & EarlierPrincipals;
 
 /** All fields, so that none is forgotten; one that may be absent is undefined then. */
@@ -39,7 +39,7 @@ export interface AuditValues {
 export type AuditFields = Readonly<Record<string, keyof AuditValues>>;
 export type AuditDetails<Fields extends AuditFields> = { readonly [Name in keyof Fields]: AuditValues[Fields[Name]] };
 
-/** What tells an outcome again, beside the command and its record. */
+/** What is needed to rebuild an outcome, besides the command and its record. */
 export interface History {
   /** Reads any version that a definition ever had. */
   definitionVersion(prefix: string, version: number): Definition;
@@ -90,7 +90,7 @@ export interface CommandKind<
 interface Audit<Command, Record, Fields extends AuditFields> {
   readonly fields: Fields;
   /** @returns undefined for what left no trace; a field that is undefined is left out */
-  tell(
+  detailsOf(
     record: Record,
     command: Command,
     place: CommandPlace,

@@ -69,7 +69,7 @@ type Kinds = (typeof COMMANDS)[keyof typeof COMMANDS];
 export type Command = Parameters<Kinds["apply"]>[1];
 export type CommandResult = ReturnType<Kinds["apply"]>;
 
-/** Any of them, for whom it makes no difference which. */
+/** Any kind of command, for code that treats all alike. */
 export interface AnyCommandKind extends CommandKind<Command, Exclude<CommandResult, Refused>, AuditFields> {}
 
 export function kindNamed(name: Command["kind"]): AnyCommandKind {

@@ -67,7 +67,7 @@ const WRITERS: { readonly [Kind in keyof AuditValues]: (value: AuditValues[Kind]
   settings: settingsText,
 };
 
-/** What a later version may see otherwise. */
+/** Derived fields that a later version may compute differently, so they aren't hashed. */
 const OPINIONS: ReadonlySet<string> = new Set(["remaining"]);
 
 /** Those of each kind of event. Sorted, so that it does not matter where a command's file names one. */

@@ -108,7 +108,7 @@ export interface AuditFilter {
   readonly correlationId?: string;
   /** However its letters are composed, and whatever blanks stand at its ends. */
   readonly documentRef?: string;
-  /** Likewise: what was drawn for this site, and what befell its own counters. */
+  /** Likewise: draws for this site, and changes to its counters. */
   readonly site?: string;
 }
 
@@ -148,7 +148,7 @@ export interface CheckpointsQuery {
   readonly limit: number;
 }
 
-/** The same records for whoever goes on with the journal as it grows: there may be none yet, of a sequence that is yet to come. */
+/** The same records for a client that follows the journal as it grows: there may be none yet, of a sequence that is yet to come. */
 export interface EventsQuery {
   readonly kind: "events";
   readonly prefix?: string;
@@ -318,7 +318,7 @@ export interface Absent {
   readonly kind: "absent";
   /** There was one; absent: the prefix was never used. */
   readonly wasDeleted?: boolean;
-  /** true: no draw brings it to life, it has to be defined. */
+  /** true: a draw won't create it, so it has to be defined. */
   readonly needsDefinition?: true;
 }
 

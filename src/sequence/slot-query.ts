@@ -37,7 +37,7 @@ export interface SeriesPlace {
   readonly scopeKey: string;
 }
 
-/** Slots in a row of which the same is to be told. */
+/** Consecutive slots with the same state and reason. */
 export interface Gap {
   readonly period: string;
   readonly scopeKey: string;

@@ -62,12 +62,12 @@ export class CheckpointTrail {
     return new CheckpointTrail(oldest, expected - 1, !valueIn(last[1]).equals(BELIEVABLE));
   }
 
-  /** The last checkpoint was written by a version beside whose snapshots `get` may have come to find older values. */
+  /** The last checkpoint was written by a version whose use of snapshots can make `get` return stale values. */
   get mayMislead(): boolean {
     return this.#mayMislead;
   }
 
-  /** From the next checkpoint on that is no more so. */
+  /** Marks `get` as reliable from the next checkpoint on. */
   believe(): void {
     this.#mayMislead = false;
   }
@@ -108,6 +108,6 @@ function numberOf(key: string): number {
   return Number(key.slice(MARKER_RANGE.gte.length));
 }
 
-/** What versions wrote that held snapshots beside writes. */
+/** The marker value of versions that held snapshots during writes. */
 const NOTHING = new Uint8Array(0);
 const BELIEVABLE = Uint8Array.of(1);

@@ -12,8 +12,8 @@ export function damaged(place: string, finding: string, cause?: unknown): Storag
 }
 
 /**
- * A medium that could not read: damaged only if it says so. Where it ran out of something (file descriptors, memory) or a
- * disk did not answer, the data may be as sound as ever, and to set them aside would be the damage.
+ * A read error counts as damage only if the medium says so. After running out of file descriptors or memory, or a disk
+ * timeout, the data may be intact and must not be set aside.
  */
 export function unreadable(place: string, finding: string, error: Error): StorageFailure {
   if (error instanceof StorageFailure) return error;

@@ -71,7 +71,7 @@ export class DiskStateBuilder implements StateBuilder {
     this.#abandoned(done);
   }
 
-  /** Its disk and trail are another's from now on. */
+  /** Transfers ownership of the disk and the trail to the caller. */
   handOver(): void {
     invariant(this.#phase === "finished" && !this.#isBusy, "only a state that was built whole is adopted");
     this.#phase = "gone";

@@ -19,7 +19,7 @@ export function makeFolders(folder: string): readonly string[] {
   let current = absolute(folder);
   while (!isFolder(current, folder)) {
     missing.unshift(current);
-    // The root is always there, or its parent, itself, would be asked for ever.
+    // Stop at the root, which is its own parent.
     if (dirname(current) === current) throw cannot(folder, `${current} is not there`);
     current = dirname(current);
   }
@@ -70,7 +70,7 @@ export async function makeDirectory(directory: string): Promise<readonly string[
   return made;
 }
 
-/** What a system says that has no such call for a directory, as Windows and some network shares: it sees to the names itself. */
+/** Errors of systems that can't sync a directory, such as Windows and some network shares. They persist names themselves. */
 const NOT_FOR_DIRECTORIES: readonly unknown[] = ["EPERM", "EISDIR", "EINVAL", "ENOTSUP"];
 
 /** Of `node:fs/promises`. */

@@ -82,7 +82,7 @@ async function close(level: Level, folder: string): Promise<void> {
 const EXCLUSIVE = 0x10000000;
 
 /**
- * LevelDB's own way on Windows. Links, of which the lock is taken elsewhere, are for administrators there.
+ * Locks as LevelDB does on Windows, where the symlink used on other systems needs administrator rights.
  *
  * @param openFile that of `node:fs/promises`
  */

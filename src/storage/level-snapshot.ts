@@ -15,7 +15,7 @@ export function takeLevelSnapshot(level: Level<string, Buffer>): LevelSnapshot {
   const snapshot = level.snapshot();
   snapshot.ref = uncounted;
   snapshot.unref = uncounted;
-  // Closed before the promise is there, which is for those who count.
+  // The snapshot closes synchronously. The promise only serves reference counting.
   return { snapshot, release: () => void snapshot.close() };
 }
 

@@ -30,9 +30,9 @@ export class Overlay {
   #free = BLOCK_BYTES;
   /** In the order in which the keys came. */
   #notes = new Int32Array(FIRST_KEYS * NOTES);
-  /** Where a key's notes begin, and 1, in the first free slot from its hash on; 0: free. At least half of them are. */
+  /** Open addressing: each slot holds the offset of a key's notes plus 1, or 0 if free. At least half are free. */
   #slots = new Int32Array(FIRST_KEYS * 2);
-  /** What is left of a hash behind them is a slot. */
+  /** A hash shifted right by this many bits is a slot. */
   #slotShift = 32 - FIRST_KEYS_BITS - 1;
   /** Where the next key's notes begin. */
   #end = 0;

@@ -25,7 +25,7 @@ export async function claimForProcess(
   directory: string,
   platform: NodeJS.Platform = process.platform,
 ): Promise<ProcessClaim | undefined> {
-  // There the lock is the open file itself.
+  // On Windows, the lock is the open file itself.
   if (platform === "win32") return { release: async () => undefined };
   while (!(await isClaimedByProcess(directory))) {
     const claim = await claimAlone(directory);

@@ -50,7 +50,7 @@ export async function* readSnapshotFile(bytes: AsyncIterable<Uint8Array>): Async
   }
 }
 
-/** What follows would be read as a chunk's length, and called damaged: what is there is sound, and there is too much. */
+/** Reports trailing bytes as such, rather than as a damaged chunk length. */
 async function requireNothingMore(pieces: Pieces): Promise<void> {
   const more = await pieces.take(TITLE.length);
   if (more.length === 0) return;

@@ -30,7 +30,7 @@ export function completionOf(generation: number, rows: number): DiskOperation {
 }
 
 /**
- * What is said before the log switches to a generation is asked again when it is opened.
+ * Repeats, on opening, the check that was made before the log switched to this generation.
  * @throws StorageFailure DAMAGED if it was never finished, or is another generation.
  */
 export function assertBuilt(disk: Pick<Disk, "place" | "get">, generation: number): void {

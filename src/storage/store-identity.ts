@@ -36,7 +36,7 @@ function identityRow({ kind, nodeId, storeId }: StoreIdentity, format: number): 
   return { type: "put", key: IDENTITY_KEY, value: seal(IDENTITY_KEY, unsealedRow(Buffer.from(text, "latin1"))) };
 }
 
-/** What makes the disk one that only versions open that know levels; undefined where it is one. */
+/** The write that makes versions without levels refuse this disk; undefined if it was already made. */
 export function levelling(disk: Pick<Disk, "get">): DiskOperation | undefined {
   const row = disk.get(IDENTITY_KEY);
   const match = row === undefined ? null : IDENTITY_TEXT.exec(valueIn(row).toString("latin1"));

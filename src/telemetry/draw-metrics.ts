@@ -56,7 +56,7 @@ export class DrawMetrics {
     this.#other = this.#children(OTHER);
   }
 
-  /** Every one is recorded later on. */
+  /** Counts a draw as waiting. Each call must be followed by a record of its outcome. */
   began(): void {
     this.#waiting.inc();
   }

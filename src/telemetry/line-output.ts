@@ -36,12 +36,12 @@ export function lineDescriptor(
     const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = constants;
     return { fd: openSync(`/proc/self/fd/${fd}`, O_WRONLY | O_NONBLOCK | O_NOCTTY), isSlow: false };
   } catch {
-    // Not Linux, or another user's.
+    // Not on Linux, or the descriptor belongs to another user.
     return { fd, isSlow: isTTY };
   }
 }
 
-/** undefined where the system does not say, as Windows of what it has handed on. */
+/** undefined if the system doesn't say, as Windows for inherited handles. */
 function kindOf(fd: number, stat: (fd: number) => Stats): Stats | undefined {
   try {
     return stat(fd);
@@ -73,7 +73,7 @@ export class LineOutput {
   #isBusy = false;
   #dropped = 0;
   #unreported = 0;
-  /** However often the last lines are tried. */
+  /** One deadline for all attempts to flush the last lines. */
   #lastUntil: number | undefined;
 
   /** @param waitingMax in characters */
@@ -95,7 +95,7 @@ export class LineOutput {
 
   write(written: string): void {
     const line = visibleText(written);
-    // Once one is lost, all are until it can be said in their place.
+    // After one dropped line, drop all until the loss can be reported at that place in the log.
     if (this.#unreported > 0 || this.#waitingLength + line.length > this.#waitingMax) {
       this.#dropped += 1;
       this.#unreported += 1;

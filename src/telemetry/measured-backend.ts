@@ -50,7 +50,7 @@ export class MeasuredBackend implements Backend {
     const startedMs = performance.now();
     this.#draws.began();
     const proposed = this.#inner.propose(command, options);
-    // Beside the answer's way, not on it: the caller gets the very promise of the backend.
+    // Observe the promise without chaining, so that metrics don't delay the answer.
     proposed.then(
       (result) => {
         this.#draws.record(outcomeOf(command, result, secondsSince(startedMs)));

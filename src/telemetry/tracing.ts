@@ -1,6 +1,6 @@
 /** Calls as parts of a trace that began somewhere else, and goes on at the leader. */
 export interface Tracing {
-  /** @param parent the caller's `traceparent` (W3C Trace Context); what is none begins a trace */
+  /** @param parent the caller's `traceparent` (W3C Trace Context); a missing or invalid one starts a new trace */
   begin(name: string, parent: string | undefined): CallSpan;
   /** What is known only once it is over. @param parent as a command carries it */
   record(name: string, parent: string, span: FinishedSpan): void;

@@ -1,4 +1,4 @@
-/** Marks that turn the direction of what follows, and characters that take no room: with them a line reads as it is not. */
+/** Direction marks and zero-width characters, which can make a line look like something else. */
 const HIDDEN = /[\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g;
 
 /**

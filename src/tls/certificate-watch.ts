@@ -4,7 +4,7 @@ import { holderOf, isNodes, JOINER_NAME, nodeName } from "./node-names.js";
 /** Secrets that are replaced in their files are in force within that time. */
 const REREAD_MS = 60_000;
 
-/** Certificates that others may take the place of. */
+/** Certificates that can be replaced at runtime. */
 export interface CertificateSource {
   readonly current: Certificates;
   /** Called after each change. */

@@ -3,7 +3,7 @@ import type { PeerCertificate } from "node:tls";
 const NODE = /^DNS:node-(?<id>[1-9]\d{0,9})\.folio$/;
 /** The DNS name that all nodes share whose ids the cluster assigns. */
 export const JOINER_NAME = "joiner.folio";
-/** Theirs begin here: what others are certified as, none of them can say that it is. */
+/** Joiners' ids start here, so that a joiner can't claim the id of a node with its own certificate. */
 export const FIRST_JOINER_ID = 10_000;
 
 type Names = Pick<PeerCertificate, "subjectaltname">;

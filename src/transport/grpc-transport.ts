@@ -146,7 +146,7 @@ export class GrpcTransport implements Transport {
     await this.#listener.close();
   }
 
-  /** Whom an authority certified that counts no more is not spoken to any longer. */
+  /** Reconnects, to drop peers whose authority is no longer trusted. */
   #dialAnew(): void {
     const end = { code: status.UNAUTHENTICATED, details: "the authorities of this cluster have changed" };
     for (const link of this.#links.values()) link.hangUp(end);

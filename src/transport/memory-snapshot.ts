@@ -42,7 +42,7 @@ export class MemorySnapshot implements SnapshotFetch {
     });
   }
 
-  /** The sender is at it, or thinks about it. */
+  /** The sender is sending the snapshot or preparing it. */
   get isServed(): boolean {
     return this.#isRequested && !this.#isSourceDone;
   }
@@ -72,7 +72,7 @@ export class MemorySnapshot implements SnapshotFetch {
       return;
     }
     this.#source = answer.source;
-    // Cut or cancelled while the sender was thinking.
+    // Cut or cancelled while the sender was preparing the snapshot.
     if (this.#isSourceDone) answer.source.close();
     else this.#ask(answer.source);
   }

@@ -98,7 +98,7 @@ export class PeerDialler {
       if (this.#state === "stopped") return false;
       security.tried(address, false);
       this.#state = "idle";
-      // Wanted or not by then: a stream that the peer takes for one may be gone.
+      // Retry in any case: the stream that the peer believes in may be gone.
       this.dialLater();
       return true;
     };

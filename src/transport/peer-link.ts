@@ -86,7 +86,7 @@ export class PeerLink {
     return this.#stream !== undefined && this.#stream.silentTicks < SILENT_TICKS_MAX;
   }
 
-  /** The node with the higher id dials; the other leaves it to that one as long as it can. */
+  /** The node with the higher id dials. The other only does after waiting in vain. */
   get #yields(): boolean {
     return this.#options.self < this.#options.peer;
   }

@@ -19,7 +19,7 @@ export interface PeerSecurity {
   tried(address: string, isUp: boolean): void;
   /** Makes connections secure before they are handed on; undefined: they are plain. */
   port(handOn: (socket: Socket) => void): SecurePort | undefined;
-  /** Called when others' certificates may count no more, or others than before. */
+  /** Called when the set of trusted authorities changes. */
   onAuthorities(listener: () => void): void;
 }
 
@@ -63,7 +63,7 @@ export class SecurePeers implements PeerSecurity {
     return new Client(`dns:${address}`, security, { ...options, ...name });
   }
 
-  /** The next attempt after one that failed is made the other way. */
+  /** After a failed attempt, the next one switches between TLS and plain text. */
   tried(address: string, isUp: boolean): void {
     if (isUp || !this.#isChangingOver) return;
     if (!this.#plain.delete(address)) this.#plain.add(address);

@@ -144,7 +144,7 @@ export class PeerStream {
     if (frame.messages.length > 0) events.received(frame.messages, frame.clock);
   }
 
-  /** Whatever a peer sends, this node goes on: the stream that carried it does not. */
+  /** A malformed frame ends its stream, never the node. */
   #decode(bytes: Buffer, ends: StreamEnds): ReturnType<typeof decodeFrame> | undefined {
     try {
       return decodeFrame(bytes, ends);

@@ -57,7 +57,7 @@ class ServedSnapshot {
       return;
     }
     this.#source = answer.source;
-    // The caller has gone while the host was thinking.
+    // The caller left while the snapshot was being prepared.
     if (this.#isOver) answer.source.close();
     else this.#ask(answer.source);
   }

@@ -164,7 +164,7 @@ t.test("who was of this cluster is asked again: it may have been recovered under
         },
       },
       replica: {
-        told: (address, clusterId) => told.push(`${address} ${clusterId}`),
+        noteCluster: (address, clusterId) => told.push(`${address} ${clusterId}`),
         isHeard: () => {
           if (streams === 0) return false;
           streams -= 1;

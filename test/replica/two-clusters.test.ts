@@ -135,7 +135,7 @@ t.test("a lone directory of another cluster serves nobody, and says whose it is 
   const held = node.propose("held back");
   cluster.time.advance(500);
   t.match(held, { result: undefined, failure: undefined }, "it may be answered yet");
-  node.replica?.told("node-2:7070", ids.theirs);
+  node.replica?.noteCluster("node-2:7070", ids.theirs);
   cluster.time.until(() => held.failure !== undefined, 100);
   const late = node.propose("refused");
   let refusal = "";
@@ -153,7 +153,7 @@ t.test("a lone directory of another cluster serves nobody, and says whose it is 
   t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster/ });
   t.equal(node.replica?.appliedIndex, applied, "nothing is proposed");
   t.match(node.notices.join("\n"), /belongs to cluster .* serves no calls/);
-  node.replica?.told("node-2:7070", "");
+  node.replica?.noteCluster("node-2:7070", "");
   cluster.time.until(() => node.isReady, 1000);
 });
 
@@ -165,7 +165,7 @@ t.test(
     cluster.time.until(() => node.isReady, 4000);
     const underway = node.propose("under way");
     cluster.time.advance(0.1);
-    node.replica?.told("node-3:7070", "theirs");
+    node.replica?.noteCluster("node-3:7070", "theirs");
     const late = node.propose("too late");
     cluster.time.until(() => [underway, late].every(({ result, failure }) => (result ?? failure) !== undefined), 1000);
     t.equal(underway.failure, undefined, "its entry was in the log");
@@ -266,7 +266,7 @@ t.test("whoever PEERS names need not be asked for its cluster while it keeps a s
 
 t.test("a directory of another cluster that finds no majority says whose it is", async (t) => {
   const { cluster, node } = await swapped(await clusterOf(2));
-  node.replica?.told("node-2:7070", "theirs");
+  node.replica?.noteCluster("node-2:7070", "theirs");
   cluster.time.advance(3000);
   t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster theirs/ });
   const answer = node.propose("nobody takes it");
@@ -285,7 +285,7 @@ t.test("a lone voter whose named peers are silent, or of its own cluster, serves
   cluster.time.until(() => held.result !== undefined, LIMITS.loneFounderMs + 1000);
   await node.crash("durable");
   await node.start();
-  for (const address of NAMED) node.replica?.told(address, clusterId);
+  for (const address of NAMED) node.replica?.noteCluster(address, clusterId);
   cluster.time.until(() => node.isReady, 1500);
   t.ok(node.isReady, "all have answered, so it listens no more");
 });
@@ -295,7 +295,7 @@ t.test("a cluster with its majority stays in service, whoever answers at an addr
   cluster.options = { named: NAMED };
   await cluster.start();
   cluster.untilReady();
-  for (const node of cluster.nodes) node.replica?.told("node-3:7070", "theirs");
+  for (const node of cluster.nodes) node.replica?.noteCluster("node-3:7070", "theirs");
   cluster.time.advance(3000);
   t.ok(cluster.nodes.every(({ isReady }) => isReady));
   for (const { notices } of cluster.nodes) t.match(notices.join("\n"), /node-3:7070.* belongs to cluster theirs/);
@@ -313,7 +313,7 @@ t.test("a lone voter that others follow stays in service", async (t) => {
   await learner.start();
   cluster.changed({ kind: "add", nodeId: 4, storeId: learner.storeId, address: learner.address });
   cluster.time.until(() => learner.isReady);
-  cluster.leader.replica?.told("node-3:7070", "theirs");
+  cluster.leader.replica?.noteCluster("node-3:7070", "theirs");
   cluster.time.advance(5000);
   t.ok(cluster.nodes.every(({ isReady }) => isReady));
 });

@@ -18,7 +18,7 @@ backups:
   schedule: ""
   keep: 7
   storage: 20Gi
-# By which callers outside find it, with a certificate in the secret RELEASE-ingress; "": not at all.
+# The ingress host name, with its certificate in the secret RELEASE-ingress; "": no ingress.
 host: ""
 # true: for the Prometheus operator.
 monitoring: false

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 import { plainCommand } from "../plain-command.js";
 import { flagField, reasonField, versionField } from "../wire/request-fields.js";
 
-/** Takes a sequence away that was founded by mistake. */
+/** Deletes a sequence created by mistake. */
 export const DELETE = plainCommand({
   rpc: "deleteSequence",
   route: "DELETE /sequences/:prefix",

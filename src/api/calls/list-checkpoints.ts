@@ -18,7 +18,7 @@ export const checkpointSchema = Type.Object({
   signature: Type.String({ description: "Over the fields up to `time`, in this order, as JSON without blanks" }),
 });
 
-/** What to keep elsewhere, so that later exports can be held against it. */
+/** Checkpoints to store elsewhere, for verifying later exports. */
 export const LIST_CHECKPOINTS = plainCall({
   name: "listCheckpoints",
   route: "GET /checkpoints",

@@ -64,12 +64,12 @@ export const LIST_GAPS = plainCall({
     const { gaps, next } = answerOf(answer, "gaps", prefix);
     const known = gaps.length === 0 ? undefined : await backend.query({ kind: "definition", prefix }, "local");
     const definition = known?.answer.kind === "definition" ? known.answer.definition : undefined;
-    const told = gaps.map((gap) => gapOf(gap, definition));
-    return { prefix, gaps: told, next: next === undefined ? null : textOfPlace(next) };
+    const listed = gaps.map((gap) => gapOf(gap, definition));
+    return { prefix, gaps: listed, next: next === undefined ? null : textOfPlace(next) };
   },
 });
 
-/** Every state of a number that is not in somebody's books. */
+/** The states of a number that no document uses. */
 const GAP_STATES = ["reserved", "released", "void", "skipped"] as const satisfies readonly SlotState[];
 
 const GAP_PLACE = /^([0-9A-Z-]{0,11})~([0-9]{1,15})~(-?[0-9]{1,16})~(.*)$/;
@@ -89,11 +89,11 @@ function gapPlaceOf(text: string): GapPlace {
 function gapOf({ numbers, draw, changes, ...gap }: Gap, definition: Definition | undefined): Static<typeof gapSchema> {
   const { period, scopeKey, first, last, count, state } = gap;
   const record = changes.at(-1) ?? draw;
-  // Nobody released it: time did.
+  // The reservation expired, so there is no release record.
   const hasRunOut = state === "released" && record?.kind === "reserved";
   const time = record && record.time + (hasRunOut ? (record.limitMs ?? 0) : 0);
   const since = time === undefined ? undefined : instantText(time);
-  // What passed over a slot may be another one's document.
+  // The command that skipped a slot may name a document that belongs to another number.
   const documents = (draw === undefined ? [] : [draw, ...changes])
     .map((one) => one?.documentRef ?? "")
     .filter((text) => text !== "");

@@ -212,7 +212,7 @@ interface LimitsBody {
 function limitsOf({ prefixes, sites, calls_per_minute }: LimitsBody): Partial<KeyLimits> {
   return {
     ...(prefixes === undefined ? {} : { prefixes }),
-    // As commands name them (equal-text.ts): looking equal is being equal.
+    // Normalised as in commands (equal-text.ts).
     ...(sites === undefined ? {} : { sites: sites.map((site) => withPlainBlanks(site.normalize("NFC"))) }),
     ...(calls_per_minute === undefined ? {} : { callsPerMinute: calls_per_minute }),
   };

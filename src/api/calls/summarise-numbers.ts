@@ -60,7 +60,7 @@ async function written(
   { group, period, scopeKey, epoch, first, last, total, cancelled }: DocumentCount,
   options: ProposeOptions,
 ): Promise<Static<typeof countSchema>> {
-  /** Of a reservation, or of one between two others, no record has the text. */
+  /** Records don't hold the text of reserved numbers, or of those inside a range. */
   const textOf = async ({ counter, text }: DocumentCount["first"]): Promise<string> => {
     if (text !== "") return text;
     return (await numberFinder(backend, prefix, options)({ period, scopeKey, epoch }, counter))?.fullNumber ?? "";

@@ -22,7 +22,7 @@ import { authorProperties, closed } from "../wire/request-schemas.js";
 import { answerOf, resultOf } from "../wire/results.js";
 
 const TAKE_OVER_MAX = 1000;
-/** So many of a call's numbers are on their way at once: whoever draws meanwhile waits behind no more. */
+/** The most imports in flight per call, which bounds how long concurrent draws wait. */
 const UNDER_WAY_MAX = 100;
 
 const listed = Type.Object(
@@ -126,7 +126,7 @@ async function carryOut(
   return taken;
 }
 
-/** Nothing is sent behind one whose fate is not known, or that did not get through. */
+/** Stops after the first command that fails or has an unknown outcome. */
 async function proposeInOrder(
   backend: Backend,
   commands: readonly TakeOver[],
@@ -146,7 +146,7 @@ async function settled<Value>(proposed: Promise<Value>): Promise<PromiseSettledR
   return outcome;
 }
 
-/** What is certainly not executed as a whole may be so in part. */
+/** NOT_EXECUTED would be wrong for the call if some of its commands have run. */
 function failureAfter(done: number, reason: unknown): Problem {
   const isPart = done > 0 && reason instanceof OperatingFailure && reason.code === "NOT_EXECUTED";
   if (!isPart) return problemOf(reason);

@@ -16,7 +16,7 @@ export interface Gate {
   readonly access: CallerAccess;
   /** undefined: calls are not limited. */
   readonly limiter: RateLimiter | undefined;
-  /** Undefined: every caller is taken for whom it connects as. */
+  /** Undefined: the connection's address is the caller's. */
   readonly proxies?: TrustedProxies | undefined;
 }
 

@@ -27,7 +27,7 @@ const ROLE = "drawer";
 const DRAWS_PER_MESSAGE_MAX = 1000;
 /** Backpressure: with this many draws in flight, the stream stops reading. */
 const UNDER_WAY_MAX = 4096;
-/** A caller that takes nothing for that long holds its place no longer. */
+/** A client that reads nothing for this long is disconnected. */
 const STALLED_MS = 60_000;
 /** A connection that is to end is broken a minute later (server-options.ts): by then its streams have ended in good order. */
 const LIFE_MS = 45_000;

@@ -21,9 +21,9 @@ export interface GrpcPortOptions {
   readonly tls?: CallerSecurity | undefined;
   /** How the host's name is looked up; default: as the system does it. */
   readonly lookup?: Lookup;
-  /** Callers are sent elsewhere: what takes more and more from one must end in good order. */
+  /** Called when clients are sent elsewhere: draw streams must finish gracefully. */
   readonly leaves?: () => void;
-  /** What lasts as long as its caller likes must end now. */
+  /** Called when open-ended streams must end. */
   readonly ends?: () => void;
 }
 

@@ -61,7 +61,7 @@ export interface GuestService extends GuestProtocol {
 type AnyRpc = Rpc<unknown, unknown> | StreamingRpc<unknown, unknown> | DrawStreamRpc;
 type Service = readonly [definition: ServiceDefinition, rpcs: Readonly<Record<string, AnyRpc>>];
 
-/** All that callers are answered by this software. What grpc-js's libraries add, health and reflection, is open to everybody. */
+/** Folio's own services. Health and reflection, which libraries add, need no key. */
 export function services(
   options: Pick<GrpcServerOptions, "backend" | "guests" | "signer" | "version"> & {
     readonly feed: EventFeed;
@@ -77,7 +77,7 @@ export function services(
   ];
 }
 
-/** @throws Error for an RPC that got past the compiler without a role: it would be open to everybody */
+/** @throws Error for an RPC that got past the compiler without a role: it would be open to any caller */
 export function handlersOf(
   rpcs: readonly (readonly [name: string, rpc: AnyRpc])[],
   edge: UnaryEdge,

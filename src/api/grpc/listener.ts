@@ -85,7 +85,7 @@ export class Listener {
 
   /**
    * grpc-js ends the session of a peer that stands still or has gone, and then looks at it no more; its connection may stay for
-   * ever, and with it a place that somebody else needs.
+   * ever, and count against the connection limit.
    */
   #breakSilent(): void {
     for (const [socket, bytesRead] of this.#sockets) {
@@ -97,7 +97,7 @@ export class Listener {
   async #listenAt(place: ListenOptions): Promise<number> {
     const server = createServer((socket) => {
       if (this.#cap?.admits(socket, this.#idle?.follow(socket)) === false) return;
-      // Whoever has said nothing yet has until the look after the next one.
+      // A new connection may stay silent until the second check from now.
       this.#sockets.set(socket, -1);
       socket.once("close", () => this.#sockets.delete(socket));
       this.#take(socket);

@@ -59,7 +59,7 @@ export class StreamedDraws<Begun> {
     this.#answer({ requestId, number: undefined, failure });
   }
 
-  /** What an entry of the log answers, or a message of broken requests, goes together. */
+  /** Answers from the same log entry, or to one message of invalid requests, are sent together. */
   #answer(answer: StreamedAnswer): void {
     if (this.#answers.push(answer) === 1) setImmediate(() => this.#send());
   }

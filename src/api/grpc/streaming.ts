@@ -5,7 +5,7 @@ import { admit, authorisationOf, bearerOf, requireAdmitted, requireOwn, textOf }
 import type { Malformed } from "./malformed.js";
 import { answered, fail, nameCall, shownName, type UnaryEdge, wellFormed } from "./unary.js";
 
-/** A caller that takes nothing for that long holds its place no longer. */
+/** A client that reads nothing for this long is disconnected. */
 const STALLED_MS = 60_000;
 
 /**

@@ -71,7 +71,7 @@ export function unary<Request, Response>(
         (error: unknown) => fail(answer, error, { ...record, requestId }),
       );
     } catch (error) {
-      // What the client called it was no name.
+      // The client's request id was invalid.
       requestId ||= edge.requestIds.made();
       fail(answer, error, { ...record, requestId });
     }

@@ -47,7 +47,7 @@ export async function buildRestApp(options: RestOptions): Promise<RestApp> {
 const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api, { edge: options }) => {
   const { backend, administration, tickets = new EventTickets("") } = options;
   await controlAccess(api, { ...options, tickets });
-  // After the other onRoute hooks, whose handlers therefore run later: a foreign page spends nobody's budget.
+  // After the other onRoute hooks, whose handlers therefore run later: a foreign page spends no caller's rate limit.
   refuseForeignPages(api, allowedPages(options));
   refuseUnknownQueries(api);
   refuseLostHeaders(api);

@@ -8,7 +8,7 @@ export async function begun<Chunk>(
   failed: (error: unknown) => void,
 ): Promise<AsyncIterable<Chunk> | undefined> {
   const iterator = chunks[Symbol.asyncIterator]();
-  /** Until it is read: its reader may take hours for the rest. */
+  /** Held only until it is read, because the rest of the stream may take hours. */
   let first: IteratorResult<Chunk> | undefined = await iterator.next();
   if (first.done === true) return undefined;
   return {

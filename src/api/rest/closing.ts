@@ -5,7 +5,7 @@ import { Problem } from "../wire/problem.js";
 import type { RestApp } from "./edge.js";
 
 const LOOK_EVERY_MS = 50;
-/** Who is in the middle of calls has sent the next one by then. */
+/** A busy client sends its next request within this time. */
 const BETWEEN_CALLS_MS = 300;
 
 interface Exchange {
@@ -77,7 +77,7 @@ export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
   });
   app.addHook("preClose", async () => {
     await app.endKeepAlive();
-    // Nobody connects any more, and each answer ends its connection.
+    // New connections are refused by now, and each response closes its own.
     while ([...open.values()].some(isBetweenCalls)) await pause(LOOK_EVERY_MS);
     const looking = setInterval(() => {
       const now = performance.now();

@@ -17,7 +17,7 @@ const TAGS = [
   { name: "audit", description: "Who drew and changed what" },
   { name: "cluster", description: "The nodes" },
   { name: "administration", description: "Calls that need an administrator's key" },
-  { name: "health", description: "For monitoring; open to everybody" },
+  { name: "health", description: "For monitoring; no API key needed" },
 ];
 
 /** Everything comes from this node. No upgrade-insecure-requests: nodes speak plain HTTP. */

@@ -45,13 +45,13 @@ export interface RestOptions extends RequestLogOptions {
   readonly administration: Administration;
   readonly signer: CheckpointSigner;
   readonly access: CallerAccess;
-  /** Gives out tokens that stand for keys; undefined: nobody does. */
+  /** Issues tokens for keys; undefined: this node issues none. */
   readonly keyTokens?: Pick<KeyTokens, "issue"> | undefined;
   /** What is open at this node, or missing; absent: it does not say. */
   readonly safety?: (() => readonly SafetyNote[]) | undefined;
   /** For pages that follow events; absent: tickets count at this node only. */
   readonly tickets?: EventTickets | undefined;
-  /** Who may read metrics and details of health; absent: everybody. */
+  /** Who may read metrics and details of health; absent: any caller. */
   readonly monitors?: ApiKeys | undefined;
   /** Undefined: calls are not limited. */
   readonly limiter: RateLimiter | undefined;
@@ -62,7 +62,7 @@ export interface RestOptions extends RequestLogOptions {
   readonly requestDeadlineMs: number;
   /** Origins whose pages may call, such as https://erp.example, or "*"; default: none but this node's own. */
   readonly allowedOrigins?: readonly string[];
-  /** Undefined: every caller is taken for whom it connects as. */
+  /** Undefined: the connection's address is the caller's. */
   readonly proxies?: TrustedProxies | undefined;
   /** Undefined: callers connect without TLS. */
   readonly tls?: CallerSecurity | undefined;
@@ -106,7 +106,7 @@ declare module "fastify" {
     readonly listenAt: (host: string, port: number) => Promise<number>;
     /**
      * From now on each answer ends its connection.
-     * @returns when those who are in the middle of calls have sent the one that tells them; it should be served
+     * @returns when busy clients have sent one more request, whose response closes their connection
      */
     readonly endKeepAlive: () => Promise<void>;
     /** Whether the request came behind one whose answer ends the connection: it is not carried out. */
@@ -115,7 +115,7 @@ declare module "fastify" {
     idleSince(socket: Socket): number | undefined;
   }
   interface FastifyContextConfig {
-    /** Who may call the route; absent: anybody, and without a limit. */
+    /** Who may call the route; absent: any caller, and without a limit. */
     readonly access?: Role;
     /** The key may come as OAuth has it, by Basic authentication or in the body. */
     readonly takesClientCredentials?: true;
@@ -123,7 +123,7 @@ declare module "fastify" {
     readonly takesTicket?: true;
     /** The sequence that is meant where a call names none; absent: all of them. */
     readonly defaultPrefix?: string;
-    /** For this sequence, whoever may draw may call it, whatever `access` says. */
+    /** For this sequence, drawers may call it, whatever `access` says. */
     readonly drawersPrefix?: string;
     /** Which sequences a call names; absent: those that path, query and body have as `prefix`. */
     readonly sequencesIn?: (request: { readonly params: unknown; readonly body: unknown }) => readonly unknown[];

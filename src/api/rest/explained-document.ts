@@ -78,7 +78,7 @@ function withPurposes(operationId: string, schema: Schema): Schema {
   };
 }
 
-/** A choice, and yes or no, is seen without words. */
+/** Enums and booleans need no description of their values. */
 function described(operationId: string, name: string, { type, enum: choices, description }: Schema) {
   const purpose = OWN_PURPOSES[operationId]?.[name] ?? FIELD_PURPOSES[name];
   const isSeen = type === "boolean" || choices !== undefined || description === undefined;

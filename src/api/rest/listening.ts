@@ -34,7 +34,7 @@ export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, l
   };
   app.decorate("listenAt", (host, port) => bindEverywhere({ host, port, lookup, bind }));
   app.addHook("preClose", (done) => {
-    // Right after whoever has connected was taken: the system breaks off who still waits.
+    // Close right after pending connections were accepted: the system resets any still in its backlog.
     setImmediate(() => {
       closed.push(...further.map((server) => new Promise((resolve) => server.close(resolve))));
       // Only the listener: that of HTTP would end idle connections as well, and comes later.

@@ -87,7 +87,7 @@ function foreignPage(request: FastifyRequest): string | undefined {
 function isOwn(page: string, { host, headers }: FastifyRequest): boolean {
   const own = host.toLowerCase();
   if (hostOf(page) === own) return true;
-  // Many a proxy leaves the port out. A page of another port could not send a key without being asked for leave.
+  // Proxies often drop the port. A page on another port couldn't send a key without a preflight.
   return headers["x-api-key"] !== undefined && URL.canParse(page) && new URL(page).hostname === own;
 }
 

@@ -15,7 +15,7 @@ export function refuseUnknownQueries(app: RestApp): void {
 
 const CHANGING_METHODS: ReadonlySet<string> = new Set(["POST", "PUT", "PATCH", "DELETE"]);
 
-/** Whatever takes a key draws, by GET, too. */
+/** A route that takes an idempotency key changes state, even with GET. */
 export function isChanging(route: RouteOptions): boolean {
   return takesHeader(route, "idempotency-key") || [route.method].flat().some((method) => CHANGING_METHODS.has(method));
 }
@@ -25,7 +25,7 @@ function takesHeader({ schema }: RouteOptions, name: string): boolean {
   return headers !== undefined && Object.hasOwn(propertiesOf(headers), name);
 }
 
-/** What callers rely on who send it, and what a change expects that does not take it. */
+/** Headers that callers rely on, and the error text for a change that doesn't support them. */
 const RELIED_ON = {
   "idempotency-key":
     "absent: only draws and orders take a key; where the outcome of another call is not known, look at the present state first",
@@ -33,7 +33,7 @@ const RELIED_ON = {
   "if-unmodified-since": "absent: send the ETag that was read as If-Match, where the call takes it",
 } as const;
 
-/** A change that takes no key must not happen twice under one, in silence, nor on a version that its caller has not seen. */
+/** Rejects Idempotency-Key and If-Match where they aren't supported, rather than silently dropping their protection. */
 export function refuseLostHeaders(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     if (!isChanging(route)) return;
@@ -70,7 +70,7 @@ type Rejection = (invalid: readonly FieldError[], strays: readonly FieldError[])
 
 const straysFirst: Rejection = (invalid, strays) => invalidFields(strays.length > 0 ? strays : invalid);
 
-/** The same for calls that take any field, but those that were meant otherwise (stray-fields.ts). */
+/** The same for calls that ignore unknown fields, except probable mistakes (stray-fields.ts). */
 export function strayValidator(
   passedOver: ReturnType<typeof strayLog>,
   reject = straysFirst,
@@ -108,7 +108,7 @@ function bodyVerdict(check: FieldCheck, body: unknown, schema: TSchema): Verdict
   return value === body ? failed : (verdict(check, value) ?? { value });
 }
 
-/** Many programs write null for what they have not. That of an unknown field stays: its name may be a slip. */
+/** Many programs send null for absent fields. An unknown field keeps its null, so that a typo is still reported. */
 function withoutNulls(body: unknown, schema: TSchema): unknown {
   const known = propertiesOf(schema);
   if (typeof body !== "object" || body === null || Array.isArray(body)) return body;

@@ -79,7 +79,7 @@ export function answerInOrder(app: RestApp, options: ServerOptions): void {
   answerProblems(app, options);
   reportAnswers(app, options);
   speakTls(app, options.isBehindFronts === true ? undefined : options.tls);
-  // Before what waits for the callers that are left.
+  // Registered before the hook that waits for the remaining clients.
   listenEverywhere(app, connectionCap(options), options.lookup);
   endConnectionsOnClose(app, options.drainMs ?? DRAIN_MS);
 }

@@ -6,7 +6,7 @@ const PAGE = 1000;
 /** Limits the work per call. The next call continues from there. */
 const PAGES_PER_READING = 50;
 const COUNTED: AuditFilter = { kinds: ["drawn", "reserved", "confirmed", "released", "voided", "reset"] };
-/** Of as many free numbers it is known since when. */
+/** The most released numbers whose release time is tracked. */
 const FREED_MAX = 10_000;
 const RECENT_SECONDS = 60;
 

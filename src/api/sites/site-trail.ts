@@ -14,7 +14,7 @@ export function placedAs({ site, partition, documentType }: AuditRecord, change:
   };
 }
 
-/** These callers read of each release for which site the number had been. */
+/** These callers expect each release to name the site that held the number. */
 export async function withSites(
   backend: Backend,
   { prefix, scope }: Pick<Definition, "prefix" | "scope">,

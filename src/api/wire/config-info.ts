@@ -10,7 +10,7 @@ import { EDGE_NAMES, type GrpcName } from "./setting-names.js";
 /** int32 ends here: what may be more is an int64, and so a bigint. */
 const INT32_MAX = 2 ** 31 - 1;
 
-/** The compiler misses a field that no setting has. */
+/** Makes a field without a setting a compile error. */
 type Settings = { readonly [Name in SettingName as GrpcName<Name>]: never };
 type Whole<Message> = { readonly [Field in keyof Required<Message>]: Message[Field] };
 

@@ -58,7 +58,7 @@ export const prefixField = Type.String({
 export const textField = printable(0, TEXT_LENGTH_MAX);
 /** Longer than any template with a site in it. */
 export const fullNumberField = printable(1, 1000);
-/** A blank is no reason, and no name. */
+/** Text that isn't blank. */
 function worded(most: number) {
   return Type.String({
     minLength: 1,
@@ -123,7 +123,7 @@ export const consistencyField = Type.Unsafe<"linearizable" | "local">({
   ...word(["linearizable", "local"]),
 });
 
-/** What numbers are that no document carries. */
+/** The states of numbers that no document uses. */
 export const gapStateField = Type.Unsafe<"reserved" | "released" | "void" | "skipped">({
   ...word(["reserved", "released", "void", "skipped"]),
 });

@@ -26,7 +26,7 @@ interface Found {
 
 const ACTIONS = ["release", "void"] as const;
 
-/** Of a number that is in use for good only the gap can be explained. */
+/** A confirmed number can only be voided. */
 function mayBecome(state: string, kind: (typeof ACTIONS)[number]): boolean {
   if (state === "void") return false;
   return kind === "void" || state === "issued" || state === "reserved";
@@ -63,7 +63,7 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
   );
 }
 
-/** What is no number may be a document. */
+/** A search that finds no number is tried as a document. */
 function OfDocument({ documentRef }: { readonly documentRef: string }) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(

@@ -161,7 +161,7 @@ interface DrawButtonProps {
   readonly onDrawn: () => void;
 }
 
-/** Says what a number is before it takes one. */
+/** Explains that the number is real before it draws one. */
 function DrawButton({ definition, onDrawn }: DrawButtonProps) {
   const { prefix, scope, is_active: isActive } = definition;
   const [isOpen, setOpen] = useState(false);

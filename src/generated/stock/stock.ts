@@ -150,7 +150,7 @@ export interface WatchStockRequest {
   offset: bigint;
 }
 
-/** Without events now and then: the node lives. */
+/** Sent without events now and then, as a heartbeat. */
 export interface WatchStockResponse {
   events: StockEvent[];
   nextOffset: bigint;

@@ -31,7 +31,7 @@ export class DigestSchedule implements ApplyObserver {
     this.#rowsIntervalEntries = options.rowsIntervalEntries;
   }
 
-  /** While rows are still being read, the next place is passed over. */
+  /** A digest is skipped while the previous one is still reading rows. */
   applied({ index, previousTime }: AppliedEntry): boolean {
     if (index % LIMITS.digestIntervalEntries === 0) this.#digests.taken("entries", this.#replicated.digest);
     const isPlace = index % this.#rowsIntervalEntries === 0 || isNextDay(previousTime, this.#replicated.time);

@@ -118,7 +118,7 @@ export class StateDigests {
     if (!isSame && before !== false) this.#observer.stateDiverged({ peer, index, what });
   }
 
-  /** Who is not a member any more has no say. */
+  /** Forgets the digests of former members. */
   retain(members: readonly NodeId[]): void {
     const kept = new Set(members);
     for (const ledger of Object.values(this.#ledgers)) ledger.retain(kept);

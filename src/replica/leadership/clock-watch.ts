@@ -68,7 +68,7 @@ export class ClockWatch {
     const middle = Math.floor((offsets.length - 1) / 2);
     const low = offsets[middle] ?? 0;
     const high = offsets[offsets.length - 1 - middle] ?? 0;
-    // Of two middle clocks the nearer one counts: with an even number, doubt speaks for the leader.
+    // With an even count, use the middle clock nearer to ours, in the leader's favour.
     return Math.abs(low) < Math.abs(high) ? low : high;
   }
 }

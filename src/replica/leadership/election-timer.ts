@@ -3,10 +3,9 @@ import type { Term } from "../../raft/types.js";
 import type { Clock, ReplicaObserver, Timer, Timers } from "../ports.js";
 
 /**
- * Ticks the core when its deadline has come. After a stall (the process stood still, a busy loop),
- * what the sockets hold is read before the timer is believed: silence that was this node's own must
- * not start an election. It is an excuse once: where every timer is late, silence
- * that lasts is the leader's.
+ * Ticks the core when its deadline has come. After a stall (the process stood still, a busy loop), what the sockets
+ * hold is read before the timer is believed: silence that was this node's own must not start an election. A stall
+ * excuses the silence only once, so that a node whose timers are always late still notices a dead leader.
  */
 export class ElectionTimer {
   readonly #timers: Timers;

@@ -23,7 +23,7 @@ export class ClusterLevel {
   readonly #isHeld: boolean;
   readonly #applied: () => { readonly level: number; readonly index: LogIndex };
   /** What the store that holds the peer's seat says that it knows; undefined while it is not heard. */
-  readonly toldBy: (peer: NodeId) => number | undefined;
+  readonly reportedBy: (peer: NodeId) => number | undefined;
   readonly #heldBy: (peer: NodeId) => number | undefined;
   readonly #observer: Pick<ReplicaObserver, "notice">;
   /** The raise that this leader proposed last. */
@@ -35,14 +35,14 @@ export class ClusterLevel {
     /** An operator wants to be able to go back. A cluster that is new has nowhere to go back to. */
     readonly isHeld: boolean;
     readonly applied: () => { readonly level: number; readonly index: LogIndex };
-    readonly toldBy: (peer: NodeId) => number | undefined;
+    readonly reportedBy: (peer: NodeId) => number | undefined;
     /** The level that it wants the cluster to stay at; undefined: none. */
     readonly heldBy: (peer: NodeId) => number | undefined;
     readonly observer: Pick<ReplicaObserver, "notice">;
   }) {
     this.newest = options.newest ?? NEWEST_LEVEL;
     this.#applied = options.applied;
-    this.toldBy = options.toldBy;
+    this.reportedBy = options.reportedBy;
     this.#heldBy = options.heldBy;
     this.#observer = options.observer;
     this.#isHeld = options.isHeld;
@@ -71,7 +71,7 @@ export class ClusterLevel {
     let level = this.newest;
     // A removed peer still gets entries for a moment, but its level no longer counts.
     for (const peer of core.peers) {
-      level = Math.min(level, this.toldBy(peer) ?? FIRST_LEVEL, this.#heldBy(peer) ?? level);
+      level = Math.min(level, this.reportedBy(peer) ?? FIRST_LEVEL, this.#heldBy(peer) ?? level);
     }
     if (level <= inForce) return undefined;
     const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level } } }).finish();
@@ -93,7 +93,7 @@ export class ClusterLevel {
     if (known >= this.newest) return undefined;
     const level = Math.max(this.inForce, this.#isUnderway(core) ? (this.#proposed?.level ?? 0) : 0);
     if (known < level) return { reason: `${levelSentence("The newcomer", known, level)}.`, isPassing: false };
-    // An earlier leader may have raised it: that stands below what opened this term.
+    // An earlier leader may have raised the level, in an entry before this term's first.
     const { role } = core.state;
     if (role.name === "leader" && this.#applied().index >= role.openingIndex) return undefined;
     return { reason: "The leader does not know yet which level the cluster goes by.", isPassing: true };

@@ -4,7 +4,7 @@ import { levelSentence } from "./level-sentence.js";
 
 /** Whether this store is a member of the cluster, as far as this node knows. */
 export type MembershipState =
-  /** No cluster yet: waiting until every founder is known, empty and of the same mind; one reason per founder. */
+  /** No cluster yet: waiting until every founder is known, empty and in agreement; one reason per founder. */
   | { readonly kind: "founding"; readonly waitingFor: readonly string[] }
   /** An empty node that joins: waiting until a configuration names it. */
   | { readonly kind: "joining" }
@@ -222,8 +222,8 @@ export class Identities {
     if (hello === undefined || this.#configuration === undefined || this.#isOfAnotherCluster(hello)) return false;
     // A node below the cluster's level would apply entries differently.
     if (hello.level < this.#levelInForce()) return false;
-    // The name is not asked where none has committed: a founding entry that never did may still stand in
-    // one of the two logs, and only messages can mend that.
+    // The cluster id isn't compared until one has committed: either log may still hold an uncommitted founding entry,
+    // which only replication can replace.
     if (isMemberStore(this.#configuration, hello)) return true;
     // It counts nowhere any more, but its leader learns whether it knows of its removal.
     if (COUNTED.has(type)) return this.#departed.get(peer) === hello.storeId;
@@ -263,7 +263,7 @@ export class Identities {
   }
 
   /** The newest level that the member's store says that it knows; undefined while it is not heard. */
-  levelToldBy(peer: NodeId): number | undefined {
+  reportedLevel(peer: NodeId): number | undefined {
     const hello = this.#hellos.get(peer);
     return hello !== undefined && isMemberStore(this.#configuration, hello) ? hello.level : undefined;
   }
@@ -303,8 +303,8 @@ export class Identities {
   }
 
   /**
-   * A name that has committed elsewhere and stands in this node's log is its cluster's, committed here or
-   * not: names are drawn once. While none stands here that has, the members of its founding say it.
+   * Cluster ids are unique, so an id that has committed elsewhere and is in this node's log is its own. Until one has
+   * committed here, the id that the founders report is used.
    */
   #isOfThisCluster({ clusterId }: Hello): boolean {
     if (clusterId === "") return false;
@@ -312,7 +312,7 @@ export class Identities {
     return !this.#isNamed && this.#reportedName() === clusterId;
   }
 
-  /** What the members here call the cluster, if they are of one mind; else "". */
+  /** The cluster id that the members report, if they agree; otherwise "". */
   #reportedName(): string {
     const names = new Set<string>();
     for (const hello of this.#hellos.values()) {

@@ -263,7 +263,7 @@ export class MemberChanges {
   readdress(core: RaftCore, now: number): void {
     if (this.#pending.length > 0 || core.roleName !== "leader") return;
     for (const { id, address } of core.configuration.members) {
-      const reported = this.#membership.addressToldBy(id);
+      const reported = this.#membership.reportedAddress(id);
       if (reported === undefined || reported === address || isNowhere(reported)) continue;
       if (core.changeMembers({ kind: "readdress", id, address: reported }, now).kind === "appended") this.#wake();
       return;
@@ -292,12 +292,12 @@ function fateOf(core: RaftCore, { index, term }: Position): Outcome | undefined 
   return { outcome: "notLeader", reason: "Another leader took over before the change could commit." };
 }
 
-/** What time alone may mend. */
+/** Whether the refusal is temporary. */
 function isPassing(reason: MemberChangeRefusal): reason is "transferring" | "termNotOpen" | "changeUnderway" {
   return reason === "transferring" || reason === "termNotOpen" || reason === "changeUnderway";
 }
 
-/** What a node binds to in order to be reached at any address is no address. */
+/** A wildcard address can be bound to, but not dialled. */
 function isNowhere(address: string): boolean {
   return address.startsWith("0.0.0.0:") || address.startsWith("[::]:") || address.startsWith(":::");
 }

@@ -48,7 +48,7 @@ export function refusalReason(
   }
 }
 
-/** One that is to be removed is no way out, whatever it does. */
+/** Doesn't suggest reviving the node that is being removed: that wouldn't help. */
 function quorumAtRisk(core: RaftCore, id: NodeId): string {
   const behind = core.votersBehind.filter((voter) => voter !== id);
   return (

@@ -165,8 +165,8 @@ export class Membership {
   }
 
   /** The newest level that the member's store says that it knows; undefined while it is not heard. */
-  levelToldBy(peer: NodeId): number | undefined {
-    return this.#identities.levelToldBy(peer);
+  reportedLevel(peer: NodeId): number | undefined {
+    return this.#identities.reportedLevel(peer);
   }
 
   /** The level that the member wants the cluster to stay at; undefined: none, or it is not heard. */
@@ -180,13 +180,13 @@ export class Membership {
   }
 
   /** Where a member says that it is reached, host:port; undefined while it is not heard. */
-  addressToldBy(member: NodeId): string | undefined {
+  reportedAddress(member: NodeId): string | undefined {
     return member === this.#options.nodeId ? this.#options.address : this.#identities.addressOf(member);
   }
 
-  /** Who answers at an address that PEERS or JOIN names says which cluster it belongs to; "" to none. */
-  told(address: string, clusterId: string): void {
-    this.#others.told(address, clusterId);
+  /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
+  noteCluster(address: string, clusterId: string): void {
+    this.#others.noteCluster(address, clusterId);
   }
 
   /** Whether a stream is up to a node that says that it is reached there. */
@@ -196,7 +196,7 @@ export class Membership {
 
   received(from: NodeId, hello: Hello): void {
     if (hello.nodeId === from) this.#others.called(hello);
-    if (this.#bootstrap.received(from, hello)) this.#tellAllHello();
+    if (this.#bootstrap.received(from, hello)) this.#sendHelloToAll();
   }
 
   disconnected(peer: NodeId): void {
@@ -209,14 +209,15 @@ export class Membership {
     this.#addresses.adopt(configuration, this.#ports.clock.monotonic());
     this.#setPeers();
     // What others hear from this node depends on the configuration that it goes by.
-    this.#tellAllHello();
+    this.#sendHelloToAll();
   }
 
   /** A configuration was applied: it has committed, and names the cluster once and for all. */
   applied(configuration: Configuration | undefined): void {
     if (configuration === this.#applied) return;
     this.#applied = configuration;
-    if (configuration !== undefined && configuration.clusterId !== "" && this.#identities.named()) this.#tellAllHello();
+    if (configuration !== undefined && configuration.clusterId !== "" && this.#identities.named())
+      this.#sendHelloToAll();
   }
 
   /** Looks for peers that are dialled in vain, and lets those go that the core serves no more. */
@@ -263,7 +264,7 @@ export class Membership {
     this.#opened(core);
   }
 
-  #tellAllHello(): void {
+  #sendHelloToAll(): void {
     for (const peer of this.#peers.connectedPeers) this.#ports.transport.send(peer, [this.hello()]);
   }
 }

@@ -29,7 +29,7 @@ export class OtherClusters {
   readonly #clusterId: () => string;
   readonly #counts: (peer: NodeId) => boolean;
   /** What was last said at each address; "": to belong to none. */
-  readonly #told = new Map<string, string>();
+  readonly #clusterIds = new Map<string, string>();
   /** Which peers belong to a cluster other than `than`; "": none. Cached, because every turn needs it. */
   #others = { than: "", text: "" };
   /** When the core was first asked for, monotonic ms. */
@@ -58,20 +58,20 @@ export class OtherClusters {
     this.#counts = options.counts;
   }
 
-  /** A node calls: it speaks for its cluster if it would be asked, or if that one counts this node. */
+  /** Records a caller's cluster if its address is one that this node asks, or if that cluster counts this node as a member. */
   called({ address, clusterId, configuration }: Pick<Hello, "address" | "clusterId" | "configuration">): void {
     const isMissed = clusterId !== "" && configuration?.members.some(({ id }) => id === this.#nodeId) === true;
-    const isNews = clusterId !== this.#clusterId() && clusterId !== this.#told.get(address);
-    const isAsked = this.#named.includes(address) || this.#told.has(address);
-    if (isAsked || (isMissed && isNews)) this.told(address, clusterId);
+    const isNews = clusterId !== this.#clusterId() && clusterId !== this.#clusterIds.get(address);
+    const isAsked = this.#named.includes(address) || this.#clusterIds.has(address);
+    if (isAsked || (isMissed && isNews)) this.noteCluster(address, clusterId);
   }
 
-  told(address: string, clusterId: string): void {
-    this.#told.set(address, clusterId);
+  noteCluster(address: string, clusterId: string): void {
+    this.#clusterIds.set(address, clusterId);
     this.#others = { than: "", text: "" };
   }
 
-  /** Now and then: who answers, and what operators should read, once. */
+  /** Called periodically: notes whether members answer, and logs each warning once. */
   look(core: RaftCore, now: number): void {
     const isAccompanied = this.#isAccompanied(core);
     if (isAccompanied) this.#accompaniedAt = now;
@@ -125,7 +125,7 @@ export class OtherClusters {
 
   #unheard(): string[] {
     const own = this.#clusterId();
-    return this.#named.filter((address) => own === "" || this.#told.get(address) !== own);
+    return this.#named.filter((address) => own === "" || this.#clusterIds.get(address) !== own);
   }
 
   #whyHeld(): string {
@@ -142,7 +142,7 @@ export class OtherClusters {
   }
 
   #describeOthers(own: string): string {
-    const others = [...this.#told].filter(([, clusterId]) => clusterId !== "" && clusterId !== own);
+    const others = [...this.#clusterIds].filter(([, clusterId]) => clusterId !== "" && clusterId !== own);
     if (others.length === 0) return "";
     const each = others.map(([address, clusterId]) => `${address} belongs to cluster ${clusterId}`);
     return `A node that PEERS or JOIN names, or that calls this one as a member, is of another cluster: ${each.join(", ")}, but this node's data to cluster ${own}`;

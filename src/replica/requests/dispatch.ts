@@ -122,7 +122,7 @@ export class Dispatch {
 
   receiveRejection({ forwardId, reason }: ForwardRejected, now: number): void {
     if (forwardId === REGISTRATION_ATTEMPT) return;
-    // What goes again (its leader is another, or an earlier attempt of it may act) would be refused in every turn.
+    // Back off, or commands that must be resent would be refused again in every turn.
     this.#forwardNotBefore = now + this.#heartbeatMs;
     switch (reason) {
       case "notLeader":

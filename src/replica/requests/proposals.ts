@@ -19,7 +19,7 @@ export interface ProposedCommand extends CommandPart {
 
 interface Pending {
   readonly request: number;
-  /** As the waiter: nothing once it is finished. */
+  /** Cleared once it is finished, like the waiter. */
   command: ProposedCommand;
   /** Of all parts. */
   readonly bytes: number;
@@ -260,7 +260,7 @@ export class Proposals {
     this.#queue = [];
   }
 
-  /** Tells the waiter the truth: what was tried and not refused may still act. */
+  /** Fails the waiter, with an unknown outcome if any attempt may still execute. */
   #fail(pending: Pending, message: string, retryAfterMs: number): void {
     if (!this.#waiting.has(pending.request)) return;
     const waiter = this.#finish(pending);

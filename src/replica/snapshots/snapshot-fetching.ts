@@ -11,7 +11,7 @@ import { type BuiltSnapshot, SnapshotTransfer } from "./snapshot-transfer.js";
 /** A leader that has not said it for so many heartbeats needs no snapshot for this node any more. */
 const HEARTBEATS_MISSED_MAX = 3;
 const REPORT_EVERY_MS = 5000;
-/** A failure says nothing of one that comes so long after its pause: a node's life has many, far apart. */
+/** After this long without a failure, the backoff starts over. */
 const FORGOTTEN_MS = LIMITS.snapshotRetryMs * 2 ** LIMITS.snapshotRetryDoublingsMax;
 
 /**
@@ -69,7 +69,7 @@ export class SnapshotFetching {
     if (transfer === undefined || transfer.from === leader) return;
     if (!transfer.isSilent(now, this.#options.electionTimeoutMs)) return;
     transfer.cancel(`nothing was heard of it for a while, and node ${leader} leads now`);
-    // The one that failed is not the one that is asked next.
+    // The next attempt goes to another node, so no backoff is needed.
     this.#notBefore = now;
   }
 

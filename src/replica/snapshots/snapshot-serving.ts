@@ -67,7 +67,7 @@ export class SnapshotServing {
   /** A peer whose level is unknown finds the required one in the snapshot's header. */
   #levelRefusal(peer: NodeId | undefined): string | undefined {
     const { level } = this.#options;
-    const known = peer === undefined ? undefined : level.toldBy(peer);
+    const known = peer === undefined ? undefined : level.reportedBy(peer);
     if (known === undefined || known >= level.inForce) return undefined;
     return levelSentence(`node ${peer}`, known, level.inForce);
   }

@@ -77,7 +77,7 @@ export class CheckpointSource implements SnapshotSource {
         });
         return;
       case "ended":
-        // First it has ended well: who is answered closes it, as one who gives up would.
+        // Record success first: the receiver closes the source when it is answered, which would look like an abort.
         this.#finish(undefined);
         this.#answer(undefined, undefined);
     }

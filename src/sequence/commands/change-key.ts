@@ -68,7 +68,7 @@ export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS>
   fromRecord: ({ name, role, limits = NO_LIMITS }) => ({ kind: "keyChanged", name, role, limits }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (_record, { action, name, newName, role, limits }) => {
+    detailsOf: (_record, { action, name, newName, role, limits }) => {
       const change = {
         ...(newName === undefined ? {} : { newName }),
         ...(role === undefined ? {} : { role }),
@@ -120,7 +120,7 @@ function applyChange(state: SequenceState, command: ChangeKey, context: CommandC
   return { kind: "keyChanged", name, role, limits };
 }
 
-/** Who has no key any more stays as long as there is room: by his names he is the same caller when he has another one. */
+/** Clients without keys are kept while there is room, so that a new key continues the same identity. */
 function withRoom(holders: readonly KeyHolder[]): readonly KeyHolder[] {
   const ended = holders.length < HOLDERS_MAX ? undefined : holders.find(hasNoKey);
   return ended === undefined ? holders : holders.filter((holder) => holder !== ended);

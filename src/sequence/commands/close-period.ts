@@ -11,7 +11,7 @@ export interface ClosePeriod {
   readonly kind: "closePeriod";
   readonly provenance: Provenance;
   readonly prefix: string;
-  /** Any year, quarter, month, week or day: those of the reset rule are no more than others. */
+  /** Any year, quarter, month, week or day, whatever the reset rule. */
   readonly period: string;
   /** soft or hard; open: what was closed softly is open again. */
   readonly mode: string;
@@ -42,7 +42,7 @@ export const CLOSE_PERIOD: CommandKind<ClosePeriod, PeriodClosed, typeof AUDIT_F
   fromRecord: (record, { prefix, period, mode }) => ({ kind: "periodClosed", prefix, period, mode, ...record }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: ({ firstDay, lastDay, changed }, { period, mode, reason }) =>
+    detailsOf: ({ firstDay, lastDay, changed }, { period, mode, reason }) =>
       changed ? { period, mode, firstDay, lastDay, reason } : undefined,
   },
 };

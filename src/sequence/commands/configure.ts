@@ -75,7 +75,7 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
   }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: ({ version, unchanged }, command) => {
+    detailsOf: ({ version, unchanged }, command) => {
       // The zone's name says what its hundreds of transitions are.
       const { zoneTransitions: _, ...change } = command.change;
       return unchanged ? undefined : { version, change };

@@ -14,7 +14,7 @@ import {
 } from "../settling/settled.js";
 import { type NormalForms, normalForms } from "../state/equal-text.js";
 import type { Provenance } from "../state/provenance.js";
-import { stepTold } from "../state/series.js";
+import { recordedStep } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Numbers are in use for good: those of a reservation, one of them, or any number that was drawn. */
@@ -24,7 +24,7 @@ export interface Confirm extends NumberNamed, ReservationNamed, NormalForms {
   readonly prefix: string;
   /** "" for any other number. */
   readonly reservation: string;
-  /** Whose the numbers of a reservation become, as if they had been drawn for it. */
+  /** The document that gets the reserved numbers, as if they had been drawn for it. */
   readonly documentRef: string;
 }
 
@@ -56,11 +56,11 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
   fromRecord: (record, _command, _place, history) => ({ kind: "confirmed", ...settlementOf(record, history) }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (record, { prefix, reservation, documentRef }, _place, history) => {
+    detailsOf: (record, { prefix, reservation, documentRef }, _place, history) => {
       const details = settlementDetails(record);
       if (details === undefined) return undefined;
       // Only a late reservation draws its numbers now.
-      const step = record.drawn ? stepTold(history.definitionVersion(prefix, record.definitionVersion)) : undefined;
+      const step = record.drawn ? recordedStep(history.definitionVersion(prefix, record.definitionVersion)) : undefined;
       return { ...details, drawn: record.drawn || undefined, step, reservation, documentRef };
     },
   },

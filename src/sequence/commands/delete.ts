@@ -8,8 +8,8 @@ import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
 /**
- * Takes a sequence away that was founded by mistake. What it did stays readable: audit trail, documents, keys, every
- * version of its definition.
+ * Deletes a sequence created by mistake. What it did stays readable: audit trail, documents, keys, every version of its
+ * definition.
  */
 export interface Delete {
   readonly kind: "delete";
@@ -47,7 +47,7 @@ export const DELETE: CommandKind<Delete, Deleted, typeof AUDIT_FIELDS> = {
   fromRecord: (record, { prefix }) => ({ kind: "deleted", prefix, ...record }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: ({ version, issued }, { reason, force }) => ({ version, issued, reason, force }),
+    detailsOf: ({ version, issued }, { reason, force }) => ({ version, issued, reason, force }),
   },
 };
 

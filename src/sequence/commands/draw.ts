@@ -14,7 +14,7 @@ import type { LastChange } from "../slots/slots.js";
 import { messageIdOf } from "../state/draw-memo.js";
 import { type Draw, type Drawn, drawProblem } from "../state/draw-request.js";
 import { equalDocument, equalScope, normalForms } from "../state/equal-text.js";
-import { stepTold } from "../state/series.js";
+import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 
@@ -124,7 +124,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
   },
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (drawn, draw, place, history) => {
+    detailsOf: (drawn, draw, place, history) => {
       // A replay adds no record: the original draw has one.
       if (drawn.replayOf !== "") return undefined;
       const ends = fullNumbersAtEnds(drawn, draw, place, history);
@@ -173,7 +173,7 @@ function fullNumbersAtEnds(
   invariant(date !== undefined && first !== undefined && last !== undefined, "a draw has a date and numbers");
   const render = history.renderers.renderer(definition, date, scope);
   const remaining = drawn.reused.length === 0 ? fewLeft(definition, last.last) : undefined;
-  const step = stepTold(definition);
+  const step = recordedStep(definition);
   const firstFullNumber = render(first.first);
   const lastFullNumber = last.last === first.first ? firstFullNumber : render(last.last);
   return { step, firstFullNumber, lastFullNumber, remaining };

@@ -33,7 +33,7 @@ export const EXPLAIN: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   fromRecord: (_record, _command, place) => ({ kind: "explained", messageId: messageIdOf(place) }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (_record, { reason, documentRef }) => ({ reason, documentRef }),
+    detailsOf: (_record, { reason, documentRef }) => ({ reason, documentRef }),
   },
 };
 

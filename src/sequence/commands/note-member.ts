@@ -4,7 +4,7 @@ import type { CommandKind } from "../command-kind.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
-/** The leader tells who has it change the membership, or hand over: the log's own entries do not say. */
+/** Records who asked for a membership change or hand-over, which Raft's own entries don't say. */
 export interface NoteMember {
   readonly kind: "noteMember";
   readonly provenance: Provenance;
@@ -31,7 +31,11 @@ export const NOTE_MEMBER: CommandKind<NoteMember, MemberChanged, typeof AUDIT_FI
   fromRecord: () => ({ kind: "memberChanged" }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (_record, { action, nodeId, address }) => ({ action, nodeId, address: address === "" ? undefined : address }),
+    detailsOf: (_record, { action, nodeId, address }) => ({
+      action,
+      nodeId,
+      address: address === "" ? undefined : address,
+    }),
   },
 };
 

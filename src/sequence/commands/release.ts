@@ -51,7 +51,7 @@ export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
   fromRecord: (record, _command, _place, history) => ({ kind: "released", ...settlementOf(record, history) }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (record, { reservation, reason }) => {
+    detailsOf: (record, { reservation, reason }) => {
       const details = settlementDetails(record);
       return details && { ...details, reservation, reason };
     },

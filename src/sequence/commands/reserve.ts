@@ -24,7 +24,7 @@ import { equalScope, type NormalForms, normalForms } from "../state/equal-text.j
 import { reuseFloor } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../state/reservation.js";
-import { stepTold } from "../state/series.js";
+import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 
@@ -127,7 +127,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
   },
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (
+    detailsOf: (
       { period, epoch, scopeKey, ranges, reused, scope, definitionVersion, replayOf },
       { prefix, count, late, limitMs, documentDate },
       _place,
@@ -142,7 +142,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
         ...givenScope(scope ?? NOWHERE),
         ranges,
         reused: reused.length === 0 ? undefined : reused,
-        step: stepTold(history.definitionVersion(prefix, definitionVersion)),
+        step: recordedStep(history.definitionVersion(prefix, definitionVersion)),
         count,
         late,
         limitMs,
@@ -253,7 +253,7 @@ function noRoom(
   return refused("NOT_EXECUTED", "", `${POOL_RANGES_MAX} released numbers of the series wait to be drawn again first`);
 }
 
-/** As if numbers had been drawn, but for the numbers. */
+/** A late reservation: like a draw, but without numbers yet. */
 function ticketFor(
   state: SequenceState,
   taking: Taking,

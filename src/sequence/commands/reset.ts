@@ -88,7 +88,7 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
   fromRecord: (record, { prefix }) => ({ kind: "reset", prefix, ...record }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: ({ period, epoch, scopeKey, oldValue, newValue, skipped }, { reason, force }) => ({
+    detailsOf: ({ period, epoch, scopeKey, oldValue, newValue, skipped }, { reason, force }) => ({
       period,
       epoch,
       scopeKey,

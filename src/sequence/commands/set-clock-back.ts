@@ -18,7 +18,7 @@ export interface ClockSetBack {
   readonly kind: "clockSetBack";
   /** ms since the epoch. */
   readonly from: number;
-  /** As `from`: it was not ahead, and nothing changed. */
+  /** Equal to `from` if the clock wasn't ahead. */
   readonly to: number;
 }
 
@@ -36,7 +36,7 @@ export const SET_CLOCK_BACK: CommandKind<SetClockBack, ClockSetBack, typeof AUDI
   fromRecord: (record) => ({ kind: "clockSetBack", ...record }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: ({ from, to }, { reason }) =>
+    detailsOf: ({ from, to }, { reason }) =>
       from === to ? undefined : { change: { previousTime: instantText(from), time: instantText(to) }, reason },
   },
 };

@@ -20,7 +20,7 @@ import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { equalDocument, equalScope, type NormalForms, normalForms } from "../state/equal-text.js";
 import { enterDraw, floorFor } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
-import { type NumberRange, nextCounter, type Series, stepTold } from "../state/series.js";
+import { type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import { sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
@@ -36,7 +36,7 @@ export interface TakeOver extends NormalForms {
   readonly scope: ScopeValues;
   /** As in a draw, but it may lie as far back as it likes. */
   readonly documentDate: string;
-  /** Nobody knows the documents' dates: it is one that the numbers can be of. */
+  /** The documents' dates are unknown: the date is merely one that fits the numbers. */
   readonly isDateAssumed: boolean;
   readonly documentRef: string;
   readonly reason: string;
@@ -124,7 +124,7 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
   },
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (record, { prefix, documentRef, documentDate, reason }, place, history) => {
+    detailsOf: (record, { prefix, documentRef, documentDate, reason }, place, history) => {
       const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = NOWHERE } = record;
       if (repeated) return undefined;
       const definition = history.definitionVersion(prefix, definitionVersion);
@@ -135,7 +135,7 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
       const firstFullNumber = render((ranges[0] ?? range).first);
       const lastFullNumber = render((ranges.at(-1) ?? range).last);
       const numbers = { ranges, firstFullNumber, lastFullNumber, count, filled };
-      const step = stepTold(definition);
+      const step = recordedStep(definition);
       return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason };
     },
   },
@@ -277,7 +277,7 @@ function lastDayBehind({ given, sequence, place, found }: Import, level: number)
   return found?.lastDay ?? Math.max(periodStartDays(place.date, sequence.definition), FIRST_DAY);
 }
 
-/** Old numbers are of any age, but one slip of a key bears on all periods up to it. */
+/** Old numbers can have any age, but a mistyped future date would affect every period up to it. */
 function futureProblem(definition: Definition, documentDate: string, day: number, time: number): Refused | undefined {
   const isAhead = day > daysFromCivil(localDate(time, definition.zoneTransitions));
   return isAhead ? farDateProblem(definition, documentDate, day, time) : undefined;

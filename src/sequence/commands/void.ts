@@ -35,7 +35,7 @@ export const VOID: CommandKind<Void, Voided, typeof AUDIT_FIELDS> = {
   fromRecord: (record, _command, _place, history) => ({ kind: "voided", ...settlementOf(record, history) }),
   audit: {
     fields: AUDIT_FIELDS,
-    tell: (record, { reason }) => {
+    detailsOf: (record, { reason }) => {
       const details = settlementDetails(record);
       return details && { ...details, reason };
     },

@@ -65,7 +65,7 @@ function givenSettings(change: DefinitionChange): Partial<DefinitionSettings> {
   return settings as Partial<DefinitionSettings>;
 }
 
-/** The first that is wrong answers, and answers are journalled: numbers go before words, and words before texts. */
+/** The first error is journalled, so this order is fixed: numbers, then enums, then texts. */
 const SETTINGS_AS_JUDGED: readonly SettingName[] = ["integer", "word", "text"].flatMap((kind) =>
   SETTING_NAMES.filter((name) => DEFINITION_SETTINGS[name].kind === kind),
 );

@@ -18,7 +18,7 @@ interface Demand {
 
 interface Profile {
   readonly demands: readonly Demand[];
-  /** Each number is the last one plus one: nothing is passed over or put back by anybody. */
+  /** Each number is the last one plus one: none is skipped or reused. */
   readonly isConsecutive: boolean;
   /** What every full number looks like. */
   readonly look: Look;

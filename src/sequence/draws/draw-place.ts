@@ -47,8 +47,8 @@ export function drawPlace(
 }
 
 /**
- * Why a document is not numbered for its date: most dates years from today are slips of a key, and one such number bears on all
- * periods up to it. Documents that are taken over from elsewhere are old: their sequences allow any date.
+ * Why a document is not numbered for its date: most dates years from today are typos, and one such number affects all periods
+ * up to it. Documents that are taken over from elsewhere are old: their sequences allow any date.
  */
 export function farDateProblem(
   definition: Definition,

@@ -27,7 +27,7 @@ export type Given = NormalForms & { readonly scope: ScopeValues; readonly proven
 /** From where numbers will be taken: nothing about the request is wrong, and they are there. */
 export interface Taking {
   readonly sequence: Sequence;
-  /** It brings the sequence to life. */
+  /** The draw creates the sequence. */
   readonly created: boolean;
   readonly place: DrawPlace;
   readonly found: Series | undefined;
@@ -203,7 +203,7 @@ export function foundSequence(state: SequenceState, sequence: Sequence, level: n
   if (level >= CARE_LEVEL) state.indexLetterCase(sequence.definition.prefix);
 }
 
-/** From this level on slips are refused: dates years from today, and a sequence in another letter case. */
+/** From this level on typos are refused: dates years from today, and a sequence in another letter case. */
 const CARE_LEVEL = 2;
 /** From this level on a series remembers the date of its last draw. */
 const DATE_ORDER_LEVEL = 3;

@@ -42,7 +42,7 @@ export function auditEntryOf(
   if ($case === "refused") return undefined;
   const { result, audit } = kindNamed(command.kind);
   invariant(result === $case, () => `a ${command.kind} comes to what it can come to, not to ${$case}`);
-  const fields = audit?.tell(value, command, place, history);
+  const fields = audit?.detailsOf(value, command, place, history);
   if (fields === undefined) return undefined;
   const { provenance } = command;
   const prefix = "prefix" in command ? command.prefix : CLUSTER;

@@ -10,7 +10,7 @@ import { seriesOfRow } from "./rows.js";
 import type { SequenceTables } from "./sequence-tables.js";
 
 const ROWS_PER_SCAN = 500;
-/** Of more than that it would take longer to know than to read the journal. */
+/** With more series than this, reading the journal is faster. */
 const SERIES_MAX = 10_000;
 /** What a document's memo tells where to find. */
 const REMEMBERED_KINDS: readonly AuditKind[] = ["drawn", "confirmed", "takenOver", "explained"];
@@ -55,7 +55,7 @@ export class DocumentEntries {
 
   async #hasBegunAnew(prefix: string, pause: () => Promise<void>): Promise<boolean> {
     if (this.#tables.formerSequence(prefix) !== undefined) return true;
-    // What is changed most often are rows only then.
+    // Frequently changed state only becomes rows when it is flushed.
     this.#tables.flush();
     let count = 0;
     const range = { ...seriesRange(prefix), limit: ROWS_PER_SCAN };

@@ -89,7 +89,7 @@ export class EventNumbers {
   }
 }
 
-/** undefined: no number, or none that had not been handed out before. */
+/** undefined if the event issued no new number. */
 function handedOutBy(outcome: CommandResult): HandedOut | undefined {
   switch (outcome.kind) {
     case "drawn":

@@ -74,7 +74,7 @@ export function closingsKey(prefix: string): string {
 }
 
 export function letterCaseKey(prefix: string): string {
-  // Prefixes are ASCII: no table of the platform has a say.
+  // Prefixes are ASCII, so this doesn't depend on the platform's Unicode tables.
   return `m1/c/${prefix.toLowerCase()}`;
 }
 

@@ -19,7 +19,7 @@ export class KnownNumbers implements DefinitionListener {
   #numbers = new NumbersInUse();
   /** With what its numbers began otherwise, in earlier versions of its definition or before it was deleted; most have none. */
   #formerHeads = new Map<string, readonly string[]>();
-  /** While the rows are being read, which may still have them. */
+  /** Sequences deleted while the rows are being read, which may still contain them. */
   #ended: Set<string> | undefined;
   #reading: Promise<NumbersInUse> | undefined;
 

@@ -6,7 +6,7 @@ import type { Pause } from "./audit.js";
 import type { SequenceMachine } from "./sequence-machine.js";
 import { type SlotLife, SlotLives } from "./slot-lives.js";
 
-/** Of a deleted sequence nobody keeps which of its versions numbers were drawn in: the last ones are tried. */
+/** A deleted sequence doesn't record which versions issued numbers, so the last ones are tried. */
 const FORMER_VERSIONS_MAX = 100;
 const ANY_WIDTH = { widthLeast: 1, widthMost: 16 };
 
@@ -17,9 +17,9 @@ export interface SlotReading {
 }
 
 /**
- * Finds the draws of a full number: the text names its series and counter (number-reading.ts), whose lives are told. Among all sequences
- * one number is looked for at a time, in slices. In a known one it takes a few reads, and calls that change a number begin with them: those
- * that came together go on together, so that one log entry holds their commands.
+ * Finds the draws of a full number: the text names its series and counter (number-reading.ts), whose lives are returned. Among all
+ * sequences one number is looked for at a time, in slices. In a known one it takes a few reads, and calls that change a number begin with
+ * them: those that came together go on together, so that one log entry holds their commands.
  */
 export class NumberSearch {
   readonly #machine: SequenceMachine;
@@ -27,7 +27,7 @@ export class NumberSearch {
   readonly #pause: Pause;
   /** Settles when the search before has ended, whatever became of it. */
   #turn: Promise<unknown> = Promise.resolve();
-  /** Who looks into known sequences now: what one of them has read, the others need not. */
+  /** Concurrent lookups in known sequences share what they read. */
   #looking = 0;
   #shared: SlotLives | undefined;
 
@@ -41,7 +41,7 @@ export class NumberSearch {
   find(query: NumberQuery, steadyTime: number, pause: Pause): Promise<readonly FoundNumber[]> {
     if (query.prefix !== undefined)
       return this.#look(pause, (lives) => this.#find(query, steadyTime, { lives, pause }));
-    // Whoever has gone by then is not searched for.
+    // Skip the search if the caller has left by its turn.
     const found = this.#turn
       .then(pause)
       .then(() => this.#find(query, steadyTime, { lives: new SlotLives(this.#state, this.#machine, pause), pause }));

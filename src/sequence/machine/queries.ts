@@ -268,7 +268,7 @@ export class SequenceQueries {
   }
 
   #rehearsal({ commands, level }: RehearsalQuery, time: number): QueryAnswer {
-    // What is changed most often are rows only then.
+    // Frequently changed state only becomes rows when it is flushed.
     this.#tables.flush();
     const steadyTime = this.#steadyTime(time);
     const outcomes = rehearse(this.#state, commands, { time, steadyTime, level }, (tables, sequence) =>
@@ -362,7 +362,7 @@ function isShut({ definition, closings }: Sequence, date: CivilDate): boolean {
   return !definition.isActive || isClosed || validityProblem(definition, date) !== undefined;
 }
 
-/** Those that go before new ones. */
+/** Released numbers, which are drawn before new ones. */
 function releasedNumbers(
   tables: SequenceTables,
   { sequence: { definition, ledger }, series, date }: Standing,

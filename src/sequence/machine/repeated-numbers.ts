@@ -19,8 +19,8 @@ export interface RepeatedNumbers {
 const NONE: RepeatedNumbers = { numbers: [], mayBeMore: false };
 
 /**
- * Numbers that belonged to somebody and were issued again, without a release in between. A series does that in a new epoch only: after a
- * reset by force, or once its sequence was deleted and defined anew.
+ * Numbers that were in use and were issued again, without a release in between. A series does that in a new epoch only: after a reset by
+ * force, or once its sequence was deleted and defined anew.
  */
 export class RepeatedNumberSearch {
   readonly #state: StateStore;

@@ -28,8 +28,8 @@ export function decodeResult(bytes: Uint8Array): ResultMessage {
 }
 
 /**
- * The result that apply returned for the command, rebuilt again from its record: of the definition that was in force
- * then, whatever it has become since.
+ * The result that apply returned for the command, rebuilt from its record: of the definition that was in force then,
+ * whatever it has become since.
  */
 export function outcomeOf(
   command: Command,

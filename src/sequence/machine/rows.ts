@@ -148,8 +148,8 @@ export function encodeMemo(memo: DrawMemo, writer?: BinaryWriter, newest?: LaneT
 
 export function decodeMemo(bytes: Uint8Array): DrawMemo {
   const { index, ordinal, time, confirmedIndex, call, newest: _ofLane, ...memo } = StoredMemo.decode(bytes);
-  const told = { ...memo, expiresAt: memo.expiresAt, place: { index, ordinal, time } };
-  const read = call === "" ? told : { ...told, call };
+  const placed = { ...memo, expiresAt: memo.expiresAt, place: { index, ordinal, time } };
+  const read = call === "" ? placed : { ...placed, call };
   return confirmedIndex === 0 ? read : { ...read, confirmedIndex };
 }
 

@@ -102,7 +102,7 @@ export class SequenceMachine implements Machine {
     return result.kind === "clockSetBack" ? { result, record, nextTime: result.to } : { result, record };
   }
 
-  /** For the machines beside this one: it has the keys. */
+  /** Checks the sender's key for other machines, because this one holds the keys. */
   readonly senderProblem: SenderCheck = ({ principal, keyId }, steadyTime) => {
     const ring = this.tables.keyRing();
     const about = { prefix: undefined, site: () => "" };
@@ -110,7 +110,7 @@ export class SequenceMachine implements Machine {
     return problem ? problem.detail : undefined;
   };
 
-  /** On rows of its own, which are forgotten. */
+  /** Tries the command on scratch rows, which are discarded. */
   judge(payload: Uint8Array, context: CommandContext): Judgement {
     this.tables.flush();
     const result = applyCommand(new SequenceTables(scratchOver(this.#state)), decodeCommand(payload), context);

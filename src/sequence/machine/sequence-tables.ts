@@ -75,7 +75,7 @@ const NOTHING = new Uint8Array(0);
 
 type Rows = Pick<StateStore, "get" | "put" | "delete">;
 
-/** For whoever says nothing else: about 30 MB. */
+/** The default: about 30 MB. */
 export const SEQUENCES_KEPT = 30_000;
 
 /** Hears of each definition that comes into force, and of each sequence that ends. */
@@ -101,7 +101,7 @@ export class SequenceTables implements SequenceState {
   readonly #zones = new SharedZones();
   /** Used again and again: empty between two rows. */
   readonly #writer = new WireWriter();
-  /** What the command that is being applied has told the audit trail of. */
+  /** The prefixes for which the current command has audit records. */
   readonly #audited: string[] = [];
   #settings: Settings | undefined;
   /** undefined: not asked for yet. */
@@ -360,7 +360,7 @@ export class SequenceTables implements SequenceState {
   }
 
   /**
-   * The command was applied: what it told the audit trail of is indexed.
+   * The command was applied: its audit records are indexed.
    * @param linked undefined: none; of this one, the audit chain writes the row
    */
   endCommand(index: number, linked: string | undefined): void {

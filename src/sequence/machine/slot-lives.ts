@@ -22,10 +22,10 @@ import {
   slotRangeUpTo,
 } from "./keys.js";
 import type { SequenceMachine } from "./sequence-machine.js";
+import { type SlotEvent, SlotEvents, type Taking } from "./slot-events.js";
 import { decodeMarks } from "./slot-rows.js";
-import { type Taking, type ToldCommand, ToldEntries } from "./told-entries.js";
 
-/** From the command that drew a number for somebody to the last one that changed it before the next draw. */
+/** From the command that drew a number to the last one that changed it before the next draw. */
 export interface SlotLife {
   readonly epoch: number;
   readonly definition: Definition;
@@ -45,7 +45,7 @@ export interface PassedBy extends SlotRange {
 
 /** A counter that was forced back more often than that shows its newest draws only. */
 const EPOCHS_MAX = 100;
-/** A number that went through more hands than that shows the newest. */
+/** Only this many of a number's newest changes are shown. */
 const CHANGES_MAX = 200;
 const BEFORE_ALL: ChangePlace = { index: 0, ordinal: 0 };
 const ROWS_PER_SCAN = 100;
@@ -58,8 +58,8 @@ export class SlotLives {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
   readonly #pause: Pause;
-  readonly #entries: ToldEntries;
-  /** Rows of slots between two keys: whoever asks for some goes on with those behind them. */
+  readonly #entries: SlotEvents;
+  /** Slot rows read ahead, because callers usually continue with the next ones. */
   #ahead: { readonly gte: string; readonly lt: string; readonly rows: readonly StateRow[] } = {
     gte: "",
     lt: "",
@@ -70,7 +70,7 @@ export class SlotLives {
     this.#state = state;
     this.#machine = machine;
     this.#pause = pause;
-    this.#entries = new ToldEntries(state, machine, pause);
+    this.#entries = new SlotEvents(state, machine, pause);
   }
 
   /** Oldest first. @param most of the newest @throws StorageFailure when the state cannot be read */
@@ -170,10 +170,10 @@ export class SlotLives {
     slot: NumberSlot,
     epoch: number,
     drawsMost: number,
-  ): Promise<{ readonly events: readonly ToldCommand[]; readonly freeAt: number }> {
+  ): Promise<{ readonly events: readonly SlotEvent[]; readonly freeAt: number }> {
     const { counter } = slot;
     const mark = await this.#markOf(prefix, slot, epoch);
-    const events: ToldCommand[] = [];
+    const events: SlotEvent[] = [];
     let isFirst = false;
     let draws = 0;
     const isEnough = () => events.length === CHANGES_MAX || draws === drawsMost;
@@ -183,7 +183,7 @@ export class SlotLives {
       events.push(event);
       if (event.taking !== undefined) draws++;
       place = rangeWith(event.earlier, counter) ?? BEFORE_ALL;
-      // A draw that is also the last change has a mark where more is told of it than that it was issued.
+      // A draw that is also the last change has a mark only if there is more to record than "issued".
       isFirst = event.taking !== undefined && place.index === 0;
     }
     if (isFirst) events.pop();
@@ -194,7 +194,7 @@ export class SlotLives {
     const { tables } = this.#machine;
     const series = tables.series(prefix, period, scopeKey);
     if (series?.epoch === epoch) return markOf(tables, series, counter);
-    // What is changed most often are rows only then.
+    // Frequently changed state only becomes rows when it is flushed.
     tables.flush();
     const row = await this.#lastRow(marksRangeUpTo({ prefix, period, scopeKey }, epoch, counter));
     return row && rangeWith(decodeMarks(row.value), counter);
@@ -216,7 +216,7 @@ function rangeWith<Range extends NumberRange>(ranges: readonly Range[], counter:
 }
 
 /** @param events of one slot in one epoch; the first one drew it. @param freeAt of the last life */
-function livesOf(events: readonly ToldCommand[], freeAt: number): SlotLife[] {
+function livesOf(events: readonly SlotEvent[], freeAt: number): SlotLife[] {
   const lives: (SlotLife & { readonly changes: AuditRecord[] })[] = [];
   for (const { record, taking } of events) {
     if (taking === undefined) {

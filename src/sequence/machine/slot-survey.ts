@@ -47,8 +47,8 @@ interface Walk {
 }
 
 /**
- * Goes through all slots of a series' epoch in order, from what is stored of them: runs, and marks. What changes meanwhile is told as it was
- * or as it is; no slot is left out.
+ * Goes through all slots of a series' epoch in order, from what is stored of them: runs, and marks. What changes meanwhile is reported as it
+ * was or as it is; no slot is left out.
  */
 export class SlotSurvey {
   readonly #state: StateStore;
@@ -151,7 +151,7 @@ export class SlotSurvey {
   async #countOf(series: Series, repeated: RepeatedNumbers, steadyTime: number): Promise<SeriesCount> {
     const { prefix, period, scopeKey, epoch } = series;
     const states = { issued: 0, reserved: 0, confirmed: 0, released: 0, void: 0, skipped: 0 };
-    const problems = repeated.numbers.length === 0 ? [] : [toldOfRepeated(repeated)];
+    const problems = repeated.numbers.length === 0 ? [] : [repeatedText(repeated)];
     let first: number | undefined;
     let last = -1;
     for await (const stretch of this.#stretchesOf(series, 0, steadyTime)) {
@@ -167,7 +167,7 @@ export class SlotSurvey {
   /** From the given one on, by their keys. */
   async *#seriesOf(prefix: string, after: Pick<GapPlace, "period" | "scopeKey"> | undefined): AsyncGenerator<Series> {
     const { tables } = this.#machine;
-    // What is changed most often are rows only then.
+    // Frequently changed state only becomes rows when it is flushed.
     tables.flush();
     const range = seriesRange(prefix);
     const gte = after === undefined ? range.gte : seriesKey({ prefix, ...after });
@@ -287,15 +287,15 @@ export class SlotSurvey {
   }
 }
 
-const NUMBERS_TOLD = 5;
+const NUMBERS_SHOWN = 5;
 
-function toldOfRepeated({ numbers, mayBeMore }: RepeatedNumbers): string {
-  const told = numbers.slice(0, NUMBERS_TOLD).map(({ fullNumber }) => fullNumber);
-  const rest = numbers.length - told.length;
+function repeatedText({ numbers, mayBeMore }: RepeatedNumbers): string {
+  const shown = numbers.slice(0, NUMBERS_SHOWN).map(({ fullNumber }) => fullNumber);
+  const rest = numbers.length - shown.length;
   const more = rest === 0 ? "" : ` and ${rest} more`;
   const verb = numbers.length === 1 ? "was" : "were";
   const doubt = mayBeMore ? "; there may be others" : "";
-  return `${told.join(", ")}${more} ${verb} issued twice without a release in between${doubt}`;
+  return `${shown.join(", ")}${more} ${verb} issued twice without a release in between${doubt}`;
 }
 
 /** Where a page begins in the series. */

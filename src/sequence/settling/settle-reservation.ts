@@ -36,7 +36,7 @@ export interface Confirmation extends ReservedNumbers {
   readonly count: number;
 }
 
-/** Whose the numbers become; it may refuse, and changes nothing before `enter`. */
+/** The document that gets the numbers. It may refuse, and changes nothing before `enter`. */
 export interface Holder {
   readonly documentRef: string;
   /** Whether it has these numbers already. */

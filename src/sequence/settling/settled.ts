@@ -14,7 +14,7 @@ export interface Settlement {
   readonly epoch: number;
   readonly scopeKey: string;
   readonly ranges: readonly NumberRange[];
-  /** Of a reservation: how its numbers are written. Who names a number by itself knows. */
+  /** For a reservation: how its numbers are formatted. A caller that names a single number already knows. */
   readonly written: Written | undefined;
   /** It had been done before: the answer is the same, and nothing changed. */
   readonly repeated: boolean;

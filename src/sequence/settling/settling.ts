@@ -44,7 +44,7 @@ const REASONS = {
   void: "it stays a gap for good",
 } as const;
 
-/** They can become it. @returns what had changed them last */
+/** The caller has checked the transition. @returns the commands that last changed the slots */
 export function settleSlots(
   state: SequenceState,
   { sequence, series, stretches }: Slots,

@@ -7,7 +7,7 @@ import type { Fills, SequenceState } from "../state/state.js";
 
 export type { ChangePlace, LastChange, SlotMark } from "../state/slot-mark.js";
 
-/** Slots of one run that have one past. */
+/** Slots of one run with the same history. */
 export interface Stretch extends SlotRange {
   readonly mark: SlotMark | undefined;
 }

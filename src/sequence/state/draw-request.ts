@@ -50,7 +50,7 @@ export interface Drawn {
   /** `<entry index>-<ordinal>` of the draw (of the first one, for a replay). */
   readonly messageId: string;
   readonly replayed: boolean;
-  /** This draw brought the sequence to life. */
+  /** This draw created the sequence. */
   readonly created: boolean;
   /** Which of the numbers had been drawn before, and released; absent: none. */
   readonly reused?: readonly LastChange[];

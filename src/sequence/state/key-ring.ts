@@ -1,7 +1,7 @@
 import type { Refused } from "../refusal.js";
 import { invalid, refused } from "../refusal.js";
 
-/** One of the keys of a caller. The key itself is nowhere. */
+/** One of a caller's keys. Only its digest is stored. */
 export interface HeldKey {
   /** SHA-256, in hexadecimal. */
   readonly digest: string;
@@ -14,9 +14,9 @@ export interface HeldKey {
 export interface KeyLimits {
   /** Of the sequences that it may change and read; none: of all. */
   readonly prefixes: readonly string[];
-  /** For which it may do so; none: for all, and where there are none. */
+  /** The sites that it may change; empty: all, including draws without a site. */
   readonly sites: readonly string[];
-  /** At each node: the edges' affair. 0: as many as others. */
+  /** Per node, enforced by the edges. 0: the default limit. */
   readonly callsPerMinute: number;
 }
 
@@ -25,7 +25,7 @@ export const NO_LIMITS: KeyLimits = { prefixes: [], sites: [], callsPerMinute: 0
 /** The one role whose keys leave draws without a key open. */
 export const ADMINISTRATOR = "administrator";
 
-/** Why a key of that role cannot have these limits: it would do more than they say. */
+/** Why these limits can't be enforced for a key of this role. */
 export function limitsProblem(role: string, { prefixes = [], sites = [] }: Partial<KeyLimits>): Refused | undefined {
   if (role === ADMINISTRATOR && prefixes.length + sites.length > 0) {
     const field = prefixes.length > 0 ? "prefixes" : "sites";
@@ -38,7 +38,7 @@ export function limitsProblem(role: string, { prefixes = [], sites = [] }: Parti
 /** A caller that has keys. It stays the same one whatever it is called, and whichever it sends. */
 export interface KeyHolder {
   readonly name: string;
-  /** What it may do: the edges' affair. */
+  /** Enforced by the edges. */
   readonly role: string;
   readonly limits: KeyLimits;
   readonly formerNames: readonly string[];

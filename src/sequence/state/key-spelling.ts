@@ -10,7 +10,7 @@ const STRUCTURED = /^"(?:[^"\\]|\\["\\])+"$/;
 export function rememberedKey(key: string, level: number): string {
   if (level < ONE_KEY_LEVEL || !STRUCTURED.test(key)) return key;
   const plain = key.slice(1, -1).replace(/\\(["\\])/g, "$1");
-  // What is in quotes twice is no other spelling of what is in quotes once.
+  // A doubly quoted key stays distinct from the singly quoted one.
   return STRUCTURED.test(plain) ? key : plain;
 }
 

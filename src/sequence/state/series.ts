@@ -62,8 +62,8 @@ export interface Segment {
 
 export type Slots = Pick<Definition, "start" | "step" | "maximum">;
 
-/** What records tell of it; undefined: it is 1, as mostly. */
-export function stepTold({ step }: Pick<Slots, "step">): number | undefined {
+/** The step as records show it; undefined for the usual step of 1. */
+export function recordedStep({ step }: Pick<Slots, "step">): number | undefined {
   return step === 1 ? undefined : step;
 }
 

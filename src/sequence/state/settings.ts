@@ -2,7 +2,7 @@ import type { ZoneTransition } from "../definition/definition.js";
 
 /** What apply reads beside the sequences: replicated, seeded once (SeedSettings). */
 export interface Settings {
-  /** Unknown prefixes come to life with the defaults. */
+  /** A draw creates an unknown sequence with the defaults. */
   readonly autoCreate: boolean;
   readonly idempotencyRetentionMs: number;
   /** Keys that are remembered at one time, over all sequences. */

@@ -1,7 +1,7 @@
 import type { SlotRange } from "./slot-ranges.js";
 import type { MarkedState } from "./slot-states.js";
 
-/** What is kept of slots that more happened to than their first draw. */
+/** What is stored about slots that changed after their first draw. */
 
 /** A command's place in the log. Index 0 stands for the first draw of a slot: who needs to know finds it by the slot's index row. */
 export interface ChangePlace {
@@ -12,7 +12,7 @@ export interface ChangePlace {
 /** What became of slots that more happened to than their first draw: what has no mark, and was drawn, is issued. */
 export interface SlotMark extends SlotRange {
   readonly state: MarkedState;
-  /** The command that drew them for whom they belong to. */
+  /** The command that drew them for their current holder. */
   readonly life: ChangePlace;
   /** The command that changed them last; its record names the one before, and so on to the first. */
   readonly change: ChangePlace;
@@ -41,7 +41,7 @@ export interface Pool {
   earliest: EarliestFree | undefined;
 }
 
-/** Whatever ends below the counter and comes back is not free before that steady time, ms. */
+/** No reusable range that ends below the counter is free before this steady time, ms. */
 export interface EarliestFree {
   readonly counter: number;
   readonly until: number;

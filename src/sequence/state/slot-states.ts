@@ -5,13 +5,13 @@
 export const SLOT_STATES = {
   /** The series has not come to it yet. */
   unreached: ["issued", "reserved", "skipped"],
-  /** Drawn for somebody. */
+  /** Drawn for a caller. */
   issued: ["confirmed", "released", "void"],
   /** Drawn for a while: it is released by itself once its time is over. */
   reserved: ["confirmed", "released", "void"],
   /** In use for good. */
   confirmed: ["void"],
-  /** Nobody's: drawn again under the gap policy `reuse`, an explained gap under `keep`. */
+  /** Given back: drawn again under the gap policy `reuse`, an explained gap under `keep`. */
   released: ["issued", "reserved", "void"],
   /** Passed over; a reset back may bring the series before it again, and an import may fill it. */
   skipped: ["unreached", "issued"],

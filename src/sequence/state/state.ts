@@ -16,7 +16,7 @@ import type { Pool, SlotMark } from "./slot-mark.js";
  * by a command that is refused, save that keys whose time has passed are no longer counted.
  */
 export interface SequenceState {
-  /** undefined: nobody seeded yet. */
+  /** undefined: not seeded yet. */
   settings(): Settings | undefined;
   putSettings(settings: Settings): void;
 
@@ -34,7 +34,7 @@ export interface SequenceState {
   putClosings(sequence: Sequence): void;
   /** @throws InvariantViolation for a version that never was */
   definitionVersion(prefix: string, version: number): Definition;
-  /** It is there no more; every version of its definition, and what was drawn for documents and keys, stays readable. */
+  /** Deletes the sequence; every version of its definition, and what was drawn for documents and keys, stays readable. */
   endSequence(sequence: Sequence): void;
   /** The one that was ended last, of those with this prefix. */
   formerSequence(prefix: string): FormerSequence | undefined;

@@ -148,7 +148,7 @@ class TableReader {
     const file = await open(path);
     try {
       const { size } = await file.stat();
-      // Tables are a little over their size, each by another bit.
+      // Each table exceeds the nominal size by a different small amount.
       if (size > this.#memory.length) this.#memory = Buffer.allocUnsafeSlow(size + (size >> 2));
       let length = 0;
       while (length < size) {

@@ -92,7 +92,7 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
                         break
                     response = answered.result()
             except grpc.RpcError:
-                # The node went away, which is what the others are for.
+                # The node failed: continue with another.
                 pass
             finally:
                 stream.cancel()

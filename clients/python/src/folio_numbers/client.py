@@ -86,7 +86,7 @@ class FolioClient(PlainCalls, BaseClient):
                     yield from reading.items(response)
                     response = next(stream, None)
             except grpc.RpcError:
-                # The node went away, which is what the others are for.
+                # The node failed: continue with another.
                 pass
             finally:
                 stream.cancel()

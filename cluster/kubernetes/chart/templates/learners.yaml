@@ -9,13 +9,13 @@ metadata:
   name: {{ .Release.Name }}-learner
   labels: { app.kubernetes.io/name: {{ .Release.Name }} }
 spec:
-  # How many there are is the autoscaler's alone.
+  # No `replicas`: the autoscaler sets the count.
   selector:
     matchLabels: { app.kubernetes.io/name: {{ .Release.Name }}, app.kubernetes.io/component: learner }
   template:
     metadata:
       labels: { app.kubernetes.io/name: {{ .Release.Name }}, app.kubernetes.io/component: learner }
-      # Nodes read the ConfigMap when they start: another one restarts them, one after the other.
+      # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
       annotations: { checksum/config: {{ printf "%v %v" .Values.voters .Values.settings | sha256sum }} }
     spec:
       # It leaves the cluster when it is stopped.
@@ -38,7 +38,7 @@ spec:
             - name: API_KEYS
               valueFrom: { secretKeyRef: { name: {{ .Release.Name }}, key: API_KEYS } }
             - { name: NODE_ID, value: auto }
-            # Of the founders' settings this one does not go together with JOIN.
+            # The voters' PEERS can't be combined with JOIN.
             - { name: PEERS, value: "" }
             - { name: JOIN, value: "{{ range $place, $id := .Values.voters }}{{ if $place }},{{ end }}{{ $.Release.Name }}-{{ $id }}.{{ $.Release.Name }}-peers:7070{{ end }}" }
             - { name: VOTER, value: "false" }

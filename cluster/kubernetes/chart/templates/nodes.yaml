@@ -73,7 +73,7 @@ spec:
   template:
     metadata:
       labels: { app.kubernetes.io/name: {{ .Release.Name }}, app.kubernetes.io/component: voter }
-      # Nodes read the ConfigMap when they start: another one restarts them, one after the other.
+      # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
       annotations: { checksum/config: {{ printf "%v %v" .Values.voters .Values.settings | sha256sum }} }
     spec:
       # Longer than a node takes to hand leadership over, drain and close.

@@ -109,7 +109,7 @@ export function eventRoutes(
   );
 }
 
-/** What an EventSource may come again for is no error to it. */
+/** For an EventSource, a temporary error becomes an empty stream, so that it reconnects. */
 async function keepBrowsersRetrying(request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> {
   const seconds = request.problem?.retryAfterSeconds;
   const stream = seconds === undefined ? undefined : comeAgain(request.headers, seconds);

@@ -304,7 +304,7 @@ class SiteRoutes {
     const { prefix } = asked;
     const statistics = this.#statisticsOf(prefix);
     const answer = await this.#numbers.standing(prefix, (await this.#seriesOf(asked)).series);
-    // A sequence that there is not has nothing to remember.
+    // Don't keep statistics for a sequence that has drawn nothing.
     if (answer.totalGenerated > 0) this.#statistics.set(prefix, statistics);
     await statistics.read();
     const gaps = answer.released === 0 ? [] : await this.#gaps(asked, reading);

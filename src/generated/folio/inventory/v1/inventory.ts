@@ -50,7 +50,7 @@ export interface Change {
   /** The product's present one, else nothing is changed. */
   version: number;
   idempotencyKey: string;
-  /** Whichever the present one is: who takes pieces for an order has seen none. */
+  /** Skips the version check: an order takes pieces without having read the product. */
   anyVersion?:
     | boolean
     | undefined;
@@ -301,7 +301,7 @@ export interface StoredShare {
 }
 
 export interface StoredStore {
-  /** Whoever sells its shares; empty: nobody yet. */
+  /** The journal of the node that sells its shares; empty: none yet. */
   journal: string;
   /** Of all products. */
   setAside: number;

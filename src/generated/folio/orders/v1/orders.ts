@@ -65,17 +65,17 @@ export interface CreateOrder {
   reference: string;
   /** Users live elsewhere: this cluster knows none. */
   foreignUser: boolean;
-  /** And nobody could be asked whether there is this one: that is to be done later. */
+  /** The user service was unreachable, so the user is checked later. */
   uncheckedUser: boolean;
   /** Another part of the command takes the pieces from stock. */
   takesStock: boolean;
-  /** What the caller wrote, where stock has the product by another spelling: a repeat writes it again. */
+  /** The product id as the caller sent it, if stock spells it differently, to recognise a retry. */
   askedProductId: string;
   /** Absent: one product at any price, as callers of the older dialects order it. */
   cart?:
     | Cart
     | undefined;
-  /** Of a foreign user, as whoever keeps it knows it. */
+  /** An external user, as the user service returned it. */
   customer?: Customer | undefined;
   seller?:
     | string
@@ -151,7 +151,7 @@ export interface ChangeOrder {
   revision: number;
   /** Another part of the command puts the pieces back, or takes them again. */
   movesStock: boolean;
-  /** Whoever keeps the users has answered. */
+  /** The user service has answered. */
   userChecked: boolean;
   /** As stock has it, where the order has another spelling. */
   productId: string;
@@ -164,7 +164,7 @@ export interface ChangeOrder {
   endsHold?:
     | boolean
     | undefined;
-  /** Of a foreign user, where nobody could be asked before. */
+  /** An external user that couldn't be looked up earlier. */
   customer?:
     | Customer
     | undefined;
@@ -202,9 +202,9 @@ export interface User {
   /** Milliseconds since the epoch. */
   createdAt: number;
   updatedAt: number;
-  /** Nobody sees it any more, and its address stays taken. */
+  /** The user is hidden, and the address stays taken. */
   deleted: boolean;
-  /** Who asked for it, by the name that the edge knows; empty: nobody had to say. */
+  /** The caller's name at the edge; empty if no login was required. */
   createdBy: string;
   updatedBy: string;
   /** Each change adds 1; 0: it was last changed below level 4. */
@@ -229,7 +229,7 @@ export interface Order {
   invoiceNumber: string;
   /** Its pieces left the stock; of a cancelled one: and came back. */
   takesStock: boolean;
-  /** Whether there is the user is to be asked. */
+  /** The user's existence still has to be checked. */
   uncheckedUser: boolean;
   createdBy: string;
   updatedBy: string;
@@ -239,7 +239,7 @@ export interface Order {
   cart?:
     | Cart
     | undefined;
-  /** Both as they were when the invoice was made; absent: it was made before level 5, or nobody said. */
+  /** Both as they were when the invoice was made; absent: it was made before level 5, or they weren't given. */
   customer?: Customer | undefined;
   seller?:
     | string

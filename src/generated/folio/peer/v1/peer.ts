@@ -24,7 +24,7 @@ export interface ChangeMembersRequest {
     | { $case: "remove"; value: RemoveMember }
     | { $case: "transfer"; value: TransferLeadership }
     | undefined;
-  /** Whose call it was; absent: a node's own wish. */
+  /** The caller that asked; absent if a node asked by itself. */
   by?: Asker | undefined;
 }
 

@@ -39,7 +39,7 @@ export interface Provenance {
   isAdministrator?:
     | boolean
     | undefined;
-  /** W3C Trace Context of the call, where somebody keeps the trace. */
+  /** W3C Trace Context of the call, if it is traced. */
   traceparent?:
     | string
     | undefined;
@@ -148,7 +148,7 @@ export interface SeedSettings {
   autoCreate: boolean;
   idempotencyRetentionMs: number;
   idempotencyKeysMax: number;
-  /** Of sequences that nobody gives one; empty: UTC, and nobody chose it. */
+  /** The default for sequences without a time zone; empty: none was chosen, so UTC. */
   timeZone: string;
   zoneTransitions: ZoneTransition[];
 }
@@ -160,7 +160,7 @@ export interface Delete {
   expectedVersion?: number | undefined;
 }
 
-/** Somebody has the leader change the membership, or hand over. */
+/** An operator or a node asked the leader to change the membership or hand over. */
 export interface NoteMember {
   /** add, promote, remove or transfer. Field 1 is a prefix wherever there is one. */
   action: string;
@@ -169,7 +169,7 @@ export interface NoteMember {
   address: string;
 }
 
-/** What somebody should know who reads the records of a sequence or of a document. */
+/** An explanation for readers of a sequence's or a document's records. */
 export interface Explain {
   prefix: string;
   reason: string;
@@ -271,7 +271,7 @@ export interface TakeOver {
   behind?:
     | number
     | undefined;
-  /** Nobody knows the documents' dates: the date is one that the numbers can be of. */
+  /** The documents' dates are unknown: the date is merely one that fits the numbers. */
   isDateAssumed: boolean;
 }
 
@@ -347,7 +347,7 @@ export interface Drawn {
   /** Set on an idempotent replay: the message id of the draw that is repeated. */
   replayOf: string;
   replayTime: number;
-  /** The draw brought the sequence to life. */
+  /** The draw created the sequence. */
   created: boolean;
   /** As the series names it. */
   scopeKey: string;
@@ -467,7 +467,7 @@ export interface Deleted {
 /** Milliseconds since the epoch. */
 export interface ClockSetBack {
   from: number;
-  /** As `from`: it was not ahead. */
+  /** Equal to `from` if the clock wasn't ahead. */
   to: number;
 }
 
@@ -550,7 +550,7 @@ export interface StoredLedger {
   auditedIndex: number;
   lastGenerated?: number | undefined;
   firstGeneration: number;
-  /** Founded when texts that look equal were equal already: there are no documents under other spellings. */
+  /** Created after texts were normalised, so no documents exist under other spellings. */
   hasEqualTexts: boolean;
 }
 
@@ -730,10 +730,10 @@ export interface StoredSettings {
   zoneTransitions: ZoneTransition[];
 }
 
-/** Whoever has an API key, with all of them. */
+/** All clients that have API keys, with their keys. */
 export interface StoredKeyRing {
   holders: KeyHolder[];
-  /** Nobody draws without a key any more. */
+  /** API keys are mandatory. */
   isClosed: boolean;
 }
 
@@ -774,7 +774,7 @@ export interface StoredSlotIndex {
 /** What an entry adds to the chain of a prefix (src/sequence/machine/audit-chain.ts). */
 export interface StoredAuditLink {
   link: Uint8Array;
-  /** What was in force: the records are told in its form. */
+  /** The level in force, which decides the form of the records. */
   level: number;
   /** How many the chain has with those of the entry. */
   records: number;

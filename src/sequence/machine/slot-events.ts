@@ -16,7 +16,7 @@ import { decodeResult } from "./result-codec.js";
 import type { SequenceMachine } from "./sequence-machine.js";
 
 /** What a command did to slots. */
-export interface ToldCommand {
+export interface SlotEvent {
   readonly record: AuditRecord;
   /** What it drew, whatever became of it. */
   readonly taking: Taking | undefined;
@@ -39,7 +39,7 @@ export interface Taking {
 interface ReadEntry {
   readonly entry: JournalEntry;
   /** By ordinal; null: the command has no record. */
-  readonly told: (ToldCommand | null | undefined)[];
+  readonly events: (SlotEvent | null | undefined)[];
   /** By prefix. */
   readonly ranges: Map<string, readonly RangeNamed[]>;
 }
@@ -56,7 +56,7 @@ const COMMANDS_PER_SLICE = 64;
 const COMMANDS_KEPT = 20_000;
 
 /** For one query, which may ask for thousands of slots of the same entries: each command is decoded once. */
-export class ToldEntries {
+export class SlotEvents {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
   readonly #pause: Pause;
@@ -72,12 +72,7 @@ export class ToldEntries {
   }
 
   /** The commands of an entry that drew, or passed over, some of these slots of a sequence, in whichever series. Only they are decoded whole. */
-  async naming(
-    index: number,
-    prefix: string,
-    as: RangeNamed["as"],
-    slots: NumberRange,
-  ): Promise<readonly ToldCommand[]> {
+  async naming(index: number, prefix: string, as: RangeNamed["as"], slots: NumberRange): Promise<readonly SlotEvent[]> {
     const read = this.#read(index);
     if (read === undefined) return [];
     let ranges = read.ranges.get(prefix);
@@ -85,11 +80,11 @@ export class ToldEntries {
       ranges = read.entry.commands.filter((command) => this.#isOf(command, prefix)).flatMap(rangesNamed);
       read.ranges.set(prefix, ranges);
     }
-    const commands: ToldCommand[] = [];
+    const commands: SlotEvent[] = [];
     for (const range of ranges) {
       if (range.as !== as || range.first > slots.last || range.last < slots.first) continue;
-      const told = await this.#told(read, range.command);
-      if (told !== undefined) commands.push(told);
+      const event = await this.#eventOf(read, range.command);
+      if (event !== undefined) commands.push(event);
     }
     return commands;
   }
@@ -98,10 +93,10 @@ export class ToldEntries {
     return machine === this.#machine.id && record.length > 0 && prefixOfCommand(payload) === prefix;
   }
 
-  async at({ index, ordinal }: ChangePlace): Promise<ToldCommand | undefined> {
+  async at({ index, ordinal }: ChangePlace): Promise<SlotEvent | undefined> {
     const read = this.#read(index);
     const command = read?.entry.commands[ordinal];
-    return read && command && this.#told(read, command);
+    return read && command && this.#eventOf(read, command);
   }
 
   #read(index: number): ReadEntry | undefined {
@@ -119,16 +114,16 @@ export class ToldEntries {
       this.#entries.delete(other);
       this.#kept -= oldest.commands.length;
     }
-    const read = { entry, told: [], ranges: new Map() };
+    const read = { entry, events: [], ranges: new Map() };
     this.#entries.set(index, read);
     return read;
   }
 
-  async #told({ entry, told }: ReadEntry, command: JournaledCommand): Promise<ToldCommand | undefined> {
-    const known = told[command.ordinal];
+  async #eventOf({ entry, events }: ReadEntry, command: JournaledCommand): Promise<SlotEvent | undefined> {
+    const known = events[command.ordinal];
     if (known !== undefined) return known ?? undefined;
     const decoded = this.#decode(entry, command);
-    told[command.ordinal] = decoded ?? null;
+    events[command.ordinal] = decoded ?? null;
     if (++this.#sincePause >= COMMANDS_PER_SLICE) {
       this.#sincePause = 0;
       await this.#pause();
@@ -136,17 +131,17 @@ export class ToldEntries {
     return decoded;
   }
 
-  #decode(entry: JournalEntry, command: JournaledCommand): ToldCommand | undefined {
+  #decode(entry: JournalEntry, command: JournaledCommand): SlotEvent | undefined {
     const { machine, payload, record, ordinal } = command;
     if (machine !== this.#machine.id || record.length === 0) return undefined;
     // Repeats leave no record.
-    const told = auditRecord(command, entry, this.#machine.history);
-    if (told === undefined) return undefined;
+    const audited = auditRecord(command, entry, this.#machine.history);
+    if (audited === undefined) return undefined;
     const place: CommandPlace = { index: entry.index, ordinal, time: entry.time };
     const outcome = this.#machine.outcomeOf(payload, record, place);
     const taking = takingOf(outcome);
     const earlier = taking?.reused ?? ("earlier" in outcome ? outcome.earlier : []);
-    return { record: told, taking, earlier, skipped: this.#skippedBy(outcome) };
+    return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome) };
   }
 
   #skippedBy(outcome: CommandResult): SlotRange | undefined {
