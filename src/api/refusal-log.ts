@@ -71,6 +71,6 @@ export class RefusalLog {
   }
 
   #logLeftOut(role: Role, { leftOut }: Window): void {
-    this.#logger.warn({ role, left_out: leftOut }, "more changes refused than the log tells one by one");
+    this.#logger.warn({ role, left_out: leftOut }, "more changes refused than are logged individually");
   }
 }

@@ -261,7 +261,7 @@ class ClusterRun {
 
   #withoutIt({ id, why }: Absence): string {
     const runs = this.#cluster.pid(id) !== undefined;
-    return `The others go on without node ${id}${runs ? ", which runs and may still come" : ""}: ${why}\n${this.#remedy(id)}`;
+    return `The others go on without node ${id}${runs ? ", which is running and may still become ready" : ""}: ${why}\n${this.#remedy(id)}`;
   }
 
   #remedy(id: number): string {

@@ -43,7 +43,7 @@ async function ofStores(about: string): Promise<readonly Finding[]> {
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
     return [
-      { about, problem: error.message, remedy: "check --data-dir, or let the node begin anew: folio repair --rejoin" },
+      { about, problem: error.message, remedy: "check --data-dir, or replace the node's data: folio repair --rejoin" },
     ];
   }
   const refusal = await onMirror(about, async (mirror) => (await refusalOf(mirror))?.replaceAll(mirror, about));

@@ -34,7 +34,7 @@ export function startNode(options: NodeStartOptions): Promise<FolioNode> {
 function requireAbsolute(dataDir: unknown): void {
   if (typeof dataDir === "string" && isAbsolute(dataDir)) return;
   const here = typeof dataDir === "string" && dataDir !== "" ? `, such as ${resolve(dataDir)}` : "";
-  const message = `dataDir must be an absolute path${here}: a relative one is another folder wherever the program is started, and there counting begins anew`;
+  const message = `dataDir must be an absolute path${here}: a relative one depends on where the program is started, and a new folder counts from 1`;
   throw new FolioError("VALIDATION_ERROR", message, { field: "dataDir" });
 }
 

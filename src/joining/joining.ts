@@ -121,7 +121,7 @@ async function finishLeaving(joining: Joining): Promise<void> {
   const { nodeId, storeId } = claim;
   if (nodeId !== undefined) await askUntilDone(joining, removalOf({ nodeId, storeId }), "Still leaving the cluster");
   await clearDirectory(joining.dataDir);
-  joining.notice(`Node ${nodeId ?? ""} has left the cluster before; this directory begins anew.`);
+  joining.notice(`Node ${nodeId ?? ""} has left the cluster before; this directory starts empty.`);
 }
 
 /** Names the store, so that no other node is removed. It also succeeds if an operator has already removed this one. */

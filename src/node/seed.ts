@@ -45,5 +45,5 @@ export function logZone(configured: string, cluster: { readonly timeZone: string
   const { timeZone } = cluster;
   const sentence = `sequences without a time zone of their own go by ${timeZone === "" ? "UTC, the default" : timeZone}`;
   if (configured === "" || configured.toLowerCase() === timeZone.toLowerCase()) logger.info(sentence);
-  else logger.warn(`${sentence}: TIME_ZONE is ${configured}, but counts only where a cluster is founded`);
+  else logger.warn(`${sentence}: TIME_ZONE is ${configured}, but only applies when a cluster is created`);
 }

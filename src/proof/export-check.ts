@@ -172,7 +172,7 @@ export class ExportCheck {
     const records = begin === end ? `record ${end.record}` : `one of the records from ${begin.record} to ${end.record}`;
     if (isInOrder && !isWhole) this.#fault("altered", begin.line, `${records} is not what was written`);
     else if (isInOrder && this.#link !== undefined && previous !== this.#link) {
-      this.#fault("altered", begin.line, `${records} does not follow what stands before it: either was written anew`);
+      this.#fault("altered", begin.line, `${records} does not follow the previous record: one of them was rewritten`);
     } else if (isInOrder && previous === "" && begin.record !== 1) {
       this.#fault("altered", begin.line, `${records} claims to be the first of all`);
     }

@@ -14,7 +14,7 @@ export function assertLogHoldsState({ base, terms }: LogRecovery, applied: Posit
   if (applied.index < base.index) {
     throw contradiction(
       `the log begins behind entry ${base.index}, but the state is of entry ${applied.index} of term ${applied.term}: the ` +
-        "state that the log goes on from is lost",
+        "state that the log continues from is lost",
     );
   }
   const term = applied.index === base.index ? base.term : terms[applied.index - base.index - 1];

@@ -68,7 +68,7 @@ export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): str
     throw foreign(disk, `belongs to node ${nodeId}, not to node ${expected.nodeId}`);
   if (expected.storeId !== undefined && storeId !== expected.storeId) {
     const found = `belongs to the log store ${storeId}, not to ${expected.storeId} beside it`;
-    throw foreign(disk, `${found}: put that log back, or let the node begin anew (\`folio repair --rejoin\`)`);
+    throw foreign(disk, `${found}: put that log back, or replace the node's data (\`folio repair --rejoin\`)`);
   }
   return storeId;
 }

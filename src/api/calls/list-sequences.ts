@@ -14,7 +14,7 @@ const listed = Type.Object({
   status: Type.Optional(
     Type.Object(
       { next_full_number: nullableText, total_generated: Type.Integer() },
-      { description: "With with_status=true: of what GET /status/:prefix tells" },
+      { description: "Only if with_status=true: part of GET /status/:prefix" },
     ),
   ),
 });

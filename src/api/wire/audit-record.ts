@@ -56,7 +56,7 @@ export const numberedRecordSchema = Type.Unsafe<AuditedEvent>(
   Type.Object({
     ...recordProperties,
     numbers: Type.Optional(numbersSchema),
-    cursor: Type.Optional(Type.String({ description: "Pass as `after` to go on behind the event" })),
+    cursor: Type.Optional(Type.String({ description: "Pass as `after` to resume after this event" })),
   }),
 );
 

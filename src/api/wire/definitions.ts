@@ -45,7 +45,7 @@ export const definitionAnswer = Type.Object(
     explicit: Type.Boolean({ description: "True if it was defined, false if a draw created it" }),
     created_at: instant,
     updated_at: instant,
-    warning: Type.Optional(Type.String({ description: "What an administrator should see to" })),
+    warning: Type.Optional(Type.String({ description: "A problem that needs an administrator's attention" })),
   },
   { examples: [definitionExample] },
 );

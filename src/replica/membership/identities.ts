@@ -354,7 +354,7 @@ export class Identities {
       const [theirs, ours] = [hello.sequencesHash, sequencesHash].map((hash) => hash || "none");
       return `node ${founder} begins with other sequences (${theirs}) than this node (${ours}): SEQUENCES_FILE must say the same`;
     }
-    if (!hello.empty) return `node ${founder} is not empty, but tells no membership (yet)`;
+    if (!hello.empty) return `node ${founder} is not empty, but reports no membership (yet)`;
     const unheard = hello.seen.filter(({ storeId }) => storeId === "");
     if (unheard.length > 0) return `node ${founder} has not reached ${idsOf(unheard)} yet`;
     return JSON.stringify(hello.seen) === JSON.stringify(own)

@@ -90,7 +90,7 @@ export class OtherClusters {
     const others = this.#othersThan(this.#clusterId());
     if (others === "") return "";
     return (
-      `${others}. Others of its own answer, so it serves on; check DATA_DIR there, and PEERS or JOIN here. ` +
+      `${others}. Members of its own cluster answer, so it keeps serving; check DATA_DIR there, and PEERS or JOIN here. ` +
       "Once no node of the other cluster answers any more, start this node again: alone, it would still believe them."
     );
   }

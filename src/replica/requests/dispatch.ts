@@ -15,7 +15,7 @@ import type { SessionKeeper } from "./session-keeper.js";
 
 /** Attempts of registrations are not commands of a session: they go by this number. */
 const REGISTRATION_ATTEMPT = 0;
-const SKEW_MESSAGE = "The leader's clock is too far from the cluster's; no number is stamped until it is mended.";
+const SKEW_MESSAGE = "The leader's clock is too far from the cluster's; no number is issued until it is corrected.";
 const RETRY_AFTER_MS = 1000;
 
 /** Brings commands to the log: into an entry on the leader, to the leader on every other node. */

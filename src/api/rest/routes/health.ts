@@ -25,9 +25,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
     app.get(path, { schema }, async () => ({ status: path === "/livez" ? "live" : "alive" }));
   }
 
-  const warning = Type.Optional(
-    Type.String({ description: "What an operator should see to although the node may serve" }),
-  );
+  const warning = Type.Optional(Type.String({ description: "Problems that don't stop requests yet" }));
   const readiness = Type.Object({
     status: Type.String({ description: "ready or not ready" }),
     ready: Type.Boolean(),

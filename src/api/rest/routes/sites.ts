@@ -184,7 +184,7 @@ class SiteRoutes {
           ...(this.#isDemo ? { drawersPrefix: SITES_SEQUENCE } : {}),
         },
         schema: {
-          ...described("/reset", "post", "Begin anew with the first number; the audit trail stays"),
+          ...described("/reset", "post", "Restart at the first number; the audit trail is kept"),
           querystring: open(ofSeries),
           body: nothingBut(ofSeries),
         },

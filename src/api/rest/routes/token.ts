@@ -99,7 +99,10 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
         if (bearer !== undefined) throw new Problem("UNAUTHENTICATED", "a token is given for a key, not a token");
         if (principal === ANONYMOUS) throw new Problem("UNAUTHENTICATED", "this call needs a key as the client_secret");
         if (keyId === undefined) {
-          throw new Problem("FORBIDDEN", "tokens are for keys that the cluster holds (`folio keys`), and this is none");
+          throw new Problem(
+            "FORBIDDEN",
+            "tokens are for keys that the cluster holds (`folio keys`), and this is not one of them",
+          );
         }
         const { names } = clientCredentialsOf(request);
         const known = [principal, ...earlierPrincipals].filter((name) => name !== ANONYMOUS);
