@@ -260,4 +260,5 @@ t.test("what is wrong is told in the shape of the older service", async (t) => {
   t.match(await post("/next", { siteId: " ", partitionId: "b", invoiceType: "c" }), { status: 400 });
   t.equal((await post("/reset")).status, 401, "nobody but administrators begins anew");
   t.equal((await post("/reset", undefined, ADMIN)).status, 200);
+  t.equal((await post("/reset", undefined, { ...ADMIN, "content-type": "application/json" })).status, 200);
 });

@@ -33,7 +33,9 @@ export function acceptJsonOnly(app: RestApp): void {
         else done(invalidField(shownName(twice), "there once"));
       });
     };
-    whenDue(body.length, read);
+    // Many clients send the type with every call. Routes that need a body reject its absence.
+    if (body.length === 0) done(null, undefined);
+    else whenDue(body.length, read);
   });
 }
 

@@ -67,6 +67,11 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
     routerOptions: { ignoreTrailingSlash: true },
     genReqId: ({ headers }) => requestIdOf(headers["x-request-id"]),
   });
+  const parse = app.getDefaultJsonParser("error", "error");
+  // Many clients send the type with every call, even a DELETE without a body.
+  app.addContentTypeParser<string>("application/json", { parseAs: "string" }, (request, text, done) =>
+    text === "" && request.routeOptions.schema?.body === undefined ? done(null) : parse(request, text, done),
+  );
   speakEnvelopes(app, options);
   openTo(app, options, DRAIN_MS);
   admit(app, options);
