@@ -3,9 +3,11 @@ import { Type } from "typebox";
 import { lostChanges, strayCheck, strayLog, withStrays } from "../../src/api/wire/stray-fields.js";
 
 const item = () =>
-  withStrays(Type.Object({ productId: Type.String(), delta: Type.Integer() }), { instead: { quantity: "delta" } });
+  withStrays(Type.Object({ productId: Type.String(), delta: Type.Integer() }), {
+    older: { synonyms: ["quantity delta"] },
+  });
 const schema = withStrays(Type.Object({ storeId: Type.String(), age: Type.Integer(), updates: Type.Array(item()) }), {
-  instead: { email: "the e-mail address of a user cannot be changed" },
+  older: { instead: { email: "the e-mail address of a user cannot be changed" } },
   sentBack: ["id"],
 });
 
@@ -32,9 +34,16 @@ t.test("a field that was meant to be another one is refused with its name", asyn
 t.test("any other field passes, and so does what comes back as it was read", async (t) => {
   t.same(refusals({ id: 4, colour: "red", sage: 1, updates: [{ note: "a" }, { note: "b" }] }), {
     messages: [],
-    passed: ["colour", "sage", "updates[].note", "updates[].note"],
+    passed: ["colour", "sage", "updates[].note"],
   });
   t.same(refusals("text"), { messages: [], passed: [] });
+});
+
+t.test("unknown fields have a limit, and an object of no older service takes none", async (t) => {
+  const many = Object.fromEntries(Array.from({ length: 5000 }, (_, place) => [`field${place}`, 1]));
+  t.same(refusals(many).messages, ["the request has over 1000 unknown fields"]);
+  const errors = strayCheck(Type.Object({ age: Type.Integer() }), (field) => t.fail(field))(many);
+  t.match([errors.length, errors[0]], [10, { field: "field0", expected: "one of age" }]);
 });
 
 t.test("of a record that was sent back, only another value is refused", async (t) => {

@@ -3,13 +3,21 @@ import { type TSchema, Type } from "typebox";
 import { type FieldCheck, fieldCheck } from "../wire/field-check.js";
 import { type FieldError, invalidField, invalidFields, type Problem } from "../wire/problem.js";
 import { closed } from "../wire/request-schemas.js";
-import { strayCheck, type strayLog } from "../wire/stray-fields.js";
+import { queryBeside, strayCheck, type strayLog } from "../wire/stray-fields.js";
 import type { RestApp } from "./edge.js";
 
 /** A route that says nothing of a query takes none: a count in the query of a POST must not be lost in silence. */
 export function refuseUnknownQueries(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     if (route.schema !== undefined) route.schema = { querystring: Type.Object({}, closed), ...route.schema };
+  });
+}
+
+/** The same where `strayValidator` checks: a field of the body must not be lost in the query. */
+export function refuseStrayQueries(app: RestApp): void {
+  app.addHook("onRoute", (route) => {
+    const body = route.schema?.body as TSchema | undefined;
+    if (body !== undefined) route.schema = { querystring: queryBeside(body), ...route.schema };
   });
 }
 
@@ -82,8 +90,9 @@ export function strayValidator(
     const straysIn = hasStrays ? strayCheck(schema, passedOver(`${method} ${url}`)) : () => [];
     return (value: unknown) => {
       const result = validate(value);
-      const invalid = result !== true && "error" in result ? result.error.errors : [];
       const strays = straysIn(value);
+      const errors = result !== true && "error" in result ? result.error.errors : [];
+      const invalid = errors.filter(({ field }) => !strays.some((stray) => stray.field === field));
       return invalid.length + strays.length === 0 ? result : { error: reject(invalid, strays) };
     };
   };

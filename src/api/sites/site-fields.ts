@@ -33,7 +33,7 @@ export function open<Fields extends TProperties>(fields: Fields, examples: reado
   });
   const options = { additionalProperties: true, ...(examples.length === 0 ? {} : { examples: [...examples] }) };
   return withStrays(Type.Object(fields, options), {
-    instead: Object.fromEntries(instead),
+    older: { instead: Object.fromEntries(instead) },
     sentBack: WITHOUT_EFFECT,
   });
 }
@@ -41,5 +41,5 @@ export function open<Fields extends TProperties>(fields: Fields, examples: reado
 /** For a call that takes all its input from the query. */
 export function nothingBut(query: TProperties): TSchema {
   const instead = Object.fromEntries(Object.keys(query).map((name) => [name, "send it in the query"]));
-  return withStrays(Type.Object({}, { additionalProperties: true, examples: [{}] }), { instead });
+  return withStrays(Type.Object({}, { additionalProperties: true, examples: [{}] }), { older: { instead } });
 }

@@ -76,13 +76,18 @@ const HEADERS: ReadonlyMap<string, string> = new Map([
 
 function unknownField(path: readonly string[], schema: TSchema): FieldError {
   const known = Object.keys(nodeAt(schema, path.slice(0, -1))?.properties ?? {});
+  return unknownAmong(path.join("."), known, nearName(path.at(-1) ?? "", known));
+}
+
+/** @param likely the field that the caller probably meant, or a sentence that says what to do */
+export function unknownAmong(path: string, known: readonly string[], likely: string | undefined): FieldError {
   const expected = known.length === 0 ? "no field at all" : `one of ${known.join(", ")}`;
-  const field = shown(path);
-  const header = HEADERS.get(path.join(".").toLowerCase().replace(/[-_]/g, ""));
-  if (header !== undefined) {
-    return { field, expected: "absent", message: `${field} is not a field of this request: send the header ${header}` };
+  const field = shownName(path);
+  const header = HEADERS.get(plainName(path));
+  const meant = likely ?? (header && `send the header ${header}`);
+  if (meant?.includes(" ")) {
+    return { field, expected: "absent", message: `${field} is not a field of this request: ${meant}` };
   }
-  const meant = nearName(path.at(-1) ?? "", known);
   const advice = meant === undefined ? `; it takes ${expected}` : `: did you mean ${meant}?`;
   return { field, expected: meant ?? expected, message: `${field} is not a field of this request${advice}` };
 }
@@ -99,8 +104,9 @@ export function plainName(name: string): string {
 export function nearName(name: string, known: readonly string[]): string | undefined {
   const given = plainName(name);
   const same = known.find((one) => plainName(one) === given);
-  if (same !== undefined || given.length < NEAR_LENGTH_MIN) return same;
-  return known.find((one) => isNearly(given, plainName(one)));
+  const isTypoOf = (one: string) =>
+    (given.length === one.length || Math.max(given.length, one.length) >= NEAR_LENGTH_MIN) && isNearly(given, one);
+  return same ?? known.find((one) => isTypoOf(plainName(one)));
 }
 
 function missingField(path: readonly string[], schema: TSchema): FieldError {

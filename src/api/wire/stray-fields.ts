@@ -1,22 +1,33 @@
 import type { Logger } from "pino";
-import type { TSchema } from "typebox";
-import { type FieldCheck, nearName, plainName, shownName } from "./field-check.js";
+import { type TSchema, Type } from "typebox";
+import { type FieldCheck, nearName, plainName, shownName, unknownAmong } from "./field-check.js";
 import type { FieldError } from "./problem.js";
 
 /**
- * Some calls take any field, since programs written for older systems send more than the call reads. A field that was
- * meant to do something must not be lost that way: one that is nearly a known field, or that belongs to another call, is refused
- * with the name to send. Any other passes, and the log names it once.
+ * An object rejects every field that it doesn't read, unless it belongs to an older service, whose callers send more. There an unknown
+ * field passes and is logged once, except if it is nearly a field of the call or its record, or is in the service's table.
  */
 
 const RULES = Symbol("stray fields");
 const ERRORS_MAX = 10;
+/** Each name is compared with all known ones, on the node's thread. */
+const IGNORED_MAX = 1000;
+const TOO_MANY = { field: "", expected: "fewer fields", message: `the request has over ${IGNORED_MAX} unknown fields` };
+
+/** The names that an older service's calls reject. */
+export interface OlderService {
+  /** Rows of names for one thing, separated by spaces. An object that has one of a row rejects the others. */
+  readonly synonyms?: readonly string[];
+  /** By name: the field to send, or a sentence that says what to do. */
+  readonly instead?: Readonly<Record<string, string>>;
+}
 
 interface StrayRules {
-  /** Fields of other calls and other systems, each with what to send here, such as `delta`, or a sentence that says where it belongs. */
-  readonly instead?: Readonly<Record<string, string>>;
+  readonly older?: OlderService | undefined;
   /** Fields of the record that may come back as they were read. The route compares them with what is stored: `lostChanges`. */
   readonly sentBack?: readonly string[];
+  /** Without these fields the object is no record that was read, and `sentBack` doesn't apply. */
+  readonly readIf?: readonly string[];
 }
 
 interface SchemaNode {
@@ -25,68 +36,76 @@ interface SchemaNode {
   readonly [RULES]?: StrayRules;
 }
 
-/** Says of an object's schema what its stray fields mean. */
 export function withStrays<Schema extends TSchema>(schema: Schema, rules: StrayRules): Schema {
   return Object.defineProperty(schema, RULES, { value: rules });
 }
 
-/** @param pass called for each ignored field */
+/** The query of a call that reads only this body. */
+export function queryBeside(body: TSchema): TSchema {
+  const instead = Object.fromEntries(namesIn(body).map((name) => [name, "send it in the body"]));
+  return withStrays(Type.Object({}), { older: (body as SchemaNode)[RULES]?.older && { instead } });
+}
+
+/** At any depth. */
+function namesIn({ properties = {}, items }: SchemaNode): readonly string[] {
+  return items ? namesIn(items) : Object.entries(properties).flatMap(([name, node]) => [name, ...namesIn(node)]);
+}
+
+/** @param pass called with each field that is ignored */
 export function strayCheck(schema: TSchema, pass: (field: string) => void): FieldCheck {
-  return (value) => {
+  const ofCall = namesIn(schema);
+  return (request) => {
     const errors: FieldError[] = [];
-    collect(value, schema as SchemaNode, { path: "", errors, pass });
+    // Each item of a long list may have the same ones.
+    const passed = new Set<string>();
+    for (const stray of straysIn(request, schema, "")) {
+      const place = stray.path.replace(/\[\d+\]/g, "[]");
+      const error = passed.has(place) ? undefined : errorOf(stray, ofCall);
+      if (error === undefined) passed.add(place);
+      else if (errors.push(error) === ERRORS_MAX) break;
+      if (passed.size > IGNORED_MAX) return [TOO_MANY];
+    }
+    for (const place of passed) pass(place);
     return errors;
   };
 }
 
-interface Findings {
+interface Stray {
+  readonly name: string;
   readonly path: string;
-  readonly errors: FieldError[];
-  readonly pass: (field: string) => void;
+  /** Of the object that it was sent in. */
+  readonly node: SchemaNode;
 }
 
-function collect(value: unknown, schema: SchemaNode, findings: Findings): void {
-  if (findings.errors.length >= ERRORS_MAX || typeof value !== "object" || value === null) return;
-  const { path } = findings;
-  if (Array.isArray(value)) {
-    const { items = {} } = schema;
-    for (const [place, item] of value.entries()) collect(item, items, { ...findings, path: `${path}[${place}]` });
-    return;
-  }
-  const { properties } = schema;
-  // A list, or an object that takes anything.
+function* straysIn(value: unknown, node: SchemaNode, path: string): Generator<Stray> {
+  if (typeof value !== "object" || value === null) return;
+  if (!Array.isArray(value)) return yield* strayMembers(value, node, path && `${path}.`);
+  if (node.items === undefined) return;
+  for (const [place, item] of value.entries()) yield* straysIn(item, node.items, `${path}[${place}]`);
+}
+
+function* strayMembers(value: object, node: SchemaNode, start: string): Generator<Stray> {
+  const { properties, [RULES]: { sentBack = [], readIf = [] } = {} } = node;
   if (properties === undefined) return;
+  const isRecord = readIf.every((name) => name in value);
   for (const [name, member] of Object.entries(value)) {
     const known = Object.hasOwn(properties, name) ? properties[name] : undefined;
-    // Lists have many members, and most of them end here.
-    if (known !== undefined && typeof member !== "object") continue;
-    const inside = { ...findings, path: path === "" ? name : `${path}.${name}` };
-    if (known !== undefined) collect(member, known, inside);
-    else judge(name, schema, inside);
+    if (known !== undefined && typeof member === "object") yield* straysIn(member, known, start + name);
+    if (known === undefined && !(isRecord && sentBack.includes(name))) yield { name, path: start + name, node };
   }
 }
 
-function judge(name: string, schema: SchemaNode, { path, errors, pass }: Findings): void {
-  const { instead = {}, sentBack = [] } = schema[RULES] ?? {};
-  if (sentBack.includes(name)) return;
-  const meant = meantBy(name, Object.keys(schema.properties ?? {}), instead);
-  if (meant === undefined) pass(path.replace(/\[\d+\]/g, "[]"));
-  else if (errors.length < ERRORS_MAX) errors.push(strayField(path, meant));
-}
-
-function meantBy(name: string, known: readonly string[], instead: Readonly<Record<string, string>>) {
+/** undefined: it is ignored. */
+function errorOf({ name, path, node }: Stray, ofCall: readonly string[]): FieldError | undefined {
+  const { properties = {}, [RULES]: { older, sentBack = [] } = {} } = node;
+  const known = Object.keys(properties);
   const given = plainName(name);
-  const other = Object.keys(instead).find((one) => plainName(one) === given);
-  const isKnown = known.some((one) => plainName(one) === given);
-  return other === undefined || isKnown ? nearName(name, known) : instead[other];
-}
-
-function strayField(path: string, meant: string): FieldError {
-  const field = shownName(path);
-  const isName = !meant.includes(" ");
-  const expected = isName ? meant : "absent";
-  const advice = isName ? `did you mean ${meant}?` : meant;
-  return { field, expected, message: `${field} is not a field of this request: ${advice}` };
+  const isGiven = (one: string) => plainName(one) === given;
+  const synonyms = older?.synonyms?.map((row) => row.split(" ")).find((row) => row.some(isGiven)) ?? [];
+  const [, advice] = Object.entries(older?.instead ?? {}).find(([one]) => isGiven(one)) ?? [];
+  const meant = known.find(isGiven) ?? advice ?? synonyms.find((one) => known.includes(one)) ?? nearName(name, known);
+  const isSlip = (meant ?? nearName(name, [...ofCall, ...sentBack])) !== undefined;
+  return older === undefined || isSlip ? unknownAmong(path, known, meant) : undefined;
 }
 
 /** Of a record that was sent back: fields with another value than the stored one, which this call would lose. */

@@ -171,8 +171,8 @@ export class FolioOrders {
   }
 
   /** Needs an operator's key. */
-  addProduct({ productId, ...product }: Product): Promise<Product> {
-    return this.#one({ ...creating("/products"), body: { ...product, product_id: productId } });
+  addProduct(product: Product): Promise<Product> {
+    return this.#one({ ...creating("/products"), body: snakeCased(product) as Fields });
   }
 
   products(options: GrowingListOptions = {}): Promise<Listed<Product>> {

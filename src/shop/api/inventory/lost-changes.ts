@@ -8,15 +8,19 @@ import type { ChangeBody, UpdateBody } from "./request-schemas.js";
 /** Only by these a single update says what it is. */
 const OF_ONE = ["productId", "delta", "version", "idempotencyKey", "numberSequence"] as const;
 
-/** @param body of a list of updates @throws Problem */
-export function refuseBesideList(body: UpdateBody): void {
-  const { updates = [], storeId = "" } = body;
+/** The store of a list of updates: named beside the list, or alike in each update. @throws Problem */
+export function storeOfList(body: UpdateBody): string {
+  const { updates = [], storeId: common = "" } = body;
+  const storeId = common || (updates[0]?.storeId ?? "");
   const beside = OF_ONE.filter((name) => body[name] !== undefined && body[name] !== "" && body[name] !== 0);
-  const elsewhere = updates.findIndex((item) => item.storeId !== undefined && item.storeId !== storeId);
+  const elsewhere = updates.findIndex((item) => (item.storeId || common) !== storeId);
   refuse([
     ...beside.map((field) => errorOf(field, "a list of updates has it in each of them, and draws no number")),
-    ...(elsewhere === -1 ? [] : [errorOf(`updates[${elsewhere}].storeId`, "a list has one storeId, beside updates")]),
+    ...(elsewhere === -1
+      ? []
+      : [errorOf(`updates[${elsewhere}].storeId`, "all updates of a list have the same store")]),
   ]);
+  return storeId;
 }
 
 /** @param body of a single update @throws Problem */

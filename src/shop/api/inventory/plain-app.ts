@@ -4,7 +4,7 @@ import type { Logger } from "pino";
 import { whenDue } from "../../../api/long-work.js";
 import { portApp } from "../../../api/port-app.js";
 import type { RestApp } from "../../../api/rest/edge.js";
-import { strayValidator } from "../../../api/rest/request-validator.js";
+import { refuseStrayQueries, strayValidator } from "../../../api/rest/request-validator.js";
 import { invalidFields } from "../../../api/wire/problem.js";
 import { strayLog } from "../../../api/wire/stray-fields.js";
 import { JSON_TYPE } from "./replies.js";
@@ -26,6 +26,7 @@ export function plainApp(logger?: Pick<Logger, "info">): RestApp {
   app.setValidatorCompiler(
     strayValidator(strayLog(logger), (invalid, strays) => invalidFields([...invalid, ...strays])),
   );
+  refuseStrayQueries(app);
   acceptAnyJson(app);
   // The framework adds a charset, which callers that compare the whole type do not expect.
   app.addHook("onSend", (_request, reply, _payload, done) => {

@@ -1,5 +1,5 @@
-import { type Static, type TSchema, Type } from "typebox";
-import { withStrays } from "../../../api/wire/stray-fields.js";
+import { type Static, type TProperties, type TSchema, Type } from "typebox";
+import { type OlderService, withStrays } from "../../../api/wire/stray-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import { described } from "../wire/field-schemas.js";
 
@@ -15,6 +15,30 @@ const NAME_LENGTH_MAX = 1000;
 /** What else is read of a product, besides its id and version. */
 const RECORD = ["name", "available", "price", "setAside", "lastUpdated"];
 
+const older: OlderService = {
+  synonyms: [
+    "delta available quantity qty amount count counted pieces stock newQuantity",
+    "version expectedVersion newVersion initialVersion ifVersion",
+    "updates products productIds items changes lines ids",
+    ...["productId sku product", "name title", "price unitPrice totalPrice", "storeId store", "idempotencyKey key"],
+    ...["numberSequence sequence prefix", "limit pageSize perPage size", "offset page cursor after nextOffset"],
+    "wait waitSeconds timeout",
+  ],
+  instead: {
+    delta: "quantities change by a delta with POST /v1/inventory/updates",
+    setAside: "stores get their share with PUT /v1/admin/allotments/set",
+    productId: "it belongs in the list, or to read one product, in the path behind /inventory/",
+  },
+};
+
+function open<Fields extends TProperties>(fields: Fields, sentBack: readonly string[] = []) {
+  return withStrays(Type.Object(fields), { older, sentBack });
+}
+
+function list<Item extends TSchema>(item: Item, noun: string) {
+  return Type.Optional(described(Type.Array(item, { maxItems: ITEMS_MAX }), `at most ${ITEMS_MAX} ${noun}`));
+}
+
 const id = () => described(Type.String({ maxLength: ID_LENGTH_MAX }), `at most ${ID_LENGTH_MAX} characters`);
 const whole = () =>
   described(
@@ -23,49 +47,18 @@ const whole = () =>
   );
 
 const change = {
+  storeId: Type.Optional(id()),
   productId: Type.Optional(id()),
   delta: Type.Optional(whole()),
   version: Type.Optional(whole()),
   idempotencyKey: Type.Optional(id()),
 };
 
-const ofChanges = {
-  ...{
-    quantity: "delta",
-    amount: "delta",
-    count: "delta",
-    newQuantity: "delta",
-    sku: "productId",
-    product: "productId",
-  },
-  ...{ key: "idempotencyKey", expectedVersion: "version", newVersion: "version", initialVersion: "version" },
-};
-
-const listed = withStrays(Type.Object({ ...change, storeId: Type.Optional(id()) }), {
-  instead: { ...ofChanges, numberSequence: "a number is drawn with a single update only" },
-  sentBack: RECORD,
-});
-
-export const updateBody = withStrays(
-  Type.Object({
-    storeId: Type.Optional(id()),
-    ...change,
-    numberSequence: Type.Optional(
-      described(
-        Type.String({ maxLength: ID_LENGTH_MAX }),
-        "the prefix of a number sequence: the update and a draw from it happen together, or not at all",
-      ),
-    ),
-    updates: Type.Optional(described(Type.Array(listed, { maxItems: ITEMS_MAX }), `at most ${ITEMS_MAX} updates`)),
-  }),
-  {
-    instead: {
-      ...{ ...ofChanges, products: "updates", items: "updates", changes: "updates" },
-      ...{ sequence: "numberSequence", prefix: "numberSequence" },
-    },
-    sentBack: RECORD,
-  },
+const numberSequence = Type.Optional(
+  described(id(), "the prefix of a number sequence: the update and a draw from it happen together, or not at all"),
 );
+
+export const updateBody = open({ ...change, numberSequence, updates: list(open(change, RECORD), "updates") }, RECORD);
 
 export type UpdateBody = Static<typeof updateBody>;
 export type ChangeBody = Omit<UpdateBody, "updates" | "numberSequence">;
@@ -80,119 +73,54 @@ const product = {
   price: Type.Optional(price()),
 };
 
-const ofProducts = {
-  ...{ quantity: "available", stock: "available", amount: "available", count: "available", newQuantity: "available" },
-  ...{ sku: "productId", product: "productId", title: "name" },
-};
-
 const firstVersion = (description: string) =>
   Type.Optional(
     described(Type.Integer({ minimum: Number.MIN_SAFE_INTEGER, maximum: INITIAL_VERSION_MAX }), description),
   );
 
-const newProduct = withStrays(
-  Type.Object({
-    ...product,
-    initialVersion: firstVersion(
-      "the version that a new product begins with, a whole number, at most 2^52; 1 unless given",
-    ),
-    version: firstVersion("as initialVersion, of a product that was read elsewhere"),
-  }),
-  {
-    instead: {
-      ...ofProducts,
-      delta: "available",
-      setAside: "stores get their share with PUT /v1/admin/allotments/set",
-    },
-    sentBack: ["lastUpdated"],
-  },
-);
+const versions = {
+  initialVersion: firstVersion("the version of a new product, a whole number, at most 2^52; 1 unless given"),
+  version: firstVersion("as initialVersion, of a product that was read elsewhere"),
+};
+const seen = Type.Optional(described(whole(), "the product's, as you saw it: nothing is set if it has changed since"));
+const settings = open({ ...product, version: seen }, ["lastUpdated", "setAside"]);
 
-const settings = withStrays(
-  Type.Object({
-    ...product,
-    version: Type.Optional(described(whole(), "the product's, as you saw it: nothing is set if it has changed since")),
-  }),
-  {
-    instead: {
-      ...{ ...ofProducts, initialVersion: "version", newVersion: "version" },
-      delta: "quantities change by a delta with POST /v1/inventory/updates",
-    },
-    sentBack: ["lastUpdated", "setAside"],
-  },
-);
-
-function listOf<Item extends TSchema>(item: Item) {
-  const products = Type.Optional(described(Type.Array(item, { maxItems: ITEMS_MAX }), `at most ${ITEMS_MAX} products`));
-  return withStrays(Type.Object({ products }), { instead: { items: "products", updates: "products" } });
-}
-
-export const creationBody = listOf(newProduct);
-export const settingsBody = listOf(settings);
+export const creationBody = open({ products: list(open({ ...product, ...versions }, ["lastUpdated"]), "products") });
+export const settingsBody = open({ products: list(settings, "products") });
 
 export type ProductBody = Pick<Static<typeof settings>, "productId" | "name" | "available" | "price">;
 
-const allotment = withStrays(
-  Type.Object({
-    storeId: Type.Optional(id()),
-    productId: Type.Optional(id()),
-    quantity: Type.Optional(described(whole(), "what the store's share is to be")),
-    force: Type.Optional(
-      described(
-        Type.Boolean(),
-        "true: also where it becomes less, though the store may have sold some of it while it was cut off",
-      ),
+const allotment = Type.Object({
+  storeId: Type.Optional(id()),
+  productId: Type.Optional(id()),
+  quantity: Type.Optional(described(whole(), "what the store's share is to be")),
+  force: Type.Optional(
+    described(
+      Type.Boolean(),
+      "true: also where it becomes less, though the store may have sold some of it while it was cut off",
     ),
-  }),
-  {
-    instead: { available: "quantity", delta: "quantity", setAside: "quantity", amount: "quantity", count: "quantity" },
-  },
-);
-
-export type AllotmentBody = Static<typeof allotment>;
-
-export const allotmentsBody = Type.Object({
-  allotments: Type.Optional(
-    described(Type.Array(allotment, { maxItems: ITEMS_MAX }), `at most ${ITEMS_MAX} allotments`),
   ),
 });
 
-export const deleteBody = withStrays(
-  Type.Object({
-    productIds: Type.Optional(described(Type.Array(id(), { maxItems: ITEMS_MAX }), `at most ${ITEMS_MAX} ids`)),
-  }),
-  { instead: { products: "productIds", ids: "productIds" } },
-);
+export type AllotmentBody = Static<typeof allotment>;
+
+export const allotmentsBody = Type.Object({ allotments: list(allotment, "allotments") });
+export const deleteBody = open({ productIds: list(id(), "ids") });
 
 /** Bad values fall back silently, so that queries are texts here; their descriptions say what is read. */
 function query(description: string) {
   return Type.Optional(described(Type.String(), description));
 }
 
-const LIMITS = { pageSize: "limit", perPage: "limit", size: "limit" };
-
-export const pageQuery = withStrays(
-  Type.Object({
-    offset: query("how many products to pass over, 0 unless given"),
-    limit: query("1 to 200, 50 unless given"),
-  }),
-  {
-    instead: {
-      ...{ ...LIMITS, page: "offset", cursor: "offset" },
-      productId: "a product's id stands in the path, behind /inventory/",
-    },
-  },
-);
-
-export const shareQuery = withStrays(Type.Object({ storeId: query("only the shares of this store") }), {
-  instead: { store: "storeId", productId: "shares are chosen by storeId only" },
+export const pageQuery = open({
+  offset: query("how many products to skip, 0 unless given"),
+  limit: query("1 to 200, 50 unless given"),
 });
 
-export const eventQuery = withStrays(
-  Type.Object({
-    offset: query("the first event wanted, from 0 on; required"),
-    limit: query("1 to 1000, 100 unless given"),
-    wait: query("how many seconds to wait for an event, 0 to 60; 0 unless given"),
-  }),
-  { instead: { ...LIMITS, cursor: "offset", after: "offset", nextOffset: "offset", timeout: "wait" } },
-);
+export const shareQuery = Type.Object({ storeId: query("only the shares of this store") });
+
+export const eventQuery = open({
+  offset: query("the first event wanted, from 0 on; required"),
+  limit: query("1 to 1000, 100 unless given"),
+  wait: query("how many seconds to wait for an event, 0 to 60; 0 unless given"),
+});

@@ -3,7 +3,7 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { stockAuthorOf } from "../wire/route-options.js";
 import { ANSWERS } from "./answer-schemas.js";
-import { NOT_UPDATED, refuseBesideList, refuseLostChanges } from "./lost-changes.js";
+import { NOT_UPDATED, refuseLostChanges, storeOfList } from "./lost-changes.js";
 import { type StockPort, undecided } from "./port.js";
 import { noteRefusal, sendJson, sendResults, shownBatchItem, shownUpdate } from "./replies.js";
 import { type ChangeBody, type UpdateBody, updateBody } from "./request-schemas.js";
@@ -24,14 +24,15 @@ export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: num
     },
     async (request, reply) => {
       const { body, keyId } = request;
-      const { updates = [], storeId = "", numberSequence = "" } = body;
+      const { updates = [], numberSequence = "" } = body;
       const batch = updates.length > 0;
       const items = batch ? updates : [body];
-      if (batch) refuseBesideList(body);
+      // Metrics read it from the body, too.
+      if (batch) body.storeId = storeOfList(body);
       await refuseLostChanges(items, NOT_UPDATED, (productId) => stock.product(productId));
       const changes = items.map(changeOf);
       const value = { changes, keyRetentionMs };
-      const command = { author: stockAuthorOf(request, storeId), body: { $case: "update", value } } as const;
+      const command = { author: stockAuthorOf(request, body.storeId), body: { $case: "update", value } } as const;
       const outcomes = await stock
         .change(command, batch || numberSequence === "" ? undefined : numberSequence, undefined, keyId)
         .catch((error: unknown) => changes.map(() => undecided(error)));
@@ -41,7 +42,7 @@ export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: num
   );
 }
 
-function changeOf({ productId = "", delta = 0, version = 0, idempotencyKey = "" }: ChangeBody) {
+export function changeOf({ productId = "", delta = 0, version = 0, idempotencyKey = "" }: ChangeBody) {
   return { productId, delta, version, idempotencyKey };
 }
 

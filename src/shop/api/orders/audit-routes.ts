@@ -1,7 +1,6 @@
 import { Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { Problem } from "../../../api/wire/problem.js";
-import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { AuditEntry } from "../../domain/orders/audit.js";
 import { sendData } from "../wire/envelope.js";
 import { described, idParams, timeText } from "../wire/field-schemas.js";
@@ -9,23 +8,19 @@ import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { routesOf } from "../wire/route-options.js";
 import { ANSWERS } from "./answer-schemas.js";
 import type { OrdersPort } from "./port.js";
-import { PAGES } from "./stray-rules.js";
 
 const text = (most: number) =>
   Type.Optional(described(Type.String({ maxLength: most }), `a text of at most ${most} characters`));
 
-const listQuery = withStrays(
-  Type.Object({
-    ...cursorQuery,
-    search: text(200),
-    actor: text(200),
-    action: text(100),
-    resource_type: text(100),
-    resource_id: text(100),
-    status: Type.Optional(described(Type.Enum(["active", "deleted"]), "one of active, deleted")),
-  }),
-  { instead: { ...PAGES, user_id: "resource_id", order_id: "resource_id" } },
-);
+const listQuery = Type.Object({
+  ...cursorQuery,
+  search: text(200),
+  actor: text(200),
+  action: text(100),
+  resource_type: text(100),
+  resource_id: text(100),
+  status: Type.Optional(described(Type.Enum(["active", "deleted"]), "one of active, deleted")),
+});
 
 /** Who changed which user or order: from the journal, which nobody can change. */
 export function auditRoutes(app: RestApp, orders: OrdersPort): void {

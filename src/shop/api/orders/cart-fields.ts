@@ -20,7 +20,7 @@ const line = withStrays(
     tax_rate: Type.Optional(described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100")),
   }),
   // What lines are answered with is computed.
-  { instead: { price: "unit_price", tax: "tax_rate" }, sentBack: ["line", "name", "amount"] },
+  { sentBack: ["line", "name", "amount"], readIf: ["line", "unit_price", "discount", "tax_rate"] },
 );
 
 /** An order of several products at prices that are checked. Its first field tells it from the older one (envelope.ts). */

@@ -5,12 +5,11 @@ import type { RestApp } from "../../../api/rest/edge.js";
 import { accepts } from "../../../api/rest/event-stream.js";
 import { Problem } from "../../../api/wire/problem.js";
 import { reasonField } from "../../../api/wire/request-fields.js";
-import { closed } from "../../../api/wire/request-schemas.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import type { CreditNote, Order } from "../../domain/orders/state.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { counted, described, idParams, keyFields, keyOf, wholeText } from "../wire/field-schemas.js";
+import { counted, described, idParams, keyFields, keyOf, noQuery, wholeText } from "../wire/field-schemas.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
 import { documentAnswers, type ShownDocument } from "./answer-schemas.js";
 import { creditDocument, invoiceDocument } from "./invoice.js";
@@ -19,7 +18,7 @@ import type { OrdersPort } from "./port.js";
 import type { Found } from "./user-directory.js";
 
 const noteParams = Type.Object({ ...idParams.properties, note: wholeText("a whole number from 1 on") });
-const credited = Type.Object({ line: counted(), quantity: counted() }, closed);
+const credited = Type.Object({ line: counted(), quantity: counted() });
 const newNote = Type.Object(
   {
     lines: Type.Optional(
@@ -29,7 +28,7 @@ const newNote = Type.Object(
     restock: Type.Optional(described(Type.Boolean(), "true or false")),
     ...keyFields.body,
   },
-  { ...closed, examples: [{ lines: [{ line: 1, quantity: 1 }], reason: "it arrived broken" }] },
+  { examples: [{ lines: [{ line: 1, quantity: 1 }], reason: "it arrived broken" }] },
 );
 
 interface Invoicing {
@@ -57,7 +56,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
   const getting = route(
     "getInvoice",
     "An order's invoice, as JSON or as a page",
-    { params: idParams },
+    { params: idParams, ...noQuery },
     documentAnswers.one,
   );
   app.get("/orders/:id/invoice", getting, async (request, reply) => {
@@ -67,7 +66,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
   const gettingNote = route(
     "getCreditNote",
     "One of an order's credit notes",
-    { params: noteParams },
+    { params: noteParams, ...noQuery },
     documentAnswers.one,
   );
   app.get(`${notes}/:note`, gettingNote, async (request, reply) => {
@@ -80,7 +79,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
   const crediting = route(
     "creditOrder",
     "Credit some of an invoice, or all that is left, under a number of its own",
-    { params: idParams, querystring: Type.Object({}, closed), body: newNote, headers: keyFields.headers },
+    { params: idParams, body: newNote, headers: keyFields.headers },
     documentAnswers.created,
   );
   app.post(notes, crediting, async (request, reply) => {

@@ -53,10 +53,11 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
   const { headers } = keyFields;
   const strays = strayRules("order", dialect);
   const route = routesOf("orders");
+  const either = eitherBody(withStrays(newCart(), strays.cart), withStrays(newOrder(), strays.created));
   const placing = route(
     "placeOrder",
     "Place an order, of one product or with lines: it gets its invoice's number and takes its pieces from stock in the same step",
-    { body: eitherBody(withStrays(newCart(), strays.cart), withStrays(newOrder(), strays.created)), headers },
+    { body: withStrays(either, strays.created), headers },
     answers.created,
   );
   app.post("/orders", placing, async (request, reply) => {
@@ -64,7 +65,8 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
     const { user_id: userId } = body;
     // As an order with lines is answered.
     const { product_id, quantity } = "lines" in body ? (body.lines[0] ?? {}) : body;
-    requireStart(body, { id: undefined, invoice_number: undefined, product_id, quantity, ...dialect.starts.order });
+    const chosen = { id: undefined, invoice_number: undefined, held_until: undefined };
+    requireStart(body, { ...chosen, product_id, quantity, ...dialect.starts.order });
     const reference = keyOf(request) ?? `order ${randomUUID()}`;
     const foreignUser = directory !== undefined;
     // Users who live here are judged in the same step in which the order is placed.
@@ -88,12 +90,7 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
   const listQuery = Type.Object({ ...cursorQuery, ...filters, ...own(dialect.fields.orderQuery) });
   app.get(
     "/orders",
-    route(
-      "listOrders",
-      "List orders, newest first",
-      { querystring: withStrays(listQuery, strays.listed) },
-      answers.all,
-    ),
+    route("listOrders", "List orders, newest first", { querystring: listQuery }, answers.all),
     async (request, reply) => {
       const { query } = request;
       const filter = {

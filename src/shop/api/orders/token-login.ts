@@ -3,6 +3,7 @@ import type { OwnTokens } from "../../../access/own-tokens.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { Problem } from "../../../api/wire/problem.js";
+import { withStrays } from "../../../api/wire/stray-fields.js";
 import { sendData } from "../wire/envelope.js";
 import { described, timeText } from "../wire/field-schemas.js";
 import { ANSWERS } from "./answer-schemas.js";
@@ -29,13 +30,16 @@ const ROLES_OF: Readonly<Record<string, readonly string[]>> = {
 const BEARER = /^Bearer ([^\s]+)$/i;
 
 const text = () => described(Type.String({ minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
-const credentials = Type.Object(
-  {
-    client_id: text(),
-    client_secret: text(),
-    roles: Type.Optional(described(Type.Array(Type.String(), { maxItems: 20 }), "a list of at most 20 roles")),
-  },
-  { examples: [{ client_id: "admin", client_secret: "the secret" }] },
+const credentials = withStrays(
+  Type.Object(
+    {
+      client_id: text(),
+      client_secret: text(),
+      roles: Type.Optional(described(Type.Array(Type.String(), { maxItems: 20 }), "a list of at most 20 roles")),
+    },
+    { examples: [{ client_id: "admin", client_secret: "the secret" }] },
+  ),
+  { older: {} },
 );
 
 /** POST /auth/token: for a name and a secret, a token that all other calls need. */

@@ -3,14 +3,15 @@ import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { requireWanted, versionTag } from "../../../api/wire/conditions.js";
-import { Problem } from "../../../api/wire/problem.js";
+import { unknownAmong } from "../../../api/wire/field-check.js";
+import { invalidFields, Problem } from "../../../api/wire/problem.js";
 import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
 import type { User } from "../../domain/orders/state.js";
 import { versionOf } from "../../domain/orders/users.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { described, idParams, own } from "../wire/field-schemas.js";
+import { described, idParams, noQuery, own } from "../wire/field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
 import { ANSWERS, userAnswers } from "./answer-schemas.js";
@@ -58,7 +59,7 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
   const listQuery = Type.Object({ ...cursorQuery, search, ...own(dialect.fields.userQuery) });
   app.get(
     "/users",
-    route("listUsers", "List users, newest first", { querystring: withStrays(listQuery, strays.listed) }, answers.all),
+    route("listUsers", "List users, newest first", { querystring: listQuery }, answers.all),
     async (request, reply) => {
       const { query } = request;
       const filter = {
@@ -91,8 +92,10 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
     const value = { id, name, age, active: dialect.activeIn(request.body), revision };
     return send(reply, 200, userOf(await orders.change({ $case: "changeUser", value }, authorOf(request))));
   });
-  const restoring = route("restoreUser", "Take a deleted user back", { params: idParams }, answers.one);
+  const restoring = route("restoreUser", "Take a deleted user back", { params: idParams, ...noQuery }, answers.one);
   app.post("/users/:id/restore", restoring, async (request, reply) => {
+    const [field] = Object.keys(request.body ?? {});
+    if (field !== undefined) throw invalidFields([unknownAmong(field, [], undefined)]);
     const value = { id: Number(request.params.id) };
     return send(reply, 200, userOf(await orders.change({ $case: "restoreUser", value }, authorOf(request))));
   });

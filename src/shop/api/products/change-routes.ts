@@ -13,7 +13,6 @@ import {
   reasonField,
   WAIT_SECONDS_MAX,
 } from "../../../api/wire/request-fields.js";
-import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Held, PastChange } from "../../domain/inventory/history.js";
 import { CHANGE_KNOWN_MS } from "../../domain/inventory/keyed-request.js";
@@ -22,7 +21,7 @@ import { offsetProblem, type StockPort } from "../inventory/port.js";
 import { ANSWERS } from "../orders/answer-schemas.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
-import { described, timeText, wholeText } from "../wire/field-schemas.js";
+import { described, keyFields, timeText, wholeText } from "../wire/field-schemas.js";
 import { pageQuery, windowOf } from "../wire/paging.js";
 import { stockAuthorOf } from "../wire/route-options.js";
 import { newProduct } from "./product-routes.js";
@@ -31,57 +30,42 @@ const { product_id: productId } = newProduct.properties;
 const whole = { minimum: -Number.MAX_SAFE_INTEGER, maximum: Number.MAX_SAFE_INTEGER };
 const storeId = (description: string) => Type.Optional(described(Type.String({ maxLength: 200 }), description));
 
-const changeBody = withStrays(
-  Type.Object(
-    {
-      product_id: productId,
-      pieces: Type.Optional(described(Type.Integer(whole), "a whole number: how many come, or below 0 how many leave")),
-      counted: Type.Optional(
-        described(Type.Integer({ ...whole, minimum: 0 }), "a whole number from 0 on: how many are on the shelf"),
+const changeBody = Type.Object(
+  {
+    product_id: productId,
+    pieces: Type.Optional(described(Type.Integer(whole), "a whole number: how many come, or below 0 how many leave")),
+    counted: Type.Optional(
+      described(Type.Integer({ ...whole, minimum: 0 }), "a whole number from 0 on: how many are on the shelf"),
+    ),
+    from_store: storeId("the store that the pieces come from; with to_store alone they were available to all"),
+    to_store: storeId("the store that gets the pieces; with from_store alone they become available to all"),
+    force: Type.Optional(described(Type.Boolean(), "true: move them even if from_store may have sold them offline")),
+    version: Type.Optional(
+      described(
+        Type.Integer({ ...whole, minimum: 1 }),
+        "the product's, as you saw it: nothing changes if it is another",
       ),
-      from_store: storeId("the store that the pieces come from; with to_store alone they were available to all"),
-      to_store: storeId("the store that gets the pieces; with from_store alone they become available to all"),
-      force: Type.Optional(described(Type.Boolean(), "true: move them even if from_store may have sold them offline")),
-      version: Type.Optional(
-        described(
-          Type.Integer({ ...whole, minimum: 1 }),
-          "the product's, as you saw it: nothing changes if it is another",
-        ),
-      ),
-      reason: Type.Optional(reasonField),
-      reference: Type.Optional({ ...nameField, description: "what it is for, such as the number of a delivery" }),
-      generated_by: Type.Optional({ ...nameField, description: "on whose behalf" }),
-      store_id: storeId("where it happened"),
-    },
-    { examples: [{ product_id: "SKU-001", pieces: 24, reference: "delivery 4711", generated_by: "Ada" }] },
-  ),
-  { instead: { quantity: "pieces", delta: "pieces", available: "counted", count: "counted", amount: "pieces" } },
+    ),
+    reason: Type.Optional(reasonField),
+    reference: Type.Optional({ ...nameField, description: "what it is for, such as the number of a delivery" }),
+    generated_by: Type.Optional({ ...nameField, description: "on whose behalf" }),
+    store_id: storeId("where it happened"),
+  },
+  { examples: [{ product_id: "SKU-001", pieces: 24, reference: "delivery 4711", generated_by: "Ada" }] },
 );
 type ChangeBody = Static<typeof changeBody>;
 
-const headers = Type.Object({
-  "idempotency-key": Type.Optional(
-    described(
-      Type.String({ minLength: 1, maxLength: 200 }),
-      "a text of 1 to 200 characters; the same again is the same change",
-    ),
-  ),
-});
-
 const instant = (description: string) =>
   Type.Optional({ ...instantField, description: `${INSTANT_EXPECTED}: ${description}` });
-const historyQuery = withStrays(
-  Type.Object({
-    product_id: Type.Optional(productId),
-    from: instant("changes from then on"),
-    to: instant("changes before then"),
-    page_size: pageQuery.page_size,
-    cursor: Type.Optional(wholeText("next_cursor of an answer's meta")),
-    after: Type.Optional(wholeText("the id of a change: those that came after it, oldest first, instead of a page")),
-    wait_seconds: Type.Optional(wholeText(`with after, how long to wait for one: 0 to ${WAIT_SECONDS_MAX}`)),
-  }),
-  { instead: { limit: "page_size", per_page: "page_size", before: "cursor", page: "cursor", since: "from" } },
-);
+const historyQuery = Type.Object({
+  product_id: Type.Optional(productId),
+  from: instant("changes from then on"),
+  to: instant("changes before then"),
+  page_size: pageQuery.page_size,
+  cursor: Type.Optional(wholeText("next_cursor of an answer's meta")),
+  after: Type.Optional(wholeText("the id of a change: those that came after it, oldest first, instead of a page")),
+  wait_seconds: Type.Optional(wholeText(`with after, how long to wait for one: 0 to ${WAIT_SECONDS_MAX}`)),
+});
 
 /** What happens to stock: who changed it, when and why. */
 export function changeRoutes(app: RestApp, stock: StockPort): void {
@@ -100,7 +84,11 @@ export function changeRoutes(app: RestApp, stock: StockPort): void {
       },
     },
     async ({ query }, reply) => {
-      const { limit } = windowOf({ ...(query.page_size === undefined ? {} : { page_size: query.page_size }) });
+      const { cursor, ...page } = query;
+      const { limit } = windowOf(page);
+      const unread = query.after === undefined ? ["wait_seconds"] : ["from", "to", "cursor"];
+      const lost = unread.find((name) => name in query);
+      if (lost !== undefined) throw invalidField(lost, "absent: send either after and wait_seconds, or ask for a page");
       if (query.after !== undefined) {
         const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
         // Until the next request the socket may be silent for that much longer.
@@ -110,7 +98,7 @@ export function changeRoutes(app: RestApp, stock: StockPort): void {
       }
       const { changes, next } = await stock.history({
         productId: query.product_id,
-        before: Number(query.cursor ?? Number.MAX_SAFE_INTEGER),
+        before: Number(cursor ?? Number.MAX_SAFE_INTEGER),
         from: query.from === undefined ? 0 : timeOf("from", query.from),
         to: query.to === undefined ? Number.POSITIVE_INFINITY : timeOf("to", query.to),
         limit,
@@ -127,7 +115,7 @@ export function changeRoutes(app: RestApp, stock: StockPort): void {
         operationId: "changeStock",
         tags: ["orders"],
         summary: "Top up, take out, count or move the pieces of a product",
-        headers,
+        headers: keyFields.headers,
         body: changeBody,
         response: ANSWERS.stockChanged,
       },

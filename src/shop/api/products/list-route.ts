@@ -33,7 +33,7 @@ const listedProduct = withStrays(
       ),
     ),
   }),
-  { instead: { quantity: "available", stock: "available" }, sentBack: ["updated_at"] },
+  { sentBack: ["updated_at"] },
 );
 const productList = Type.Object(
   {

@@ -5,10 +5,9 @@ import { withStrays } from "../../../api/wire/stray-fields.js";
 import type { Product } from "../../domain/inventory/state.js";
 import type { StockPort } from "../inventory/port.js";
 import { ANSWERS } from "../orders/answer-schemas.js";
-import { PAGES } from "../orders/stray-rules.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { described, timeText } from "../wire/field-schemas.js";
+import { described, noQuery, timeText } from "../wire/field-schemas.js";
 import { pageQuery, sendPage, windowOf } from "../wire/paging.js";
 import { stockAuthorOf } from "../wire/route-options.js";
 
@@ -38,8 +37,7 @@ export const newProduct = withStrays(
     },
     { examples: [{ product_id: "SKU-001", name: "Lamp", available: 10, price: 39.9 }] },
   ),
-  // As other calls name the pieces in stock.
-  { instead: { quantity: "available", stock: "available" } },
+  { sentBack: ["version", "set_aside", "updated_at"], readIf: ["updated_at"] },
 );
 
 const listQuery = {
@@ -60,7 +58,7 @@ export function productRoutes(app: RestApp, stock: StockPort): void {
       config: { access: "reader", isForHeld: true },
       schema: {
         ...route("listProducts", "List products, by id", {
-          querystring: withStrays(Type.Object(listQuery), { instead: PAGES }),
+          querystring: Type.Object(listQuery),
         }),
         response: ANSWERS.products,
       },
@@ -83,7 +81,10 @@ export function productRoutes(app: RestApp, stock: StockPort): void {
     "/products/:product_id",
     {
       config: { access: "reader", isForHeld: true },
-      schema: { ...route("getProduct", "One product", { params: productParams }), response: ANSWERS.product },
+      schema: {
+        ...route("getProduct", "One product", { params: productParams, ...noQuery }),
+        response: ANSWERS.product,
+      },
     },
     async ({ params: { product_id: id } }, reply) => {
       const product = await stock.product(id);

@@ -5,10 +5,11 @@ import { Problem } from "../../../api/wire/problem.js";
 import { OperatingFailure } from "../../../failure.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { ANSWERS } from "../inventory/answer-schemas.js";
-import { NOT_UPDATED, refuseBesideList, refuseList, refuseLostChanges } from "../inventory/lost-changes.js";
+import { NOT_UPDATED, refuseList, refuseLostChanges, storeOfList } from "../inventory/lost-changes.js";
 import { pageOf } from "../inventory/product-routes.js";
 import { sendJson, sendResults, shownProduct } from "../inventory/replies.js";
 import { type ChangeBody, pageQuery, updateBody } from "../inventory/request-schemas.js";
+import { changeOf } from "../inventory/update-routes.js";
 import { timeText } from "../wire/field-schemas.js";
 import type { StorePort, StoreStanding } from "./port.js";
 
@@ -82,13 +83,7 @@ function updatingRoutes(app: RestApp, store: StorePort): void {
     changes: readonly ChangeBody[],
     by: Pick<FastifyRequest, "principal" | "id" | "keyId">,
     numberFrom?: string,
-  ) =>
-    store.update(
-      changes.map(({ productId = "", delta = 0, version = 0, idempotencyKey = "" }) => ({
-        ...{ productId, delta, version, idempotencyKey },
-      })),
-      { principal: by.principal, requestId: by.id, keyId: by.keyId, numberFrom },
-    );
+  ) => store.update(changes.map(changeOf), { principal: by.principal, requestId: by.id, keyId: by.keyId, numberFrom });
   app.post(
     "/inventory/updates",
     { schema: { summary: "Sell, or change a quantity", body: updateBody, response: ANSWERS.update } },
@@ -106,8 +101,8 @@ function updatingRoutes(app: RestApp, store: StorePort): void {
     "/inventory/batch-updates",
     { schema: { summary: "Several changes, each on its own", body: updateBody } },
     async (request, reply) => {
-      const { updates = [], storeId = "" } = request.body;
-      refuseBesideList(request.body);
+      const { updates = [] } = request.body;
+      const storeId = storeOfList(request.body);
       await refuseLostChanges(updates, NOT_UPDATED, (productId) => store.product(productId));
       const outcomes = await update(updates, request).catch((error: unknown) => {
         if (!(error instanceof OperatingFailure)) throw error;

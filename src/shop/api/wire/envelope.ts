@@ -1,7 +1,7 @@
 import type { FastifyReply } from "fastify";
 import type { TSchema } from "typebox";
 import type { RestApp } from "../../../api/rest/edge.js";
-import { strayValidator } from "../../../api/rest/request-validator.js";
+import { refuseStrayQueries, strayValidator } from "../../../api/rest/request-validator.js";
 import { type FieldError, Problem } from "../../../api/wire/problem.js";
 import { strayLog } from "../../../api/wire/stray-fields.js";
 import { answerErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
@@ -9,6 +9,7 @@ import { kindsOf } from "./field-schemas.js";
 
 /** The routes of this scope check, answer and refuse as the older services for users and orders did. */
 export function speakEnvelopes(app: RestApp, reporting: Reporting): void {
+  refuseStrayQueries(app);
   const compile = strayValidator(strayLog(reporting.logger), inOneSentence);
   app.setValidatorCompiler<TSchema>((route) => {
     const kinds = kindsOf(route.schema);
@@ -27,7 +28,7 @@ export function speakEnvelopes(app: RestApp, reporting: Reporting): void {
 
 /** An envelope has no list of errors. */
 function inOneSentence(invalid: readonly FieldError[], strays: readonly FieldError[]): Problem {
-  const expectations = invalid.map(({ field, expected }) => `${field}: expected ${expected}`);
+  const expectations = invalid.map(({ field, expected }) => `${field || "body"}: expected ${expected}`);
   return new Problem("VALIDATION_ERROR", [...expectations, ...strays.map(({ message }) => message)].join("; "));
 }
 

@@ -16,6 +16,9 @@ export function wholeText(description: string) {
 export const counted = () =>
   described(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), "a whole number from 1 on");
 
+/** For calls that take no parameter. */
+export const noQuery = { querystring: Type.Object({}) };
+
 export const idParams = Type.Object({ id: wholeText("a whole number") });
 
 /** Fields that only the dialect reads: to the routes they are of no type. */
@@ -66,7 +69,7 @@ export const keyFields = {
     "idempotency-key": Type.Optional(
       described(
         Type.String({ minLength: 1, maxLength: KEY_LENGTH_MAX }),
-        `a text of 1 to ${KEY_LENGTH_MAX} characters; the same again is the same order`,
+        `a text of 1 to ${KEY_LENGTH_MAX} characters; a retry with the same key changes nothing`,
       ),
     ),
   }),

@@ -94,10 +94,14 @@ t.test("what cannot be meant is refused, and says what was expected", async (t) 
     [{ counted: -1 }, /counted: expected/],
     [{ pieces: -1, to_store: "s1" }, /from 1 on/],
     [{ pieces: 1, to_store: "" }, /another store/],
-    [{ quantity: 1 }, /did you mean pieces/],
+    [{ quantity: 1 }, /it takes one of product_id, pieces/],
+    [{ pieces: 1, from: "s1", to: "s2" }, /^from .*from_store/],
   ] as const) {
     const answer = await ask("POST", "stock/changes", { product_id: "SKU-1", ...body });
     t.match(answer, { status: 400, body: { error: { message } } }, JSON.stringify(body));
+  }
+  for (const query of ["wait_seconds=1", "after=0&cursor=1"]) {
+    t.match(await ask("GET", `stock/changes?${query}`), { status: 400 }, query);
   }
   for (const day of ["yesterday", "2026-02-30T00:00:00Z"]) {
     t.match(await ask("GET", `stock/changes?from=${day}`), { status: 400, body: { error: { message: /from/ } } });

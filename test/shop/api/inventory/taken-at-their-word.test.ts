@@ -84,6 +84,20 @@ t.test("a product comes back as it was read, with one change, to whichever call"
   t.match((await edge.call("GET", "/v1/inventory/CUP")).body, { available: 2, price: 9, version: record["version"] });
 });
 
+t.test("a list may name its store in each update, if all name the same", async (t) => {
+  const edge = await startStockEdge(t);
+  await create(edge, ["MUG", 5]);
+  const sell = (...stores: readonly (string | undefined)[]) => {
+    const sale = { productId: "MUG", delta: -1 };
+    const updates = stores.map((storeId, at) => ({ ...sale, storeId, version: at + 1, idempotencyKey: `${at}` }));
+    return edge.call("POST", UPDATES, { updates });
+  };
+  for (const other of ["s2", undefined])
+    t.match(await sell("s1", other), { status: 400, text: /updates\[1\].storeId/ });
+  t.match((await sell("s1", "s1")).body, { summary: { succeeded: 2 } });
+  t.match((await edge.call("GET", "/api/v1/stock/changes")).body, { data: [{ store_id: "s1" }, { store_id: "s1" }] });
+});
+
 t.test("pages of other sites change nothing", async (t) => {
   const edge = await startStockEdge(t, { allowedOrigins: ["https://erp.example"] });
   await create(edge, ["MUG", 5]);

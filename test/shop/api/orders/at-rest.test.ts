@@ -221,3 +221,34 @@ t.test(
     t.match(await add("bob", { principal: "erp" }), { refusal: "", user: { id: 2 } });
   },
 );
+
+t.test("a call that needs no body may still say that it sends JSON", async (t) => {
+  const { client, users } = await start(t);
+  const json = { "content-type": "application/json" };
+  await client("POST", "users", USER);
+  await client("POST", "orders", ORDER);
+  t.equal((await client("DELETE", "users/1", undefined, json)).status, 200);
+  t.equal((await users("POST", "/api/v1/users/1/restore", undefined, json)).status, 200);
+  t.equal((await users("DELETE", "/api/v1/users/1", undefined, json)).status, 200);
+  t.equal((await client("POST", "orders/1/credit-notes", undefined, json)).status, 400, "but none credits everything");
+});
+
+t.test("products, lines and orders can be sent back as they were read, with one change", async (t) => {
+  const { app, administrator: ask } = await start(t);
+  const read = async (path: string) => Object((await ask("GET", path)).body["data"]);
+  await ask("POST", "users", USER);
+  await ask("POST", "products", LAMP);
+  t.match(await ask("POST", "products", { ...(await read("products/SKU-001")), product_id: "B" }), { status: 201 });
+  const products = [{ ...(await read("products/B")), price: 1 }];
+  t.match((await ask("PUT", "products", { products, update: true })).body, { data: [{ result: "changed" }] });
+  const cart = { user_id: 1, currency: "EUR", lines: [{ product_id: "B", quantity: 1 }] };
+  await ask("POST", "orders", cart);
+  await ask("POST", "orders/1/credit-notes", {});
+  const order = await read("orders/1");
+  t.match(await ask("PUT", "orders/1", { ...order, status: "shipped" }), { status: 200 });
+  const lines = [{ ...order.lines[0], quantity: 3 }];
+  t.match((await ask("POST", "orders", { ...cart, lines })).body, { data: { total_price: 3 } });
+  const shop = new FolioOrders({ servers: [`127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`], apiKey: "a" });
+  const [listed] = (await shop.products()).items;
+  t.match(listed && (await shop.addProduct({ ...listed, productId: "C" })), { productId: "C", price: 1 });
+});

@@ -58,6 +58,10 @@ t.test("what the lines come to is computed, and held against what the caller say
     [{ lines: [{ product_id: "LAMP", quantity: 1e9, unit_price: 1e9 }] }, /lines\[0\].quantity: expected fewer/],
     [{ lines: [] }, /^lines: expected a list of 1 to 100 lines/],
     [{ currency: "EURO" }, /^currency: expected a currency of ISO 4217/],
+    [{ tax_included: true }, /^tax_included .*taxes_included/],
+    [{ discount: 5 }, /^discount is not a field/],
+    [{ hold_minutes: 15 }, /^hold_minutes .*hold_seconds/],
+    [{ lines: [{ ...CART.lines[0], vat_rate: 7, discount_percent: 5 }] }, /\].vat_rate .*\].discount_percent/],
     [{ quantity: 3 }, "quantity: expected 2, or nothing"],
   ] as const) {
     const refused = { status: 400, body: { error: { code: "VALIDATION_ERROR", message } } };

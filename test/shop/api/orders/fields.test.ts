@@ -32,9 +32,13 @@ t.test("a field that a call would lose is refused with what was probably meant",
     [users, "PUT", "/api/v1/users/1", { status: "inactive" }, /did you mean active\?/],
     [users, "POST", "/api/v1/users", { ...USER, email: "b@example.com", active: false }, /active: expected true/],
     [orders, "GET", "/api/v1/orders?userid=999", undefined, /did you mean user_id\?/],
-    [orders, "GET", "/api/v1/orders?id=999", undefined, /orders are listed by user_id, product_id and status/],
-    [orders, "GET", "/api/v1/orders?limit=5", undefined, /did you mean page_size\?/],
-    [users, "GET", "/api/v1/users?email=ada", undefined, /did you mean search\?/],
+    [orders, "GET", "/api/v1/orders?id=999", undefined, /it takes one of .*user_id, product_id/],
+    [orders, "GET", "/api/v1/orders?limit=5", undefined, /it takes one of page, page_size/],
+    [users, "GET", "/api/v1/users?email=ada", undefined, /it takes one of .*search/],
+    [orders, "GET", "/api/v1/orders?invoice_nr=X", undefined, /^invoice_nr .*invoice_number/],
+    [orders, "GET", "/api/v1/orders/1/invoice?format=pdf", undefined, /^format/],
+    [users, "PUT", "/api/v1/users/1", { emial: "eve@example.com" }, /^emial/],
+    [users, "POST", "/api/v1/users/1/restore", { active: true }, /^active/],
   ] as const) {
     t.match(await call(method, url, body), refused(message), `${method} ${url} ${JSON.stringify(body)}`);
   }
@@ -65,7 +69,11 @@ t.test("fields that nobody knows pass, and a new record's empty ones", async (t)
   t.match(await orders("POST", "/api/v1/orders", { ...ORDER, ...empty }), { status: 201 });
   t.match(await orders("POST", "/api/v1/orders", { ...ORDER, status: "pending" }), { status: 201 });
   t.match(await users("POST", "/api/v1/users", { ...USER, email: "b@example.com", active: true }), { status: 201 });
-  t.match(await orders("GET", "/api/v1/orders?colour=red"), { status: 200 });
+  t.match(await orders("GET", "/api/v1/orders/1?colour=red"), { status: 200 });
+  t.match(await orders("POST", "/api/v1/orders", { ...ORDER, currency: "USD", state: "CA", discount: 0 }), {
+    status: 201,
+  });
+  t.match(await users("PUT", "/api/v1/users/1", { active: false, reason: "moved", state: "CA" }), { status: 200 });
 });
 
 t.test("where callers log in, an order's status is the record's, and order_status says how it stands", async (t) => {
@@ -78,7 +86,11 @@ t.test("where callers log in, an order's status is the record's, and order_statu
     () => Date.UTC(2026, 10, 20, 8),
   );
   const { users, orders } = await startServices(t, { tokens });
-  const login = await users("POST", "/api/v1/auth/token", { client_id: "admin", client_secret: "s3cret" });
+  const login = await users("POST", "/api/v1/auth/token", {
+    client_id: "admin",
+    client_secret: "s3cret",
+    grant_type: "client_credentials",
+  });
   const headers = { authorization: `Bearer ${Object(login.body.data).access_token}` };
   await users("POST", "/api/v1/users", USER, headers);
   const { data } = (await orders("POST", "/api/v1/orders", ORDER, headers)).body;

@@ -34,8 +34,8 @@ export interface Services {
   readonly audits: Call;
   readonly numbers: SequenceQueries;
   readonly backend: OrdersBackend;
-  /** What `users` and `orders` call. */
-  readonly apps: { readonly users: RestApp; readonly orders: RestApp };
+  /** What `users`, `orders` and `audits` call. */
+  readonly apps: Readonly<Record<"users" | "orders" | "audits", RestApp>>;
 }
 
 interface Settings extends Partial<ServiceOptions> {
@@ -90,8 +90,12 @@ export async function startServices(
     t.teardown(() => app.close());
     return app;
   };
-  const apps = { users: await start("user-service"), orders: await start("order-service") };
-  const audits = callsOf(await start("audit-log-service"));
+  const apps = {
+    users: await start("user-service"),
+    orders: await start("order-service"),
+    audits: await start("audit-log-service"),
+  };
+  const audits = callsOf(apps.audits);
   return { replica, numbers, backend, apps, audits, users: callsOf(apps.users), orders: callsOf(apps.orders) };
 }
 

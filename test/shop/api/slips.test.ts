@@ -1,0 +1,220 @@
+import t from "tap";
+import { refused } from "../../../src/shop/domain/inventory/outcome.js";
+import { openStore } from "../backend/lone-store.js";
+import { CART, openShop, SINGLE } from "./whole-shop.js";
+
+type Fields = Readonly<Record<string, unknown>>;
+type Request = { readonly body?: Fields; readonly query?: Fields };
+
+const PAGE = { page: 2, page_size: 1 };
+const TIMES = { from: "2027-01-01T00:00:00Z", to: "2028-01-01T00:00:00Z" };
+const LINE = { product_id: "LAMP", quantity: 2, unit_price: 5, discount: 1, tax_rate: 19 };
+const PRODUCT = {
+  product_id: "LAMP",
+  name: "Mug",
+  available: 3,
+  price: 4,
+  location: "A",
+  supplier: "B",
+  reorder_level: 1,
+};
+const CAUSE = { product_id: "LAMP", version: 3, reason: "why", reference: "ref", generated_by: "Ada", store_id: "s1" };
+const OLDER_PRODUCT = { productId: "LAMP", name: "Mug", available: 3, price: 4, version: 3 };
+const UPDATE = { productId: "LAMP", delta: -1, version: 3, idempotencyKey: "k" };
+
+/** Valid requests: the query of a GET, otherwise the body. Where one filter would hide the loss of another, each is sent alone. */
+const STRICT: Readonly<Record<string, readonly Fields[]>> = {
+  "GET /api/v1/users": [PAGE, { search: "eve" }, { active: false }, { cursor: "before-1" }],
+  "GET /api/v1/orders": [
+    PAGE,
+    ...alone({
+      ...TIMES,
+      user_id: 2,
+      product_id: "X",
+      invoice_number: "X",
+      status: "shipped",
+      min_total: 9,
+      max_total: 0,
+    }),
+  ],
+  "GET /api/v1/audit-logs": [
+    PAGE,
+    ...alone({ search: "X", actor: "X", action: "X", resource_type: "X", resource_id: 9, status: "deleted" }),
+  ],
+  "POST /api/v1/orders": [
+    {
+      ...CART,
+      lines: [LINE],
+      taxes_included: true,
+      billing_address: "Main St",
+      hold_seconds: 60,
+      idempotency_key: "k",
+    },
+    { ...CART, total_price: 2 },
+  ],
+  "POST /api/v1/orders/{id}/credit-notes": [
+    { lines: [{ line: 1, quantity: 1 }], reason: "why", restock: true, idempotency_key: "k" },
+  ],
+  "GET /api/v1/products": [PAGE, { cursor: "after-Wg" }],
+  "POST /api/v1/products": [PRODUCT],
+  "PUT /api/v1/products": [{ products: [{ ...PRODUCT, version: 3, set_aside: 0 }], update: true, reason: "why" }],
+  "GET /api/v1/stock/changes": alone({ ...TIMES, product_id: "X", page_size: 1, cursor: 1, after: 0 }),
+  "POST /api/v1/stock/changes": [
+    { ...CAUSE, pieces: 1, from_store: "s1", to_store: "s2", force: true },
+    { ...CAUSE, counted: 5 },
+  ],
+  "GET /v1/admin/allotments": [{ storeId: "s2" }],
+  "PUT /v1/admin/allotments/set": [{ allotments: [{ storeId: "s1", productId: "LAMP", quantity: 2, force: true }] }],
+};
+const OLDER: typeof STRICT = {
+  "POST /api/v1/users": [{ email: "eve@example.com", name: "Eve", age: 40 }],
+  "PUT /api/v1/users/{id}": [{ name: "Eve", age: 40, active: false }],
+  "POST /api/v1/orders": [{ ...SINGLE, idempotency_key: "k" }],
+  "PUT /api/v1/orders/{id}": [{ status: "cancelled", reason: "why" }],
+  "GET /v1/inventory": [{ offset: 1, limit: 1 }],
+  "GET /v1/inventory/events": [{ offset: 1, limit: 1, wait: 1 }],
+  "POST /v1/inventory/updates": [
+    { ...UPDATE, storeId: "s1", numberSequence: "DN" },
+    { storeId: "s1", updates: [UPDATE] },
+  ],
+  "POST /v1/admin/products/create": [{ products: [OLDER_PRODUCT] }],
+  "PUT /v1/admin/products/set": [{ products: [OLDER_PRODUCT] }],
+  "DELETE /v1/admin/products/delete": [{ productIds: ["LAMP"] }],
+  "GET /v1/store/inventory": [{ offset: 1, limit: 1 }],
+  "POST /v1/store/inventory/updates": [{ ...UPDATE, numberSequence: "DN" }],
+  "POST /v1/store/inventory/batch-updates": [{ storeId: "s1", updates: [UPDATE] }],
+};
+
+/** What the same thing is called in Folio's other calls, lists and clients. */
+const NAMESAKES = [
+  "delta quantity pieces available counted count stock qty amount",
+  "price unit_price total_price",
+  "productId product_id sku",
+  "storeId store_id store",
+  "idempotencyKey idempotency_key key",
+  "version expected_version if_version",
+  "numberSequence sequence prefix",
+  "updates products lines changes items productIds",
+  "status order_status state",
+  "active status",
+  "limit page_size",
+  "offset page cursor after",
+  "wait wait_seconds",
+].map((row) => row.split(" "));
+/** Strict calls reject any name, also those of their answers. */
+const OTHER_NAMES = ["colour", "name", "amount", "version", "set_aside", "held_until", "cancellation"];
+/** What programs written for the older services may send along. */
+const BALLAST = { colour: "red", note: "by truck", timestamp: 17, metadata: "{}", snapshot: true, _: 1 };
+
+function alone(fields: Fields): Fields[] {
+  return Object.entries(fields).map((field) => Object.fromEntries([field]));
+}
+
+function otherNames(name: string, isStrict: boolean): readonly string[] {
+  const places = [...name].map((_, place) => place);
+  const swapped = places.map((at) => name.slice(0, at) + name.charAt(at + 1) + name.charAt(at) + name.slice(at + 2));
+  // In a short name, a letter less gives another word.
+  const cut = isStrict || name.length > 4 ? [name.slice(1), name.slice(0, -1), `${name}s`] : [];
+  const recased = [name.toUpperCase(), name.replace("_", ""), name.replace(/[A-Z]/, "_$&").toLowerCase()];
+  const namesakes = NAMESAKES.find(([first]) => first === name) ?? NAMESAKES.find((row) => row.includes(name)) ?? [];
+  return [...new Set([...swapped, ...cut, ...recased, ...namesakes, ...(isStrict ? OTHER_NAMES : [])])];
+}
+
+/** The list of objects in a body, by its name, and its only item. */
+function listIn(fields: Fields): readonly [string, Fields] | undefined {
+  const found = Object.entries(fields).find(([, value]) => Array.isArray(value) && typeof value[0] === "object");
+  return found && [found[0], Object(found[1])[0]];
+}
+
+/** @param valid names that the call reads: renamed to one of them, a field makes another request, and no slip */
+function* slipsOf(fields: Fields, isStrict: boolean, valid: readonly string[]): Generator<Required<Request>> {
+  const [list = "", item = {}] = listIn(fields) ?? [];
+  for (const name of Object.keys(fields)) {
+    const { [name]: value, ...rest } = fields;
+    const others = otherNames(name, isStrict).filter((other) => !valid.includes(other));
+    for (const other of others) yield { body: { ...rest, [other]: value }, query: {} };
+    yield { body: rest, query: { [name]: value } };
+    if (list !== "" && list !== name) yield { body: { ...rest, [list]: [{ ...item, [name]: value }] }, query: {} };
+  }
+  if (list === "") return;
+  for (const { body, query } of slipsOf(item, isStrict, Object.keys(item))) {
+    yield { body: { ...fields, [list]: [body] }, query };
+    if (Object.keys(query).length > 0) yield { body: { ...fields, ...query, [list]: [body] }, query: {} };
+  }
+}
+
+t.test("every call of stock and orders", async (t) => {
+  const { apps, stock, replica, place } = await openShop(t);
+  await place();
+  await stock.call("PUT", "/v1/admin/allotments/set", {
+    allotments: [{ storeId: "s9", productId: "LAMP", quantity: 1 }],
+  });
+  const store = await openStore(t, replica, t.testdir());
+  await store.backend.refresh();
+  await store.backend.stop();
+  t.teardown(() => store.app.close());
+  // Commands are noted instead of applied, so every request meets the same state.
+  const commands: string[] = [];
+  store.backend.update = async (updates, { numberFrom }) => {
+    commands.push(JSON.stringify([updates, numberFrom]));
+    return updates.map(() => refused("server_error", "noted"));
+  };
+  replica.propose = (command, _deadlineMs, waiter) => {
+    for (const { payload } of [command, ...(command.joined ?? [])])
+      commands.push(Buffer.from(payload).toString("latin1"));
+    waiter.fail("NOT_EXECUTED", "noted", 0);
+  };
+  // A store publishes no OpenAPI document.
+  const routes = new Map(
+    Object.keys(OLDER).flatMap((route) => (route.includes("/store/") ? [[route, store.app] as const] : [])),
+  );
+  for (const app of [...Object.values(apps), stock.app]) {
+    const { paths } = (await app.inject("/openapi.json")).json<{ paths: Record<string, Fields> }>();
+    for (const [path, methods] of Object.entries(paths)) {
+      const withFields = Object.keys(methods).filter((one) =>
+        /"requestBody"|"in":"query"/.test(JSON.stringify(methods[one])),
+      );
+      for (const method of withFields) routes.set(`${method.toUpperCase()} ${path}`, app);
+    }
+  }
+  const effectOf = async (route: string, { body, query }: Request) => {
+    const [method, path = ""] = route.split(" ") as ["GET" | "POST", string];
+    const parameters = new URLSearchParams(Object({ ...query, ...(method === "GET" && body) }));
+    const answer = await routes.get(route)?.inject({
+      ...{
+        method,
+        url: `${path.replace("{id}", "1")}?${parameters}`,
+        ...(method !== "GET" && { payload: { ...body } }),
+      },
+      headers: { "x-api-key": /admin|^P.*products/.test(route) ? "admin-demo" : "demo" },
+    });
+    const sent = commands
+      .splice(0)
+      .join()
+      .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "");
+    if (sent !== "" || answer?.statusCode === 200) return `done: ${sent} ${answer?.body}`;
+    return `${answer?.statusCode}`;
+  };
+  t.strictSame([...routes.keys()].sort(), Object.keys({ ...STRICT, ...OLDER }).sort(), "is tried here");
+
+  for (const [route, samples] of [...Object.entries(STRICT), ...Object.entries(OLDER)]) {
+    const isStrict = STRICT[route] === samples;
+    const valid = [...samples.flatMap(Object.keys), ...(route.startsWith("GET /api") ? ["cursor"] : [])];
+    const wrong: object[] = [];
+    for (const body of samples) {
+      const meant = await effectOf(route, { body });
+      const [list, item] = listIn(body) ?? [];
+      const loaded = { ...body, ...BALLAST, ...(list && { [list]: [{ ...item, ...BALLAST }] }) };
+      const withBallast = await effectOf(route, { body: loaded, query: { _: 1 } });
+      if (!meant.startsWith("done") || withBallast !== (isStrict ? "400" : meant)) wrong.push({ meant, withBallast });
+      for (const slip of slipsOf(body, isStrict, valid)) {
+        if (![meant, "400"].includes(await effectOf(route, slip))) wrong.push(slip);
+      }
+    }
+    t.strictSame(
+      wrong.map((one) => JSON.stringify(one)),
+      [],
+      `${route}: one field misspelt, renamed or moved has the same effect, or is rejected`,
+    );
+  }
+});
