@@ -28,7 +28,7 @@ export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
     const list = { products: [{ ...body, ...known }], update: !isNew };
     const { data } = await connection.put<One<readonly [Saved]>>("api/v1/products", list);
     const [{ result, message = "there is such a product already" }] = data;
-    if (result === "kept" || result === "refused") throw new Error(message);
+    if ((isNew && result === "kept") || result === "refused") throw new Error(message);
     tell(isNew ? `${fields["name"]} is in stock` : `${fields["name"]} is changed`);
     onSaved();
   };
