@@ -11,7 +11,7 @@ const PREFIX = "FOLIO_";
 /** One letter from NODE_ID, but commonly set in containers. */
 const OF_OTHERS: readonly string[] = ["NODE_IP"];
 /** Kubernetes sets such for every service: one that is named folio gives FOLIO_PORT. */
-const ADDRESS_OF_A_SERVICE = /^[a-z]+:\/\//;
+const ADDRESS_OF_A_SERVICE = /^(tcp|udp|sctp):\/\//;
 
 /**
  * What is nearly the name of a variable that is not set: by a letter too many, too few, changed or swapped, by case, or by
@@ -27,8 +27,10 @@ export function misspeltAmong(
     if (value === "" || ADDRESS_OF_A_SERVICE.test(value) || known.includes(given) || OF_OTHERS.includes(given))
       return [];
     // Kubernetes sets X_SERVICE_PORT for a service named x, together with its host.
-    const former = env[given.replace(/PORT$/, "HOST")] === undefined ? formerNames[given] : undefined;
-    const meant = missing.find((name) => name === former || isMeant(given.toUpperCase(), name));
+    const isOfService = given.endsWith("PORT") && env[given.replace(/PORT$/, "HOST")] !== undefined;
+    const former = isOfService || !Object.hasOwn(formerNames, given) ? undefined : formerNames[given];
+    if (former !== undefined && missing.includes(former.replace(/ .*/, ""))) return [{ given, meant: former }];
+    const meant = missing.find((name) => isMeant(given.toUpperCase(), name));
     return meant === undefined ? [] : [{ given, meant }];
   });
 }

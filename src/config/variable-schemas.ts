@@ -38,7 +38,7 @@ export function optionalPort() {
 /** A guest's environment variables (node/guest.ts). They are checked like the node's own. */
 export interface GuestSettings<Variables extends TProperties, Settings> {
   readonly variables: Variables;
-  /** Today's names by those that older systems used, for a hint at startup. */
+  /** What replaces the variables of older services: a variable, optionally followed by further advice. */
   readonly formerNames: Readonly<Record<string, string>>;
   /** @throws ConfigError */
   read(values: Static<TObject<Variables>>): Settings;

@@ -1,5 +1,5 @@
 import t from "tap";
-import { misspeltVariables } from "../../src/config/config.js";
+import { loadConfig, misspeltVariables } from "../../src/config/config.js";
 
 t.test("names that are nearly a variable's are told, and those of common environments are not", (t) => {
   const misspelt = (env: NodeJS.ProcessEnv) => misspeltVariables(env).map(({ given, meant }) => `${given}: ${meant}`);
@@ -114,4 +114,16 @@ t.test("names that are nearly a variable's are told, and those of common environ
     "what Kubernetes tells of services that are named folio, folio-peer, peers and user",
   );
   t.end();
+});
+
+t.test("the environment of the old inventory system gets a hint until it is replaced", async (t) => {
+  const store = { CENTRAL_API_URL: "http://inventory:8081", PORT: "8083" };
+  t.match(misspeltVariables(store), [{ given: "CENTRAL_API_URL", meant: /STORE_ID.*STORE_PORT.*JOIN/ }]);
+  t.equal(loadConfig(store).port, 8083, "the node still starts");
+  t.same(misspeltVariables({ ...store, STORE_ID: "s1" }), []);
+  const centre = misspeltVariables({ INVENTORY_WORKER_COUNT: "4", DATA_PATH: "data/inventory.json" });
+  t.same(
+    centre.map(({ meant }) => meant),
+    ["INVENTORY_PORT", "DATA_DIR"],
+  );
 });

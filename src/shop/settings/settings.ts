@@ -19,6 +19,9 @@ export const shopSettings: GuestSettings<typeof variables, ShopConfig> = {
     USER_SERVICE_PORT: "USERS_PORT",
     ORDER_SERVICE_PORT: "ORDERS_PORT",
     AUDIT_LOG_SERVICE_PORT: "AUDIT_LOGS_PORT",
+    CENTRAL_API_URL: "STORE_ID and STORE_PORT, with the cluster's peer addresses in JOIN and VOTER=false",
+    INVENTORY_WORKER_COUNT: "INVENTORY_PORT",
+    DATA_PATH: "DATA_DIR",
   },
   read: (values) => ({ stock: stockConfig(values), store: storeConfig(values), orders: ordersConfig(values) }),
   ports: ({ stock, store, orders }) => ({
