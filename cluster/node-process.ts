@@ -4,6 +4,7 @@ import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { variableNames } from "../src/config/config.js";
 import { reasonIn } from "./last-words.js";
+import { rotateIfFull } from "./log-rotation.js";
 
 export interface NodeProcessOptions {
   readonly id: number;
@@ -39,8 +40,8 @@ export function describeExit(exit: NodeExit): string {
 }
 
 const lastLinesMax = 20;
-/** A node's log grows for as long as the node runs. */
 const lastBytesMax = 1_048_576;
+const rotationCheckMs = 1000;
 
 function endOfFile(path: string, start: number): string {
   const file = openSync(path, "r");
@@ -65,7 +66,7 @@ export class NodeProcess {
   readonly exited: Promise<NodeExit>;
   readonly logPath: string;
   readonly #child: ChildProcess;
-  readonly #logStart: number;
+  #logStart: number;
 
   private constructor(child: ChildProcess, pid: number, options: NodeProcessOptions, logStart: number) {
     this.#child = child;
@@ -73,6 +74,10 @@ export class NodeProcess {
     this.#logStart = logStart;
     this.id = options.id;
     this.pid = pid;
+    const rotation = setInterval(() => {
+      if (rotateIfFull(this.logPath)) this.#logStart = 0;
+    }, rotationCheckMs).unref();
+    child.once("exit", () => clearInterval(rotation));
     this.exited = once(child, "exit").then(([code, signal]) => ({
       id: this.id,
       code,
