@@ -3,6 +3,7 @@ import type { RestCall } from "../client/rest-client.js";
 import { type ConnectionOptions, connect, talksToServer } from "./connection.js";
 import { exitCodeHelp } from "./exit-code.js";
 import { property } from "./json-body.js";
+import { WAIT_MS, waitForMembers } from "./members-wait.js";
 import { nodeId } from "./option-values.js";
 import { type Listing, writeLine, writeListing } from "./output.js";
 import { type Column, writeRows } from "./tables.js";
@@ -43,15 +44,24 @@ export function membersCommand(): Command {
 }
 
 function listCommand(): Command {
-  const command = new Command("list").description(
-    "show the cluster's nodes: role, term, indices, how many entries each is behind the leader, version and newest level",
-  );
-  return talksToServer(command, ["folio members list", "folio members -o json | jq .leader_id"]).action(
-    async (options: ConnectionOptions) => {
-      const body = await connect(options).call({ method: "GET", path: "/cluster", repeatability: "read" });
-      writeListing(options.output, body, { list: "nodes", columns }, (nodes) => writeNodes(body, nodes));
-    },
-  );
+  const command = new Command("list")
+    .description(
+      "show the cluster's nodes: role, term, indices, how many entries each is behind the leader, version and newest level",
+    )
+    .option(
+      "--wait",
+      `first wait until every member is ready and has caught up, for ${WAIT_MS / 1000} s or --deadline`,
+    );
+  return talksToServer(command, [
+    "folio members list",
+    "folio members --wait",
+    "folio members -o json | jq .leader_id",
+  ]).action(async (options: ConnectionOptions & { readonly wait?: true }) => {
+    const body = options.wait
+      ? await waitForMembers(options)
+      : await connect(options).call({ method: "GET", path: "/cluster", repeatability: "read" });
+    writeListing(options.output, body, { list: "nodes", columns }, (nodes) => writeNodes(body, nodes));
+  });
 }
 
 function writeNodes(body: unknown, nodes: readonly unknown[]): void {

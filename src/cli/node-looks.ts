@@ -25,20 +25,31 @@ const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
 /** What MONITORING_KEYS guard. */
 const MONITORED: ReadonlySet<string> = new Set(["/health", "/metrics"]);
 
+interface Depth {
+  /** Without health and metrics. */
+  readonly isBrief?: boolean;
+  /** Of each request. */
+  readonly timeoutMs?: number;
+}
+
 interface Answer {
   readonly status: number;
   readonly text: string;
 }
 
 /** Asks the nodes that the caller names, and then those that they name: each for itself, whether it serves or not. */
-export async function lookAtNodes(options: LookOptions): Promise<readonly NodeLook[]> {
+export async function lookAtNodes(
+  options: LookOptions,
+  { isBrief = false, timeoutMs = TIMEOUT_MS }: Depth = {},
+): Promise<readonly NodeLook[]> {
   const { servers, ca } = namedNodes(options);
   const origins = servers.map(originOf);
   const fetch = trustedFetch(ca);
   const ask = async (origin: URL, path: string): Promise<Answer> => {
+    if (isBrief && MONITORED.has(path)) return { status: 204, text: "" };
     const key = MONITORED.has(path) ? (options.monitoringKey ?? options.apiKey) : options.apiKey;
     const headers: Record<string, string> = key === undefined ? {} : { "x-api-key": key };
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const signal = AbortSignal.timeout(timeoutMs);
     const response = await fetch(new URL(path, origin), { headers, redirect: "manual", signal });
     return { status: response.status, text: await textOf(response) };
   };
