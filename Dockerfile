@@ -36,7 +36,8 @@ EXPOSE 8080 9090 7070
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=30s --start-period=30s --retries=3 \
   CMD ["node", "-e", "require(process.env.TLS_DIR ? 'https' : 'http').get({ port: process.env.PORT || 8080, path: '/livez', rejectUnauthorized: false }, (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"]
-ENTRYPOINT ["node", "dist/bin/folio/main.js"]
+# The flag keeps a quiet node fast: docs/performance.md
+ENTRYPOINT ["node", "--no-memory-reducer", "dist/bin/folio/main.js"]
 CMD ["node"]
 # Last, so that a new version reuses all layers above.
 COPY --from=build /libraries node_modules

@@ -16,12 +16,17 @@
 # Without FOLIO_ADMIN_API_KEYS nobody can change definitions, reset counters or change the membership.
 name: folio
 
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 10m, max-file: "3" }
+
 x-node: &node
   image: folio:local
   # folio-1 builds it for all: several services would build it at the same time, and take its name from each other.
   pull_policy: never
   init: true
   restart: unless-stopped
+  logging: *logging
   # Nothing is written but to volumes. /tmp is one, since `docker compose cp` takes no backup out of a tmpfs.
   read_only: true
   configs:
@@ -49,10 +54,16 @@ x-settings: &settings
   MONITORING_KEYS: ${FOLIO_MONITORING_KEYS:-}
   TRUSTED_PROXIES: ${FOLIO_TRUSTED_PROXIES:-}
   ORDERS_ENABLED: ${FOLIO_ORDERS_ENABLED:-false}
+  # The proxy checks /ready twice a second.
+  SHUTDOWN_DRAIN_MS: ${FOLIO_SHUTDOWN_DRAIN_MS:-1000}
   HOLD_LEVEL: ${FOLIO_HOLD_LEVEL:-false}
 
 x-environment: &environment
   <<: *settings
+  # Only here: stock and stores use the same port numbers for other things.
+  USERS_PORT: ${FOLIO_USERS_PORT:-}
+  ORDERS_PORT: ${FOLIO_ORDERS_PORT:-}
+  AUDIT_LOGS_PORT: ${FOLIO_AUDIT_LOGS_PORT:-}
   SEQUENCES_FILE: /etc/folio/sequences.yaml
   PEERS: ${FOLIO_PEERS:-1=folio-1:7070,2=folio-2:7070,3=folio-3:7070}
 
@@ -200,6 +211,7 @@ services:
     profiles: [backups]
     # The first one ends it where no node answers yet.
     restart: unless-stopped
+    logging: *logging
     read_only: true
     command: [backup, /data, --every, 24h, --keep, "7"]
     healthcheck: { disable: true }
@@ -214,6 +226,7 @@ services:
     image: haproxy:3.2-alpine
     profiles: [proxy]
     restart: unless-stopped
+    logging: *logging
     read_only: true
     ports: ["127.0.0.1:8000:8000", "127.0.0.1:9000:9000"]
     volumes: ["./cluster/proxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
@@ -223,6 +236,7 @@ services:
     image: prom/prometheus:v3.5.0
     profiles: [monitoring]
     restart: unless-stopped
+    logging: *logging
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.retention.time=30d"]
     # 9090 and up are gRPC of the nodes.
     ports: ["127.0.0.1:9190:9090"]
@@ -232,6 +246,7 @@ services:
     image: grafana/grafana:12.1.1
     profiles: [monitoring]
     restart: unless-stopped
+    logging: *logging
     environment:
       # Whoever reaches the port may look; changes need the password of `admin`.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
@@ -247,6 +262,7 @@ services:
     image: grafana/loki:3.5.3
     profiles: [monitoring]
     restart: unless-stopped
+    logging: *logging
     volumes: ["loki:/loki"]
 
   # Reads what the nodes write to their log, and nothing else of Docker.
@@ -254,6 +270,7 @@ services:
     image: grafana/alloy:v1.10.2
     profiles: [monitoring]
     restart: unless-stopped
+    logging: *logging
     command: ["run", "--storage.path=/var/lib/alloy/data", "/etc/alloy/logs.alloy"]
     volumes:
       - "./cluster/monitoring/logs.alloy:/etc/alloy/logs.alloy:ro"

@@ -8,6 +8,8 @@ data:
   # Every variable of docs/configuration.md may stand here; nodes read it when they start.
   PEERS: 1=folio-1.folio-peers:7070,2=folio-2.folio-peers:7070,3=folio-3.folio-peers:7070
   LOG_LEVEL: info
+  # Services route callers to a stopping pod for a moment longer.
+  SHUTDOWN_DRAIN_MS: "5000"
 ---
 # How the nodes find each other, before they are ready, too.
 apiVersion: v1
@@ -96,8 +98,6 @@ spec:
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 10, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 3, failureThreshold: 2 }
-          # Services keep routing here for a moment, so keep serving before SIGTERM arrives.
-          lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
           resources:
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: 2Gi }

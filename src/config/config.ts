@@ -73,6 +73,8 @@ export interface Config extends ShopConfig {
   /** What tokens are signed with that stand for keys; "": there are none. */
   readonly tokenSecret: string;
   readonly keepAliveTimeoutMs: number;
+  /** How long a stopping node keeps serving while it reports that it is not ready. */
+  readonly shutdownDrainMs: number;
   readonly requestDeadlineMs: number;
   /** "auto": as many as suit the machine. */
   readonly frontProcesses: number | "auto";
@@ -140,6 +142,7 @@ const environmentSchema = Type.Object({
   TRUSTED_PROXIES: described(Type.String({ default: "" }), "addresses and networks, comma-separated"),
   // Longer than balancers keep a connection (Google's 600 s, others less), so that none is closed with a request on its way.
   KEEP_ALIVE_TIMEOUT_MS: integer(1000, millisecondsMax, 620_000),
+  SHUTDOWN_DRAIN_MS: integer(0, millisecondsMax, 0),
   REQUEST_DEADLINE_MS: integer(1, millisecondsMax, 10_000),
   FRONT_PROCESSES: described(
     Type.String({ default: "auto", pattern: "^(auto|[0-9]|[1-5][0-9]|6[0-4])$" }),
@@ -332,6 +335,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     allowedOrigins: parseOrigins(variables.ALLOWED_ORIGINS),
     trustedProxies: parseProxies(variables.TRUSTED_PROXIES),
     keepAliveTimeoutMs: variables.KEEP_ALIVE_TIMEOUT_MS,
+    shutdownDrainMs: variables.SHUTDOWN_DRAIN_MS,
     requestDeadlineMs: variables.REQUEST_DEADLINE_MS,
     frontProcesses: variables.FRONT_PROCESSES === "auto" ? "auto" : Number(variables.FRONT_PROCESSES),
     electionTimeoutMs: variables.ELECTION_TIMEOUT_MS,

@@ -1,6 +1,8 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Backend, ClusterView, Consistency, MemberView, ProposeOptions, Reading } from "../api/port.js";
 import { OperatingFailure } from "../failure.js";
 import { WireWriter } from "../machine/wire-writer.js";
+import { STOPPING } from "../replica/node-status.js";
 import type { Replica } from "../replica/replica.js";
 import type { MemberReport } from "../replica/report.js";
 import { caughtUp, proposed } from "../replica-calls.js";
@@ -37,6 +39,7 @@ export class NodeBackend implements Backend {
 
   /** Commands of the node itself that have not been answered. */
   #ownWaiting = 0;
+  #isStopAnnounced = false;
 
   constructor(options: {
     readonly nodeId: number;
@@ -164,8 +167,15 @@ export class NodeBackend implements Backend {
     return this.#replica.isLeader;
   }
 
+  /** Reports that the node is not ready while it still serves. @param noticeMs how long load balancers take to notice */
+  async announceStop(noticeMs: number): Promise<void> {
+    this.#isStopAnnounced = true;
+    await sleep(noticeMs);
+  }
+
   cluster(): ClusterView {
-    const view = this.#replica.view();
+    const own = this.#replica.view();
+    const view = this.#isStopAnnounced ? { ...own, ready: false, reason: STOPPING } : own;
     const lastIndex = view.members.find(({ id }) => id === view.leader)?.lastIndex;
     return {
       clusterId: view.clusterId,

@@ -167,6 +167,7 @@ async function startOn(
     backend,
     takeKeys: (changed) => edges.access.replace(changed),
     stop: async (graceMs) => {
+      if (config.shutdownDrainMs > 0) await inner.announceStop(config.shutdownDrainMs);
       stopping.abort();
       named.stop();
       founding.stop();

@@ -3,7 +3,14 @@ import { loadConfig } from "../../src/config/config.js";
 import { addressAt } from "../../src/config/config-values.js";
 import { fault } from "./config-fault.js";
 
-const ORDERS = { users: undefined, orders: undefined, auditLogs: undefined, sellsStockOnly: false, seller: "" };
+const ORDERS = {
+  users: undefined,
+  orders: undefined,
+  auditLogs: undefined,
+  sellsStockOnly: false,
+  seller: "",
+  currency: "",
+};
 
 t.test("an empty environment gives a single node on loopback with the documented defaults", (t) => {
   t.strictSame(loadConfig({}), {
@@ -37,6 +44,7 @@ t.test("an empty environment gives a single node on loopback with the documented
     tokens: undefined,
     tokenSecret: "",
     keepAliveTimeoutMs: 620_000,
+    shutdownDrainMs: 0,
     requestDeadlineMs: 10_000,
     frontProcesses: "auto",
     electionTimeoutMs: 300,
@@ -90,6 +98,7 @@ t.test("every variable reaches the configuration", (t) => {
     TOKEN_SECRET: "0123456789abcdef0123456789abcdef",
     TRUSTED_PROXIES: "10.0.0.1, 172.16.0.0/12,::1,fd00::/8",
     KEEP_ALIVE_TIMEOUT_MS: "75000",
+    SHUTDOWN_DRAIN_MS: "6000",
     REQUEST_DEADLINE_MS: "5000",
     FRONT_PROCESSES: "3",
     ELECTION_TIMEOUT_MS: "1000",
@@ -146,6 +155,7 @@ t.test("every variable reaches the configuration", (t) => {
     },
     tokenSecret: "0123456789abcdef0123456789abcdef",
     keepAliveTimeoutMs: 75_000,
+    shutdownDrainMs: 6000,
     requestDeadlineMs: 5000,
     frontProcesses: 3,
     electionTimeoutMs: 1000,
@@ -269,6 +279,7 @@ t.test("each variable has its own limits", (t) => {
     ],
     TRUSTED_PROXIES: ["proxy", "10.0.0.0/33", "10.0.0.0/", "::1/129", "10.0.0.1:80", "10.0.0.1,,10.0.0.2", "true", "1"],
     KEEP_ALIVE_TIMEOUT_MS: ["0", "999"],
+    SHUTDOWN_DRAIN_MS: ["-1", "5s"],
     REQUEST_DEADLINE_MS: ["0", "Infinity"],
     FRONT_PROCESSES: ["-1", "65", "two"],
     ELECTION_TIMEOUT_MS: ["2"],

@@ -224,3 +224,15 @@ function outcomeOnce(url: string, agent: Agent): Promise<string> {
     call.once("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message)).end();
   });
 }
+
+t.test("with a time to drain, a stopping node is not ready but still serves", async (t) => {
+  const trio = await Trio.start(t, IDS, { SHUTDOWN_DRAIN_MS: "3000" });
+  const { restUrl } = trio.life(await trio.settledLeader());
+  const stopped = Promise.all([...trio.lives.values()].map(({ node }) => node.stop(0)));
+  trio.lives.clear();
+  const ready = await fetch(`${restUrl}/ready`);
+  t.match([ready.status, await ready.json()], [503, { reason: "The node is shutting down." }]);
+  const drawn = await draw(restUrl);
+  t.same([drawn.status, drawn.headers.get("connection")], [200, "keep-alive"]);
+  await stopped;
+});

@@ -110,6 +110,17 @@ t.test("five nodes, settings and another name reach all that they concern", { sk
   t.end();
 });
 
+t.test("callers reach the ports of older services that the settings open", { skip }, async (t) => {
+  const settings = { USERS_PORT: 8081, ORDERS_PORT: "8082", AUDIT_LOGS_PORT: 8083, INVENTORY_PORT: "" };
+  const found = byName(render({ settings }));
+  const portsOf = (name: string) =>
+    JSON.stringify(found[name])
+      .match(/(?<="port":)\w+/g)
+      ?.toSorted();
+  t.same(portsOf("Service folio"), ["8080", "8081", "8082", "8083", "9090"]);
+  t.same(portsOf("NetworkPolicy folio"), ["8081", "8082", "8083"]);
+});
+
 const podsOf = (resources: readonly Resource[]) =>
   resources.flatMap(({ kind, spec }) => (spec?.template === undefined ? [] : [{ kind, spec, pod: spec.template }]));
 

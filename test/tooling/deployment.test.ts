@@ -1,74 +1,21 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { parseEnv } from "node:util";
 import t from "tap";
-import { parse } from "yaml";
 import { centrePorts, localPorts, storePorts } from "../../cluster/ports.js";
 import { backupCommand } from "../../src/cli/backup-command.js";
 import { loadConfig, variableNames } from "../../src/config/config.js";
 import { readSequencesFile } from "../../src/sequences-file/sequences-file.js";
-
-/** The top of the repository, three folders above dist/test/tooling. */
-const root = fileURLToPath(new URL("../../../", import.meta.url));
-
-function read(path: string): string {
-  return readFileSync(join(root, path), "utf8");
-}
-
-interface ComposeNode {
-  readonly depends_on?: readonly string[];
-  readonly deploy?: { readonly replicas: number };
-  readonly configs: readonly { readonly source: string; readonly target: string }[];
-  /** Undefined: another service builds the image. */
-  readonly build?: string;
-  /** Undefined: that of the image. */
-  readonly command?: readonly string[];
-  readonly image: string;
-  readonly pull_policy: string;
-  readonly environment: Readonly<Record<string, string>>;
-  readonly healthcheck: { readonly test: readonly string[] };
-  readonly ports: readonly string[];
-  readonly profiles?: readonly string[];
-  readonly read_only: boolean;
-  readonly restart: string;
-  readonly stop_grace_period: string;
-  /** Beside what the image declares. */
-  readonly volumes: readonly string[];
-}
-
-interface Compose {
-  readonly configs: Readonly<Record<string, { readonly file: string }>>;
-  readonly services: Readonly<Record<string, ComposeNode>>;
-  readonly volumes: Readonly<Record<string, unknown>>;
-}
-
-/** `${NAME:-default}` as Compose replaces it. */
-function interpolate(text: string, env: NodeJS.ProcessEnv): string {
-  return text.replace(/\$\{(\w+):-([^}]*)\}/g, (_, name: string, preset: string) => env[name] || preset);
-}
-
-function compose(env: NodeJS.ProcessEnv): Compose {
-  const replaced = (_: unknown, value: unknown): unknown =>
-    typeof value === "string" ? interpolate(value, env) : value;
-  return parse(read("docker-compose.yml"), replaced, { merge: true }) as Compose;
-}
-
-/** The lines of the Dockerfile that start with an instruction, its parameters behind it. */
-function instructions(name: string): string[] {
-  const lines = read("Dockerfile").replace(/\\\n/g, " ").split("\n");
-  return lines.filter((line) => line.startsWith(`${name} `)).map((line) => line.slice(name.length).trim());
-}
-
-function imageEnvironment(): Record<string, string> {
-  const words = instructions("ENV").flatMap((line) => line.split(/\s+/));
-  return Object.fromEntries(words.map((word) => word.split(/=(.*)/, 2) as [string, string]));
-}
-
-/** What a container of the service has in its environment. */
-function environmentOf(node: ComposeNode): Record<string, string> {
-  return { ...imageEnvironment(), ...node.environment };
-}
+import {
+  type Compose,
+  type ComposeNode,
+  compose,
+  environmentOf,
+  imageEnvironment,
+  instructions,
+  read,
+  root,
+} from "./container-files.js";
 
 const three = compose({});
 const five = compose(parseEnv(read("cluster/five.env")) as NodeJS.ProcessEnv);
@@ -278,7 +225,7 @@ t.test("what is documented for Compose names services that there are, and loses 
         command,
         instructions("ENTRYPOINT")
           .join()
-          .replaceAll(/[[\]",]/g, ""),
+          .replaceAll(/"--[a-z-]+", |[[\]",]/g, ""),
         command,
       );
     if (command.includes("cluster/five.env")) t.match(command, "--env-file .env --env-file cluster/five.env", command);
@@ -313,6 +260,21 @@ t.test("what .env says of proxies, monitoring and orders reaches every node", (t
     t.match(node?.environment, told, name);
   }
   t.end();
+});
+
+t.test("voters open the ports of older services that .env names, and drain for the proxy", async (t) => {
+  const file = compose({ FOLIO_USERS_PORT: "8081", FOLIO_ORDERS_PORT: "8082", FOLIO_AUDIT_LOGS_PORT: "8083" });
+  const checkMs = Number(/check inter (\d+)ms fall 1 /.exec(read("cluster/proxy/haproxy.cfg"))?.[1]);
+  const found = startedBy(file, undefined).map(([, node]) => {
+    const { orders, shutdownDrainMs } = loadConfig(environmentOf(node));
+    return [orders.users?.port, orders.orders?.port, orders.auditLogs?.port, shutdownDrainMs > checkMs];
+  });
+  t.strictSame(found, Array(3).fill([8081, 8082, 8083, true]));
+});
+
+t.test("every container's log has a size limit", async (t) => {
+  const unlimited = Object.entries(three.services).filter(([, { logging }]) => !logging?.options["max-size"]);
+  t.strictSame(unlimited, []);
 });
 
 t.test("one service, which every cluster has, builds the image that all run", (t) => {
@@ -366,7 +328,7 @@ t.test("the image runs `folio node` without privileges, stops by SIGTERM and kee
   const images = instructions("FROM");
   t.strictSame(images, ["node:24-bookworm-slim AS build", "debian:bookworm-slim"], "npm and compilers stay behind");
   t.match(instructions("COPY").join("\n"), "--from=build /usr/local/bin/node /usr/local/bin/node");
-  t.strictSame(instructions("ENTRYPOINT"), [JSON.stringify(["node", bin.folio]).replace(",", ", ")]);
+  t.strictSame(instructions("ENTRYPOINT"), [`["node", "--no-memory-reducer", "${bin.folio}"]`]);
   t.strictSame(instructions("CMD"), ['["node"]']);
   t.strictSame(instructions("USER"), ["1000"], "Kubernetes verifies numbers alone");
   t.strictSame(instructions("STOPSIGNAL"), ["SIGTERM"]);

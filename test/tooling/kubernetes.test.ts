@@ -72,7 +72,8 @@ t.test("the backup of each night is a command that folio knows", async (t) => {
 });
 
 t.test("ports, probes, volumes and selectors fit what nodes do", (t) => {
-  const { port, grpcPort, peerPort } = founder(1);
+  const { port, grpcPort, peerPort, shutdownDrainMs } = founder(1);
+  t.equal(shutdownDrainMs, 5000, "services lag behind by a second or so");
   for (const resource of [founders, only("Deployment", "folio-learner")]) {
     const container = containerOf(resource);
     t.same(
@@ -84,14 +85,12 @@ t.test("ports, probes, volumes and selectors fit what nodes do", (t) => {
       ],
     );
     t.match(container, {
-      // Services lag behind by a second or so.
-      lifecycle: { preStop: { exec: { command: ["sleep", "5"] } } },
       livenessProbe: { httpGet: { path: "/livez", port: "http" } },
       readinessProbe: { httpGet: { path: "/ready", port: "http" } },
       volumeMounts: [{ mountPath: "/data" }],
       securityContext: { readOnlyRootFilesystem: true },
     });
-    t.ok(templateOf(resource).spec.terminationGracePeriodSeconds >= 5 + 20, "the sleep, and what a node takes at most");
+    t.ok(templateOf(resource).spec.terminationGracePeriodSeconds >= 5 + 20, "the drain, and what a node takes at most");
     const known = new Set<string>([...variableNames, "POD_NAME"]);
     t.same(
       container.env.filter(({ name }) => !known.has(name)),

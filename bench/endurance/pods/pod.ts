@@ -46,13 +46,14 @@ export class Pod {
   }
 
   static async start(options: PodOptions): Promise<Pod> {
-    const { address, hosts, volume, environment, logPath } = options;
+    const { address, hosts, volume, environment, logPath, secondMs } = options;
+    const drainMs = Math.round((Number(environment["SHUTDOWN_DRAIN_MS"] ?? 0) * secondMs) / 1000);
     const sandbox = await Sandbox.open({ address, hosts, volume });
     const process = await NodeProcess.start({
       id: 0,
       command: nodeCommand(),
       within: sandbox.entrance,
-      env: { PATH, ...environment },
+      env: { PATH, ...environment, SHUTDOWN_DRAIN_MS: String(drainMs) },
       logPath,
     });
     return new Pod(options, sandbox, process);
@@ -90,7 +91,7 @@ export class Pod {
 
   /** As on an eviction: it has its grace to end in order. */
   async delete(): Promise<void> {
-    const { name, owner, fault, changed, secondMs } = this.#options;
+    const { name, owner, fault, changed } = this.#options;
     this.#isEnding = true;
     changed(this);
     const graceMs = templateOf(owner).spec.terminationGracePeriodSeconds * 1000;
@@ -102,7 +103,6 @@ export class Pod {
       },
       () => undefined,
     );
-    await pause(sleepSeconds(this.#container) * secondMs);
     this.#process.signal("SIGTERM");
     const exit = await this.#process.exited;
     over.abort();
@@ -170,11 +170,4 @@ export class Pod {
       asked.once("error", () => resolve(false));
     });
   }
-}
-
-/** How long the container goes on before it is told to end. */
-function sleepSeconds({ lifecycle }: Container): number {
-  const [program, seconds, ...rest] = lifecycle?.preStop.exec.command ?? ["sleep", "0"];
-  if (program === "sleep" && rest.length === 0) return Number(seconds);
-  throw new Error(`only sleep is played before a pod ends, not ${program}`);
 }

@@ -6,8 +6,11 @@ voters: [1, 2, 3]
 storage: 10Gi
 memory: 2Gi
 # Variables of docs/configuration.md. Keys belong into the secret that has the release's name; API_KEYS must be there.
+# USERS_PORT, ORDERS_PORT, AUDIT_LOGS_PORT and INVENTORY_PORT also become ports of the service.
 settings:
   LOG_LEVEL: info
+  # Services route callers to a stopping pod for a moment longer.
+  SHUTDOWN_DRAIN_MS: 5000
 # true: nodes speak TLS with each other, with certificates in the secrets RELEASE-node-1, -2, -3 and -auto.
 # With TLS_DIR: /tls among the settings they show them to callers, too.
 tls: false

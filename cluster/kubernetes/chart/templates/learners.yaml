@@ -55,8 +55,6 @@ spec:
           startupProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 2, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 10, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: http{{ $scheme }} }, periodSeconds: 3, failureThreshold: 2 }
-          # Services keep routing here for a moment, so keep serving before SIGTERM arrives.
-          lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
           resources:
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: {{ .Values.memory }} }

@@ -55,6 +55,11 @@ spec:
   ports:
     - { name: http, port: 8080, targetPort: http }
     - { name: grpc, port: 9090, targetPort: grpc, appProtocol: {{ if $scheme }}https{{ else }}kubernetes.io/h2c{{ end }} }
+{{- range $name, $port := .Values.settings }}
+{{- if and $port (eq $name "USERS_PORT" "ORDERS_PORT" "AUDIT_LOGS_PORT" "INVENTORY_PORT") }}
+    - { name: port-{{ $port }}, port: {{ $port }} }
+{{- end }}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -129,8 +134,6 @@ spec:
           startupProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 2, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 10, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: http{{ $scheme }} }, periodSeconds: 3, failureThreshold: 2 }
-          # Services keep routing here for a moment, so keep serving before SIGTERM arrives.
-          lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
           resources:
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: {{ .Values.memory }} }
@@ -195,6 +198,11 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{ port: http }, { port: grpc }]
+{{- range $name, $port := .Values.settings }}
+{{- if and $port (eq $name "USERS_PORT" "ORDERS_PORT" "AUDIT_LOGS_PORT" "INVENTORY_PORT") }}
+    - ports: [{ port: {{ $port }} }]
+{{- end }}
+{{- end }}
     - ports: [{ port: peer }]
       from:
         - podSelector:
