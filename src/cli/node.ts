@@ -21,6 +21,7 @@ import { exitCode } from "./exit-code.js";
 import { stopSignals } from "./hang-up.js";
 import { KeyFiles } from "./key-files.js";
 import { nodeFolder } from "./node-folder.js";
+import { Systemd } from "./systemd.js";
 
 /** Calls under way are answered for this long after a signal; then the process ends anyhow. */
 const GRACE_MS = 10_000;
@@ -76,7 +77,8 @@ Exit codes:
 
 function isListenFailure(failure: Error): boolean {
   // REST says it in the words of the system, which name the address.
-  return failure instanceof ListenFailure || (failure as NodeJS.ErrnoException).syscall === "listen";
+  const { syscall } = failure as NodeJS.ErrnoException;
+  return failure instanceof ListenFailure || syscall === "listen" || syscall === "getaddrinfo";
 }
 
 /** Logs why the node exited. If the log is silent or blocked, the reason goes to stderr. */
@@ -119,12 +121,8 @@ async function runNode(version: string): Promise<void> {
   let logger = createLogger({ level, nodeId: config.nodeId }, output);
   // Node's default handler would block on a slow stderr.
   process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));
-  // Never their values: one of them may be a key.
-  for (const { given, meant } of misspeltVariables(env)) {
-    logger.warn({ variable: given }, `${given} is set, but no node reads it: is it to be ${meant}?`);
-  }
-  for (const doubt of founderDoubts(config, env)) logger.warn(doubt);
-  if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
+  warnOfSettings(config, env, logger);
+  const systemd = new Systemd(process.env, (message) => logger.warn(message));
   const fatal = (failure: Error) => {
     logEnd(failure, logger, output);
     // At once: nothing may be acknowledged any more.
@@ -158,9 +156,11 @@ async function runNode(version: string): Promise<void> {
     skip.push("SIGHUP");
     process.on("SIGHUP", () => logger.info("SIGHUP is ignored: this node writes to no terminal"));
   }
-  closeWithGrace({ delay: CLOSE_DEADLINE_MS, logger: false, skip }, async ({ err, signal }) => {
+  const delay = config.shutdownDrainMs + CLOSE_DEADLINE_MS;
+  closeWithGrace({ delay, logger: false, skip }, async ({ err, signal }) => {
     if (err !== undefined) fatal(err);
     logger.info({ signal }, "stopping");
+    systemd.stopping(delay);
     stopping.abort();
     const node = await started;
     await node?.stop(GRACE_MS);
@@ -169,6 +169,7 @@ async function runNode(version: string): Promise<void> {
   try {
     const node = await started;
     if (node === undefined) return;
+    systemd.watchStart(() => node.backend.cluster());
     const notice = (level: "info" | "warn", message: string) => logger[level](message);
     new KeyFiles(nodeEnvironment(process.env), { take: (keys) => node.takeKeys(keys), notice }).watch();
   } catch (error) {
@@ -182,6 +183,15 @@ async function frontsOf(config: Config, output: LineOutput, logger: Logger): Pro
   if (count === 0) return undefined;
   const { frontsFor } = await import("../node/front-processes.js");
   return frontsFor({ count, logger, writeLine: (line) => output.write(line) });
+}
+
+function warnOfSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {
+  // Never their values: one of them may be a key.
+  for (const { given, meant } of misspeltVariables(env)) {
+    logger.warn({ variable: given }, `${given} is set, but no node reads it: is it to be ${meant}?`);
+  }
+  for (const doubt of founderDoubts(config, env)) logger.warn(doubt);
+  if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
 }
 
 function otherSpelling({ dataDir }: Config, meant: string): string {

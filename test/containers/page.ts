@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, chmodSync, readFileSync } from "node:fs";
+import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
@@ -17,7 +17,7 @@ const ADMIN_KEY = "an-administrators-key";
 const FOUNDERS = [1, 2, 3];
 
 const blocks = commandBlocksOf(PAGE)
-  .map((block) => block.map(({ line }) => line).filter((line) => /^(FOLIO_API_KEY=KEY )?docker /.test(line)))
+  .map((block) => block.map(({ line }) => line).filter((line) => /^(FOLIO_API_KEY=KEY )?(docker|chmod) /.test(line)))
   .filter((block) => block.length > 0);
 
 /** The block that holds this text. */
@@ -159,8 +159,6 @@ t.test("the containers do what the page says", { skip }, async (t) => {
   for (const [name, lines] of Object.entries(BLOCKS)) {
     if (name === "upgrade") await upgrades(t, reader, folder);
     else await reader.types(lines);
-    // Whoever copies it out may be somebody else than uid 1000.
-    if (name === "backup") chmodSync(join(folder, "folio.backup"), 0o644);
     await reader.finds(...FOUNDERS);
   }
   await reader.types(GROWTH);

@@ -38,7 +38,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "", line: /^[A-Z_]+=.* folio node$/, ...STEPS },
   {
     page: "docs/operations/containers.md",
-    line: /^docker /,
+    line: /^(docker|chmod) /,
     test: "test/containers/page.ts",
     word: "commandBlocksOf(PAGE)",
   },

@@ -1,13 +1,14 @@
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import t from "tap";
+import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { NodeProcess } from "../../cluster/node-process.js";
 import { backupCommand } from "../../src/cli/backup-command.js";
-import { nodeCommand } from "../../src/cli/node.js";
 import { loadConfig } from "../../src/config/config.js";
 import { cliEntry, host } from "../cluster/folio-cluster.js";
 import { serves, until } from "../cluster/waiting.js";
@@ -46,26 +47,60 @@ function systemCalls(group: string): readonly string[] {
   return lines.filter((line) => line !== "").flatMap(systemCalls);
 }
 
-t.test("a node serves and stops with the system calls that its unit allows", { skip: noFilter }, async (t) => {
+const script = (name: string) => fileURLToPath(new URL(`../../../test/tooling/${name}`, import.meta.url));
+
+/** What systemd does with folio.service: its command, under its filter of system calls, with a socket for notifications. */
+async function playedUnit(t: Test) {
   const allowed = valuesOf("folio.service", "SystemCallFilter").flatMap((groups) => groups.split(" "));
   const calls = allowed.flatMap(systemCalls);
   t.ok(calls.length > 100);
-  const dataDir = mkdtempSync(join(tmpdir(), "folio-filtered-"));
-  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
-  const { rest, grpc, peer } = (await freePorts(1, host))(1);
-  const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
-  const node = await NodeProcess.start({
-    id: 1,
-    within: [PYTHON, fileURLToPath(new URL("../../../test/tooling/filtered.py", import.meta.url)), calls.join()],
-    command: [cliEntry, "node"],
-    env: { NODE_ID: "1", PEERS: `1=${host}:${peer}`, ...ports, DATA_DIR: dataDir },
-    logPath: join(dataDir, "node.log"),
-  });
-  t.teardown(() => node.signal("SIGKILL"));
-  await until(async () => !node.running || (await serves(`http://${host}:${rest}`)));
-  node.signal("SIGTERM");
-  t.match(await node.exited, { code: 0, signal: null }, node.lastLines().join("\n"));
-});
+  const home = mkdtempSync(join(tmpdir(), "folio-unit-"));
+  t.teardown(() => rmSync(home, { recursive: true, force: true }));
+  // As npm installs it.
+  chmodSync(cliEntry, 0o755);
+  symlinkSync(cliEntry, join(home, "folio"));
+  const listener = spawn(PYTHON, [script("notified.py"), join(home, "notify")]);
+  t.teardown(() => listener.kill());
+  const messages: string[] = [];
+  createInterface(listener.stdout).on("line", (line) => messages.push(line));
+  await until(() => messages.includes("listening"));
+  const command = valuesOf("folio.service", "ExecStart").join().replaceAll("$$", "$");
+  const start = (settings: NodeJS.ProcessEnv) => {
+    const path = [home, dirname(process.execPath), PATH].join(delimiter);
+    const env = { ...settings, PATH: path, DATA_DIR: join(home, "data"), NOTIFY_SOCKET: join(home, "notify") };
+    const node = spawn(PYTHON, [script("filtered.py"), calls.join(), "sh", "-c", `exec ${command}`], { env });
+    t.teardown(() => node.kill("SIGKILL"));
+    const output = Promise.all([text(node.stdout), text(node.stderr)]).then((both) => both.join(""));
+    return { node, output, exited: once(node, "exit") };
+  };
+  return { messages, start };
+}
+
+t.test(
+  "under its unit a node reports when it is ready, feeds the watchdog and stops",
+  { skip: noFilter },
+  async (t) => {
+    t.same(
+      ["Type", "NotifyAccess", "WatchdogSec"].flatMap((name) => valuesOf("folio.service", name)),
+      ["notify", "all", "60s"],
+    );
+    const { messages, start } = await playedUnit(t);
+    const { rest, grpc, peer } = (await freePorts(1, host))(1);
+    const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
+    const { node, output, exited } = start({ ...ports, WATCHDOG_USEC: "900000", SHUTDOWN_DRAIN_MS: "1" });
+    const unlessEnded = (holds: () => boolean) => until(() => (node.exitCode ?? node.signalCode) !== null || holds());
+    await unlessEnded(() => messages.includes("READY=1"));
+    t.ok(await serves(`http://${host}:${rest}`));
+    await unlessEnded(() => messages.lastIndexOf("WATCHDOG=1") > messages.indexOf("READY=1"));
+    node.kill("SIGTERM");
+    t.same(await exited, [0, null], "it stops in order", { output: await output });
+    await until(() => messages.includes("EXTEND_TIMEOUT_USEC=20001000"));
+
+    const final = Number(valuesOf("folio.service", "RestartPreventExitStatus"));
+    t.same(await start({ PORT: "x" }).exited, [final, null], "invalid settings stop it for good");
+    t.same(valuesOf("folio.service", "StartLimitIntervalSec"), ["0"], "any other failure is retried without limit");
+  },
+);
 
 t.test("the units run commands that folio knows, on folders that systemd makes", async (t) => {
   const [backup = ""] = valuesOf("folio-backup.service", "ExecStart");
@@ -77,7 +112,6 @@ t.test("the units run commands that folio knows, on folders that systemd makes",
   t.match(command.opts(), { every: 24 * 3_600_000, keep: 7 });
   t.equal(target, `/var/lib/${valuesOf("folio-backup.service", "StateDirectory")[0]}`);
 
-  t.strictSame(valuesOf("folio.service", "ExecStart"), [`/usr/bin/env folio ${nodeCommand("0").name()}`]);
   const variables = valuesOf("folio.service", "Environment").flatMap((line) => line.split(" "));
   const { dataDir } = loadConfig(Object.fromEntries(variables.map((one) => one.split("=") as [string, string])));
   t.equal(dataDir, `/var/lib/${valuesOf("folio.service", "StateDirectory")[0]}`);
