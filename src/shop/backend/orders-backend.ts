@@ -166,11 +166,24 @@ export class OrdersBackend implements OrdersPort {
     return this.#options.queries.ordersToCheck();
   }
 
-  async #change(id: number, wanted: OrderChange, author: Author): Promise<Outcome> {
-    const { reason, userChecked, customer } = wanted;
-    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+  /** Tries until the parts that were chosen for the order as it stood reach the log before it changes. */
+  async #untilApplied(id: number, attempt: (seen: Order) => Promise<Joint | Outcome>): Promise<Outcome> {
+    for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
       const seen = await this.order(id);
       if (seen === undefined) return refuses("not_found", `there is no order ${id}`).outcome;
+      const joint = await attempt(seen);
+      if ("refusal" in joint) return joint;
+      if (joint.order !== undefined && joint.order.refusal !== "changed_meanwhile") return joint.order;
+      const refusal = refusalOf(joint);
+      const isStillSo = this.#options.queries.order(id)?.revision === seen.revision;
+      if (refusal !== undefined && isStillSo && !isOutdated(joint)) return refusal;
+    }
+    return refuses("changed_meanwhile", `order ${id} keeps changing: try again`).outcome;
+  }
+
+  #change(id: number, wanted: OrderChange, author: Author): Promise<Outcome> {
+    const { reason, userChecked, customer } = wanted;
+    return this.#untilApplied(id, async (seen) => {
       const { revision } = seen;
       if (wanted.seen !== undefined && wanted.seen !== revision) return outdated(`order ${id}`, revision).outcome;
       const status = wanted.status(seen) ?? seen.status;
@@ -182,13 +195,8 @@ export class OrdersBackend implements OrdersPort {
         ...{ productId: productId === seen.productId ? "" : productId, seller: this.#options.seller },
       };
       const order = orderPart({ $case: "changeOrder", value }, author);
-      const joint = await this.#jointly([parts.number, order, parts.stock]);
-      if (joint.order !== undefined && joint.order.refusal !== "changed_meanwhile") return joint.order;
-      const refusal = refusalOf(joint);
-      const isStillSo = this.#options.queries.order(id)?.revision === revision;
-      if (refusal !== undefined && isStillSo && !isOutdated(joint)) return refusal;
-    }
-    return refuses("changed_meanwhile", `many others change order ${id} at the moment: try again`).outcome;
+      return this.#jointly([parts.number, order, parts.stock]);
+    });
   }
 
   /** What has to happen elsewhere when the order's status changes: where it is cancelled, or no longer, or was only held. */
@@ -219,10 +227,8 @@ export class OrdersBackend implements OrdersPort {
     return { number, stock: parts.taken(piecesOf(retaken), author), productId, cart };
   }
 
-  async credit(id: number, { lines, reason, reference, restocks }: Credit, author: Author): Promise<Outcome> {
-    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
-      const seen = await this.order(id);
-      if (seen === undefined) return refuses("not_found", `there is no order ${id}`).outcome;
+  credit(id: number, { lines, reason, reference, restocks }: Credit, author: Author): Promise<Outcome> {
+    return this.#untilApplied(id, (seen) => {
       const { revision, creditNotes } = seen;
       const known = creditNotes.find((note) => note.reference === reference);
       const credited = lines ?? known?.lines ?? creditedLines(seen);
@@ -237,12 +243,8 @@ export class OrdersBackend implements OrdersPort {
       const purpose = `order ${id}, credit note for ${seen.invoiceNumber}`;
       const number = isNew ? this.#parts.draw(documentRef, author, purpose) : undefined;
       const stock = isNew && restocks ? this.#parts.returned(back, author, reason) : undefined;
-      const joint = await this.#jointly([number, order, stock], INVOICES_LEVEL);
-      if (joint.order !== undefined && joint.order.refusal !== "changed_meanwhile") return joint.order;
-      const refusal = refusalOf(joint);
-      if (refusal !== undefined && !isOutdated(joint)) return refusal;
-    }
-    return refuses("changed_meanwhile", `many others change order ${id} at the moment: try again`).outcome;
+      return this.#jointly([number, order, stock], INVOICES_LEVEL);
+    });
   }
 
   dateOf(order: Order, fullNumber: string): Promise<string | undefined> {

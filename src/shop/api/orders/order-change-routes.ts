@@ -11,9 +11,8 @@ import { authorOf, routesOf } from "../wire/route-options.js";
 import { ANSWERS, orderAnswers } from "./answer-schemas.js";
 import type { Dialect } from "./dialects.js";
 import type { OrdersPort } from "./port.js";
-import { requireSentBack } from "./sent-back.js";
+import { requireSentBack, strayRules } from "./sent-back.js";
 import { existingOrder, sendOrder } from "./shown-order.js";
-import { SENT_BACK, strayRules } from "./stray-rules.js";
 import { seenVersion, versionHeaders } from "./versions.js";
 
 /** What becomes of an order that there is. */
@@ -36,9 +35,7 @@ export function orderChangeRoutes(
   );
   app.put("/orders/:id", changing, async (request, reply) => {
     const id = Number(request.params.id);
-    if (SENT_BACK.order.some((field) => field in request.body)) {
-      requireSentBack(request.body, dialect.order(await existingOrder(orders, id)), SENT_BACK.order);
-    }
+    await requireSentBack("order", request.body, async () => dialect.order(await existingOrder(orders, id)));
     const status = dialect.statusIn(request.body);
     const revision = await revisionMeant(request.headers, id);
     if (status === undefined) {

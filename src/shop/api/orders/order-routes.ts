@@ -16,9 +16,8 @@ import type { Dialect } from "./dialects.js";
 import { invoiceRoutes } from "./invoice-routes.js";
 import { orderChangeRoutes } from "./order-change-routes.js";
 import type { OrdersPort } from "./port.js";
-import { requireStart } from "./sent-back.js";
+import { requireStart, strayRules } from "./sent-back.js";
 import { existingOrder, sendOrder } from "./shown-order.js";
-import { strayRules } from "./stray-rules.js";
 import type { Found, UserDirectory } from "./user-directory.js";
 import { versionHeaders } from "./versions.js";
 

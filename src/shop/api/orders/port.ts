@@ -3,7 +3,7 @@ import type { AskedCart } from "../../domain/orders/cart.js";
 import type { OrdersCommand } from "../../domain/orders/command.js";
 import type { OrderStatus } from "../../domain/orders/orders.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
-import type { OrderFilter, Page, Window } from "../../domain/orders/pages.js";
+import type { OrderFilter, Page, UserFilter, Window } from "../../domain/orders/pages.js";
 import type { CreditedLine, Order, User } from "../../domain/orders/state.js";
 import type { StockPort } from "../inventory/port.js";
 import type { UserDirectory } from "./user-directory.js";
@@ -85,21 +85,8 @@ export interface OrdersPort {
   order(id: number): Promise<Order | undefined>;
   /** Deleted ones, too. */
   placedOrder(id: number): Promise<Order | undefined>;
-  users(
-    filter: {
-      readonly search?: string | undefined;
-      readonly active?: boolean | undefined;
-      /** Deleted ones only; else none of them. */
-      readonly deleted?: boolean;
-    },
-    window: Window,
-  ): Promise<Page<User>>;
-  orders(
-    filter: {
-      readonly productId?: string | undefined;
-    } & Omit<OrderFilter, "productIds">,
-    window: Window,
-  ): Promise<Page<Order>>;
+  users(filter: UserFilter, window: Window): Promise<Page<User>>;
+  orders(filter: OrderFilter & { readonly productId?: string | undefined }, window: Window): Promise<Page<Order>>;
   /** What became of users and orders, newest first. */
   auditEntries(filter: AuditFilter, window: Window): Promise<Page<AuditEntry>>;
   auditEntry(id: number): Promise<AuditEntry | undefined>;

@@ -1,18 +1,40 @@
 import { Problem } from "../../../api/wire/problem.js";
 import { lostChanges } from "../../../api/wire/stray-fields.js";
+import type { Dialect } from "./dialects.js";
 
-/**
- * Callers read a record, change one field, and send back all of it. What comes as it was read passes; a change that the call would lose
- * is refused. Values that change by themselves may be older.
- */
-const CHANGES_BY_ITSELF: readonly string[] = ["updated_at", "updated_by", "user"];
+/** Callers read a record, change one field and send all of it back. These fields must then be as they were read. */
+const FIXED = {
+  user: ["id", "email", "created_at", "created_by"],
+  order: [
+    ...["id", "user_id", "product_id", "quantity", "total_price", "invoice_number", "created_at", "created_by"],
+    ...["lines", "currency", "taxes_included", "billing_address", "held_until"],
+  ],
+};
+/** These change by themselves, so they may be outdated. */
+const VOLATILE = { user: ["updated_at", "updated_by"], order: ["updated_at", "updated_by", "user"] };
+const SYNONYMS = { user: [], order: ["status state", "idempotency_key key"] };
+const ELSEWHERE = {
+  hold_seconds: "only a new order with lines is held",
+  idempotency_key: "only a new order takes a key",
+};
 
-/** @throws Problem VALIDATION_ERROR */
-export function requireSentBack(given: object, stored: object, sentBack: readonly string[]): void {
-  const fields = sentBack.filter((field) => field in stored && !CHANGES_BY_ITSELF.includes(field));
-  const [first, ...others] = lostChanges(comparable(given), comparable(stored), fields);
-  if (first === undefined) return;
-  throw new Problem("VALIDATION_ERROR", [first, ...others].map(({ message }) => message).join("; "));
+export function strayRules(kind: keyof typeof FIXED, dialect: Dialect) {
+  const [synonyms, instead] = [SYNONYMS[kind], { ...ELSEWHERE, ...dialect.instead[kind] }];
+  const sentBack = [...FIXED[kind], ...VOLATILE[kind], ...Object.keys(dialect.starts[kind])];
+  const reason = "a reason belongs to a change of an order";
+  return {
+    created: { older: { synonyms, instead: { ...instead, reason } }, sentBack },
+    cart: { sentBack },
+    changed: { older: { synonyms, instead }, sentBack },
+  };
+}
+
+/** @throws Problem if the call would lose a change */
+export async function requireSentBack(kind: keyof typeof FIXED, given: object, read: () => Promise<object>) {
+  if (!FIXED[kind].some((field) => field in given)) return;
+  const stored = comparable(await read());
+  const lost = lostChanges(comparable(given), stored, FIXED[kind]).filter(({ field }) => field in stored);
+  if (lost.length > 0) throw new Problem("VALIDATION_ERROR", lost.map(({ message }) => message).join("; "));
 }
 
 /** Programs write an instant in their own way: with or without fractions of a second, in UTC or not. */

@@ -17,8 +17,7 @@ import { authorOf, routesOf } from "../wire/route-options.js";
 import { ANSWERS, userAnswers } from "./answer-schemas.js";
 import type { Dialect } from "./dialects.js";
 import type { OrdersPort } from "./port.js";
-import { requireSentBack, requireStart } from "./sent-back.js";
-import { SENT_BACK, strayRules } from "./stray-rules.js";
+import { requireSentBack, requireStart, strayRules } from "./sent-back.js";
 import { seenVersion, versionHeaders } from "./versions.js";
 
 const name = () => described(Type.String({ minLength: 2, maxLength: 100 }), "a text of 2 to 100 characters");
@@ -85,9 +84,7 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
   app.put("/users/:id", route("changeUser", "Change a user", changing, answers.one), async (request, reply) => {
     const { name, age } = request.body;
     const id = Number(request.params.id);
-    if (SENT_BACK.user.some((field) => field in request.body)) {
-      requireSentBack(request.body, dialect.user(await existing(id)), SENT_BACK.user);
-    }
+    await requireSentBack("user", request.body, async () => dialect.user(await existing(id)));
     const revision = await versionMeant(request.headers, id);
     const value = { id, name, age, active: dialect.activeIn(request.body), revision };
     return send(reply, 200, userOf(await orders.change({ $case: "changeUser", value }, authorOf(request))));

@@ -60,6 +60,14 @@ export interface IdPage {
   readonly total: number;
 }
 
+export interface UserFilter {
+  /** Part of the name or the address, whatever its case and accents. */
+  readonly search?: string | undefined;
+  readonly active?: boolean | undefined;
+  /** Deleted ones only; else none of them. */
+  readonly deleted?: boolean;
+}
+
 export interface OrderFilter {
   readonly userId?: number | undefined;
   /** Any of them. */

@@ -3,12 +3,12 @@ import type { RowRange } from "../../../../machine/machine.js";
 import { eachRow, scanRows } from "../../../../machine/row-scan.js";
 import type { StateStore } from "../../../../storage/state-store.js";
 import { liveOrder } from "../orders.js";
-import type { OrderFilter, Page, Window } from "../pages.js";
+import type { OrderFilter, Page, UserFilter, Window } from "../pages.js";
 import { liveUser } from "../users.js";
 import { ALL_ORDERS, ALL_USERS, endedHolds } from "./keys.js";
 import { OrderList } from "./order-list.js";
 import type { OrdersMachine } from "./orders-machine.js";
-import { type UserFilter, UserList } from "./user-list.js";
+import { UserList } from "./user-list.js";
 
 const ROWS_PER_SCAN = 5000;
 /** An invoice's number is one order's, unless a forced reset repeated it. */

@@ -1,13 +1,5 @@
-import { type IdPage, PageOfIds, type Window } from "../pages.js";
+import { type IdPage, PageOfIds, type UserFilter, type Window } from "../pages.js";
 import type { User } from "../state.js";
-
-export interface UserFilter {
-  /** Part of the name or the address, whatever its case and accents. */
-  readonly search?: string | undefined;
-  readonly active?: boolean | undefined;
-  /** Deleted ones only; else none of them. */
-  readonly deleted?: boolean;
-}
 
 interface Listed {
   readonly text: string;
