@@ -1,6 +1,7 @@
 import { invariant, unreachable } from "../assert.js";
 import {
   electionTimedOut,
+  excuseSilence,
   hardStatePersisted,
   preVotesOf,
   receivePreVote,
@@ -26,7 +27,7 @@ import {
 } from "./leading.js";
 import type { LogShape } from "./log.js";
 import { changeMembers, votersBehind } from "./membership.js";
-import { adoptTerm, appendToLog, restartElectionTimer } from "./role-changes.js";
+import { adoptTerm, appendToLog } from "./role-changes.js";
 import { compactLog, installSnapshot, receiveInstallSnapshot } from "./snapshots.js";
 import {
   type CoreOptions,
@@ -184,7 +185,7 @@ export class RaftCore {
     const { role } = this.#state;
     // A leader heard nobody either: it gets the time to hear them before it is judged (CheckQuorum).
     if (role.name === "leader") role.quorumDeadline = now + this.#state.options.electionTimeoutMs;
-    else restartElectionTimer(this.#state);
+    else excuseSilence(this.#state);
     this.#end();
   }
 

@@ -18,7 +18,7 @@ import {
   type Role,
   sendWhenDurable,
 } from "./state.js";
-import type { NodeId, Term, TimeoutNow, VoteReply, VoteRequest } from "./types.js";
+import type { NodeId, TimeoutNow, VoteReply, VoteRequest } from "./types.js";
 
 /** How long a vote's write is waited for at most, in election timeouts. */
 const VOTE_WRITE_TIMEOUTS_MAX = 8;
@@ -161,8 +161,14 @@ export function suspectLeader(state: CoreState): void {
   state.electionDeadline = Math.min(state.electionDeadline, state.now + patienceMs);
 }
 
+/** This node stood still: that explains the leader's silence, but not its broken connection. */
+export function excuseSilence(state: CoreState): void {
+  const isSuspected = leaderOf(state) !== undefined && state.leaderHeardAt === Number.NEGATIVE_INFINITY;
+  if (!isSuspected) restartElectionTimer(state);
+}
+
 /**
- * Answers a PreVote; nothing changes at the one who answers. Whoever is about to promise a vote, or to learn of a term, says
+ * Answers a PreVote; term and vote stay as they are. Whoever is about to promise a vote, or to learn of a term, says
  * nothing until that is on its disk: a term after this one would overtake it.
  */
 export function receivePreVote(state: CoreState, request: VoteRequest): void {
@@ -170,7 +176,7 @@ export function receivePreVote(state: CoreState, request: VoteRequest): void {
   if (!isHardStateDurable(state)) return;
   const candidateLast = { index: request.lastLogIndex, term: request.lastLogTerm };
   const granted = request.term > term && log.isUpToDate(candidateLast) && !trustsItsLeader(state);
-  if (granted) giveWay(state, request.term);
+  if (granted) giveWay(state, request);
   state.effects.send.push({
     type: "voteReply",
     from: options.id,
@@ -187,9 +193,12 @@ export function receivePreVote(state: CoreState, request: VoteRequest): void {
  * votes, and where a write takes longer than the spread of election timeouts, of every next term, too. So it is
  * given the time of a write, once per term: one that cannot win, because nobody hears it, holds nobody up for longer.
  */
-function giveWay(state: CoreState, term: Term): void {
+function giveWay(state: CoreState, { from, term }: VoteRequest): void {
   if (term <= state.gaveWayInTerm) return;
   state.gaveWayInTerm = term;
+  // Two PreVotes that cross would both be won, and the election split: the higher id withdraws.
+  if (state.role.name === "preCandidate" && from < state.options.id)
+    becomeFollower(state, undefined, "gave way to another");
   const patienceMs = 2 * state.options.heartbeatMs + 1.5 * voteWriteMs(state);
   state.electionDeadline = Math.max(state.electionDeadline, state.now + patienceMs);
 }
