@@ -383,7 +383,10 @@
   steps:
     - client: { at: [nobody], attempts_max: 3 }
     - next: { prefix: "${prefix}" }
-      fails: { code: NOT_EXECUTED, message: "/^127.0.0.1:/", request_id: /./ }
+      fails:
+        code: NOT_EXECUTED
+        message: '/^No Folio node answers at 127.0.0.1:.*"npx folio-numbers cluster".\n127.0.0.1:/'
+        request_id: /./
 
 - name: a draw whose answer is lost is repeated under the key that was made for it, and draws one number
   steps:

@@ -20,8 +20,8 @@ import (
 
 // Options of a client; all but the addresses are optional.
 type Options struct {
-	// Addresses are the gRPC addresses of the nodes, host:port. Calls are spread over them, and go to another one when
-	// one fails.
+	// Addresses are the gRPC addresses of the nodes, host:port. Draws go to the leader, other calls to each in turn; all
+	// fail over.
 	Addresses []string
 	APIKey    string
 	// Deadline is how long a call may take with all its attempts, 15 s by default; a context may allow less.
@@ -38,6 +38,8 @@ const (
 	defaultDeadline = 15 * time.Second
 	// Answers may hold 10 000 numbers of a long template.
 	answerBytesMax = 64 << 20
+	// With a fixed window gRPC does not estimate one, which costs a ping for each answer.
+	windowBytes = 4 << 20
 )
 
 // Client is Folio over gRPC; goroutines may share one. Every error of a call is an *Error, after the retries that are
@@ -45,6 +47,7 @@ const (
 // without a key only where a node said, or the connection shows, that they were not executed.
 type Client struct {
 	rotation *rotation
+	lanes    lanes
 	retry    RetryLimits
 	deadline time.Duration
 	apiKey   string
@@ -54,6 +57,9 @@ type node struct {
 	address    string
 	connection *grpc.ClientConn
 	client     nodeClient
+	// draws is nil where each draw has to be its own call.
+	draws        *draws
+	restingUntil time.Time
 }
 
 // New makes a client; it connects with the first call.
@@ -82,23 +88,23 @@ func New(options Options) (*Client, error) {
 			closeAll(nodes)
 			return nil, &Error{Code: ValidationError, Field: "addresses", Message: address + ": " + err.Error(), cause: err}
 		}
-		nodes = append(nodes, &node{address, connection, client.over(connection, address, options)})
+		nodes = append(nodes, client.newNode(connection, address, options))
 	}
 	client.rotation = newRotation(nodes)
 	return client, nil
 }
 
-// over gives the calls of a node.
-func (c *Client) over(connection *grpc.ClientConn, address string, options Options) nodeClient {
-	calls := sequentialid.NewSequentialIDServiceClient(connection)
+func (c *Client) newNode(connection *grpc.ClientConn, address string, options Options) *node {
+	made := &node{address: address, connection: connection, client: sequentialid.NewSequentialIDServiceClient(connection)}
 	if len(options.DialOptions) > 0 {
-		return calls
+		return made
 	}
 	headers := metadata.MD{}
 	if c.apiKey != "" {
 		headers.Set(apiKeyHeader, c.apiKey)
 	}
-	return &draws{nodeClient: calls, address: address, headers: headers, patience: c.deadline}
+	made.draws = &draws{client: made.client, address: address, headers: headers, patience: c.deadline}
+	return made
 }
 
 func dialOptions(options Options) []grpc.DialOption {
@@ -114,6 +120,8 @@ func dialOptions(options Options) []grpc.DialOption {
 		grpc.WithDisableServiceConfig(),
 		grpc.WithStatsHandler(departures{}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(answerBytesMax)),
+		grpc.WithInitialWindowSize(windowBytes),
+		grpc.WithInitialConnWindowSize(windowBytes),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: pauses, MinConnectTimeout: 5 * time.Second}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 30 * time.Second, Timeout: 5 * time.Second}),
 	}, options.DialOptions...)

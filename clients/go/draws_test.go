@@ -26,15 +26,9 @@ type fakeStream struct {
 
 func newBusyNode() (*busyNode, *draws) {
 	node := &busyNode{sent: make(chan *sequentialid.StreamedDraw), answers: make(chan *sequentialid.StreamedAnswer)}
-	draws := &draws{nodeClient: node, headers: metadata.MD{}, patience: time.Minute}
-	draws.underWay.Store(callsMax)
+	draws := &draws{client: node, headers: metadata.MD{}, patience: time.Minute}
+	draws.underWay.Store(callsMax + 1)
 	return node, draws
-}
-
-func (n *busyNode) GetNext(
-	context.Context, *sequentialid.GetNextRequest, ...grpc.CallOption,
-) (*sequentialid.GetNextResponse, error) {
-	return &sequentialid.GetNextResponse{FullNumber: "alone"}, nil
 }
 
 func (n *busyNode) StreamNext(
@@ -62,16 +56,15 @@ func (n *busyNode) answer(requestID, fullNumber string) {
 }
 
 // drawing gives the number, or why there is none.
-func drawing(ctx context.Context, draws *draws, headers ...string) <-chan string {
+func drawing(ctx context.Context, draws *draws, requestID string) <-chan string {
 	drawn := make(chan string, 1)
 	go func() {
-		ctx := metadata.AppendToOutgoingContext(ctx, headers...)
-		number, err := draws.GetNext(ctx, &sequentialid.GetNextRequest{Prefix: "SG"})
-		if err != nil {
-			drawn <- string(CodeOf(err))
+		number, failure := draws.streamed(ctx, requestID, &sequentialid.GetNextRequest{Prefix: "SG"}, time.Minute)
+		if failure != nil {
+			drawn <- string(failure.Code)
 			return
 		}
-		drawn <- number.FullNumber
+		drawn <- firstText(number.GetFullNumber(), "alone")
 	}()
 	return drawn
 }
@@ -86,12 +79,12 @@ func requireDrawn(t *testing.T, drawn <-chan string, expected string) {
 func TestALateAnswerIsNobodyElses(t *testing.T) {
 	node, draws := newBusyNode()
 	ctx, cancel := context.WithCancel(context.Background())
-	gone := drawing(ctx, draws, requestIDHeader, "same")
+	gone := drawing(ctx, draws, "same")
 	<-node.sent
 	cancel()
 	requireDrawn(t, gone, string(OutcomeUnknown))
-	requireDrawn(t, drawing(context.Background(), draws, requestIDHeader, "same"), "alone")
-	other := drawing(context.Background(), draws, requestIDHeader, "other")
+	requireDrawn(t, drawing(context.Background(), draws, "same"), "alone")
+	other := drawing(context.Background(), draws, "other")
 	<-node.sent
 	node.answer("same", "SG000001")
 	node.answer("other", "SG000002")
@@ -100,6 +93,30 @@ func TestALateAnswerIsNobodyElses(t *testing.T) {
 
 func TestHeadersOfACallerTravelWithItsDrawOnly(t *testing.T) {
 	_, draws := newBusyNode()
-	drawn := drawing(context.Background(), draws, requestIDHeader, "traced", "traceparent", "00-1-2-01")
+	drawn := drawing(metadata.AppendToOutgoingContext(context.Background(), "traceparent", "00-1-2-01"), draws, "traced")
 	requireDrawn(t, drawn, "alone")
+}
+
+func TestADrawThatTimedOutUnsentIsNeverSent(t *testing.T) {
+	_, draws := newBusyNode()
+	// It has no sender, like a stream whose node reads nothing.
+	stream := &drawStream{draws: draws, waiting: map[string]chan *sequentialid.StreamedAnswer{}}
+	_, failure := stream.draw(context.Background(), "late", &sequentialid.GetNextRequest{}, time.Millisecond)
+	if left := stream.gather(); failure.Code != NotExecuted || len(left) > 0 {
+		t.Errorf("%v, with %d draws left to send", failure, len(left))
+	}
+}
+
+func TestALoneCallerUsesTheStreamUntilItPauses(t *testing.T) {
+	_, draws := newBusyNode()
+	draws.underWay.Store(1)
+	now := time.Now()
+	for count := 1; count <= 2*callsInARowMax; count++ {
+		if streamed := draws.chooseStream(now) != nil; streamed != (count > callsInARowMax) {
+			t.Fatalf("draw %d: streamed is %v", count, streamed)
+		}
+	}
+	if draws.chooseStream(now.Add(2*drawPause)) != nil {
+		t.Error("a draw after a pause was streamed")
+	}
 }

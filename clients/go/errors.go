@@ -3,6 +3,7 @@ package folio
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -53,6 +54,8 @@ type Error struct {
 	IdempotencyKey string
 
 	cause error
+	// unreached: no connection was made.
+	unreached bool
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("folio: %s: %s", e.Code, e.Message) }
@@ -74,15 +77,34 @@ func invalid(field, message string) *Error {
 	return &Error{Code: ValidationError, Field: field, Message: field + " must be " + message}
 }
 
-// withKey: whoever does not know what became of a call needs the key that it went under, even one made up for it.
-func (e *Error) withKey(key string) *Error {
-	if key == "" || e.Code != OutcomeUnknown {
+// withAdvice says how to retry a draw whose outcome is unknown. The caller needs its key, even a generated one.
+func (e *Error) withAdvice(call call) *Error {
+	if call.repeatability != keyed || e.Code != OutcomeUnknown {
 		return e
 	}
-	named := *e
-	named.IdempotencyKey = key
-	named.Message += "; to find out, repeat it with the idempotency key " + key
-	return &named
+	advised := *e
+	advised.IdempotencyKey = *call.key
+	if *call.key == "" {
+		advised.Message += "; to find out, repeat it with the same document_ref"
+	} else if !e.isLateTurn() {
+		advised.Message += "; to find out, repeat it with the idempotency key " + *call.key
+	}
+	return &advised
+}
+
+// withStartHint is for a call that reached no node. gRPC's own message becomes the second line.
+func (e *Error) withStartHint(nodes []*node) *Error {
+	addresses := strings.Join(each(nodes, func(node *node) string { return node.address }), ", ")
+	hinted := *e
+	hinted.Message = fmt.Sprintf(
+		"No Folio node answers at %s. To start one, run \"npx folio-numbers cluster\".\n%s", addresses, e.Message,
+	)
+	return &hinted
+}
+
+// isLateTurn: the cluster refused a numbered key as too old. This attempt drew nothing, and no retry will.
+func (e *Error) isLateTurn() bool {
+	return e.Code == OutcomeUnknown && e.Field == "idempotency_key"
 }
 
 // because: a context that ended is why the call did, whatever gRPC said of it.

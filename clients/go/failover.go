@@ -11,7 +11,7 @@ type repeatability int
 const (
 	// read changes nothing; repeating is always right.
 	read repeatability = iota
-	// keyed: an idempotency key makes a repetition give the first answer.
+	// keyed: an idempotency key or a document makes a repetition give the first answer.
 	keyed
 	// once: repeating could do it twice, so it is repeated only after a certain refusal.
 	once
@@ -59,15 +59,16 @@ type attempts struct {
 	attemptTime   time.Duration
 	count         int
 	unknown       *Error
+	reachedNode   bool
 }
 
-func newAttempts(limits RetryLimits, deadline time.Duration, repeatability repeatability, nodes int) *attempts {
+func newAttempts(limits RetryLimits, deadline time.Duration, repeatability repeatability, nodes int) attempts {
 	share := time.Duration(repeatableAttemptsInDeadline)
 	if repeatability == once {
 		share = 1
 	}
 	endsAt := time.Now().Add(deadline)
-	return &attempts{
+	return attempts{
 		limits:        limits,
 		repeatability: repeatability,
 		nodes:         nodes,
@@ -85,6 +86,7 @@ func (a *attempts) timeout() time.Duration {
 // after says how long to wait before the next attempt, and whether there is one.
 func (a *attempts) after(failure *Error) (pause time.Duration, again bool) {
 	a.count++
+	a.reachedNode = a.reachedNode || !failure.unreached
 	if failure.Code == OutcomeUnknown {
 		a.unknown = failure
 	}

@@ -33,9 +33,6 @@ var codeOfStatus = map[codes.Code]Code{
 
 // failureOf says what the error of an attempt means.
 func failureOf(err error, sent bool, address, requestID string) *Error {
-	if failure, told := err.(*Error); told {
-		return failure
-	}
 	answer := status.Convert(err)
 	failure := &Error{Message: answer.Message(), RequestID: requestID, cause: err}
 	if readDetails(answer, failure) {
@@ -47,6 +44,7 @@ func failureOf(err error, sent bool, address, requestID string) *Error {
 		failure.Code = code
 	} else if !sent || strings.Contains(answer.Message(), "REFUSED_STREAM") {
 		failure.Code = NotExecuted
+		failure.unreached = !sent && answer.Code() != codes.Canceled
 	}
 	return failure
 }

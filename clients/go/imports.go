@@ -37,7 +37,7 @@ func (c *Client) ImportNumbers(
 		}
 		request := importRequest(prefix, numbers[from:to], imported.behind(options), options)
 		more, err := run(
-			ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.ImportNumbers, importedNumbersOf,
+			ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ImportNumbers, importedNumbersOf,
 		)
 		if err != nil {
 			return ImportedNumbers{}, placedIn(from, err)

@@ -10,22 +10,20 @@ import (
 
 // Next draws the next number of a sequence.
 func (c *Client) Next(ctx context.Context, prefix string, options DrawOptions) (DrawnNumber, error) {
-	key := options.key()
-	request := nextRequest(prefix, options, key)
-	return run(ctx, c, draw(key), request, sequentialid.SequentialIDServiceClient.GetNext, drawnNumberOf)
+	request := nextRequest(prefix, options)
+	return run(ctx, c, options.drawing(&request.IdempotencyKey), request, sequentialid.SequentialIDServiceClient.GetNext, drawnNumberOf)
 }
 
 // NextBatch draws 1 to 1 000 000 numbers at once.
 func (c *Client) NextBatch(ctx context.Context, prefix string, count int32, options BatchOptions) (DrawnBatch, error) {
-	key := options.key()
-	request := nextBatchRequest(prefix, count, options, key)
-	return run(ctx, c, draw(key), request, sequentialid.SequentialIDServiceClient.GetNextBatch, drawnBatchOf)
+	request := nextBatchRequest(prefix, count, options)
+	return run(ctx, c, options.drawing(&request.IdempotencyKey), request, sequentialid.SequentialIDServiceClient.GetNextBatch, drawnBatchOf)
 }
 
 // Reserve holds numbers for a while: confirm them in time, or they are released.
 func (c *Client) Reserve(ctx context.Context, prefix string, options ReserveOptions) (Reservation, error) {
 	request := reserveRequest(prefix, options)
-	return run(ctx, c, call{once, ""}, request, sequentialid.SequentialIDServiceClient.Reserve, reservationOf)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.Reserve, reservationOf)
 }
 
 // Confirm confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn.
@@ -49,25 +47,25 @@ func (c *Client) Void(ctx context.Context, number NumberName, options VoidOption
 // Gaps lists numbers that no document has: who released them, when and why.
 func (c *Client) Gaps(ctx context.Context, prefix string, options PageOptions) (GapPage, error) {
 	request := gapsRequest(prefix, options)
-	return run(ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.ListGaps, gapPageOf)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ListGaps, gapPageOf)
 }
 
 // Validate checks that every number from first to last is accounted for, of one sequence or of all.
 func (c *Client) Validate(ctx context.Context, prefix string, options PageOptions) (Validation, error) {
 	request := validateRequest(prefix, options)
-	return run(ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.Validate, validationOf)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.Validate, validationOf)
 }
 
 // Status shows where a sequence stands. NOT_FOUND if the prefix was never used.
 func (c *Client) Status(ctx context.Context, prefix string, options StatusOptions) (SequenceStatus, error) {
 	request := statusRequest(prefix, options)
-	return run(ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.GetStatus, sequenceStatusOf)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.GetStatus, sequenceStatusOf)
 }
 
 // GetConfig reads the definition of a sequence. There is none if the prefix was never used.
 func (c *Client) GetConfig(ctx context.Context, prefix string) (*SequenceConfig, error) {
 	request := getConfigRequest(prefix)
-	return run(ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.GetConfig, func(answer *sequentialid.GetConfigResponse) *SequenceConfig {
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.GetConfig, func(answer *sequentialid.GetConfigResponse) *SequenceConfig {
 		return pointed(answer.Config, sequenceConfigOf)
 	})
 }
@@ -75,7 +73,7 @@ func (c *Client) GetConfig(ctx context.Context, prefix string) (*SequenceConfig,
 // UpdateConfig creates or changes a definition (administrators). What is absent stays as it is.
 func (c *Client) UpdateConfig(ctx context.Context, prefix string, change ConfigChange, options UpdateOptions) (SequenceConfig, error) {
 	request := updateConfigRequest(prefix, change, options)
-	return run(ctx, c, call{once, ""}, request, sequentialid.SequentialIDServiceClient.UpdateConfig, func(answer *sequentialid.UpdateConfigResponse) SequenceConfig {
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.UpdateConfig, func(answer *sequentialid.UpdateConfigResponse) SequenceConfig {
 		return sequenceConfigOf(answer.GetConfig())
 	})
 }
@@ -83,31 +81,31 @@ func (c *Client) UpdateConfig(ctx context.Context, prefix string, change ConfigC
 // Reset moves a counter (administrators). The next number is new_value + step.
 func (c *Client) Reset(ctx context.Context, prefix string, newValue int64, options ResetOptions) (ResetOutcome, error) {
 	request := resetRequest(prefix, newValue, options)
-	return run(ctx, c, call{once, ""}, request, sequentialid.SequentialIDServiceClient.ResetCounter, resetOutcomeOf)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ResetCounter, resetOutcomeOf)
 }
 
 // DeleteSequence deletes a sequence that was created by mistake (administrators). What it did stays readable.
 func (c *Client) DeleteSequence(ctx context.Context, prefix string, options DeleteOptions) (DeletedSequence, error) {
 	request := deleteSequenceRequest(prefix, options)
-	return run(ctx, c, call{once, ""}, request, sequentialid.SequentialIDServiceClient.DeleteSequence, deletedSequenceOf)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.DeleteSequence, deletedSequenceOf)
 }
 
 // ClosePeriod closes a period, so that its documents take no more numbers, or opens it again (administrators).
 func (c *Client) ClosePeriod(ctx context.Context, prefix string, period string, options ClosingOptions) (ClosedPeriod, error) {
 	request := closePeriodRequest(prefix, period, options)
-	return run(ctx, c, call{once, ""}, request, sequentialid.SequentialIDServiceClient.ClosePeriod, closedPeriodOf)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ClosePeriod, closedPeriodOf)
 }
 
 // Explain adds an explanation to the records of a sequence, or of one of its documents.
 func (c *Client) Explain(ctx context.Context, prefix string, options ExplainOptions) (ExplainedRecords, error) {
 	request := explainRequest(prefix, options)
-	return run(ctx, c, call{once, ""}, request, sequentialid.SequentialIDServiceClient.Explain, explainedRecordsOf)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.Explain, explainedRecordsOf)
 }
 
 // Closings lists the closed days, ascending.
 func (c *Client) Closings(ctx context.Context, prefix string) ([]Closing, error) {
 	request := closingsRequest(prefix)
-	return run(ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.ListClosings, func(answer *sequentialid.ListClosingsResponse) []Closing {
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ListClosings, func(answer *sequentialid.ListClosingsResponse) []Closing {
 		return each(answer.GetClosings(), closingOf)
 	})
 }
@@ -115,17 +113,17 @@ func (c *Client) Closings(ctx context.Context, prefix string) ([]Closing, error)
 // Checkpoints lists how far the records of each sequence have come, signed, to be kept elsewhere.
 func (c *Client) Checkpoints(ctx context.Context, prefix string, options PageOptions) (CheckpointPage, error) {
 	request := checkpointsRequest(prefix, options)
-	return run(ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.ListCheckpoints, checkpointPageOf)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ListCheckpoints, checkpointPageOf)
 }
 
 // Audit lists what happened to a sequence, or to all, a page at a time.
 func (c *Client) Audit(ctx context.Context, options AuditOptions) (AuditPage, error) {
 	request := auditRequest(options)
-	return run(ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.Audit, auditPageOf)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.Audit, auditPageOf)
 }
 
 // Health shows the state of the node that answers.
 func (c *Client) Health(ctx context.Context) (NodeHealth, error) {
 	request := healthRequest()
-	return run(ctx, c, call{read, ""}, request, sequentialid.SequentialIDServiceClient.Health, nodeHealthOf)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.Health, nodeHealthOf)
 }

@@ -4,12 +4,12 @@ package folio
 
 import "folio-numbers/folio/sequentialid"
 
-func nextRequest(prefix string, options DrawOptions, key string) *sequentialid.GetNextRequest {
+func nextRequest(prefix string, options DrawOptions) *sequentialid.GetNextRequest {
 	return &sequentialid.GetNextRequest{
 		Prefix:         prefix,
 		ClientId:       options.ClientID,
 		CorrelationId:  options.CorrelationID,
-		IdempotencyKey: key,
+		IdempotencyKey: options.IdempotencyKey,
 		GeneratedBy:    options.GeneratedBy,
 		Site:           options.Site,
 		Partition:      options.Partition,
@@ -19,13 +19,13 @@ func nextRequest(prefix string, options DrawOptions, key string) *sequentialid.G
 	}
 }
 
-func nextBatchRequest(prefix string, count int32, options BatchOptions, key string) *sequentialid.GetNextBatchRequest {
+func nextBatchRequest(prefix string, count int32, options BatchOptions) *sequentialid.GetNextBatchRequest {
 	return &sequentialid.GetNextBatchRequest{
 		Prefix:         prefix,
 		Count:          count,
 		ClientId:       options.ClientID,
 		CorrelationId:  options.CorrelationID,
-		IdempotencyKey: key,
+		IdempotencyKey: options.IdempotencyKey,
 		GeneratedBy:    options.GeneratedBy,
 		Site:           options.Site,
 		Partition:      options.Partition,

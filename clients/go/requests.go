@@ -3,8 +3,9 @@ package folio
 import (
 	"context"
 	"crypto/rand"
+	"encoding/hex"
 	"fmt"
-	"regexp"
+	"strings"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
@@ -27,13 +28,19 @@ func requestIDOf(ctx context.Context) string {
 
 // newID makes a random UUID.
 func newID() string {
-	var id [16]byte
-	if _, err := rand.Read(id[:]); err != nil {
-		panic(fmt.Sprintf("the system gives no random numbers: %v", err))
-	}
+	id := randomBytes(16)
 	id[6] = id[6]&0x0f | 0x40
 	id[8] = id[8]&0x3f | 0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
+	text := hex.EncodeToString(id)
+	return text[:8] + "-" + text[8:12] + "-" + text[12:16] + "-" + text[16:20] + "-" + text[20:]
+}
+
+func randomBytes(count int) []byte {
+	bytes := make([]byte, count)
+	if _, err := rand.Read(bytes); err != nil {
+		panic(fmt.Sprintf("the system gives no random numbers: %v", err))
+	}
+	return bytes
 }
 
 const (
@@ -41,7 +48,9 @@ const (
 	apiKeyHeader    = "x-api-key"
 )
 
-var printable = regexp.MustCompile(`^[\x20-\x7e]+$`)
+func isPrintable(text string) bool {
+	return text != "" && strings.IndexFunc(text, func(letter rune) bool { return letter < ' ' || letter > '~' }) < 0
+}
 
 // headersOf gives names and values in turn; metadata takes printable ASCII only.
 func headersOf(requestID, apiKey string) ([]string, *Error) {
@@ -50,7 +59,7 @@ func headersOf(requestID, apiKey string) ([]string, *Error) {
 		headers = append(headers, apiKeyHeader, apiKey)
 	}
 	for index := 0; index < len(headers); index += 2 {
-		if !printable.MatchString(headers[index+1]) {
+		if !isPrintable(headers[index+1]) {
 			return nil, invalid(headers[index], "printable ASCII characters")
 		}
 	}
@@ -90,24 +99,22 @@ func unicodeFaultInList(field protoreflect.FieldDescriptor, values protoreflect.
 	return fault
 }
 
-// key is what a draw goes under: the caller's, one made up for it, or none.
-func (o DrawOptions) key() string {
-	switch {
-	case o.WithoutKey:
-		return ""
-	case o.IdempotencyKey == "":
-		return newID()
-	default:
-		return o.IdempotencyKey
+// drawing says what makes a draw safe to retry: the caller's key, its document, a generated key, or nothing.
+func (o DrawOptions) drawing(key *string) call {
+	if o.WithoutKey {
+		*key = ""
+		return call{repeatability: once, key: key}
 	}
+	// Nodes trim a document's id, so a blank one protects no retry.
+	return call{repeatability: keyed, key: key, inLane: *key == "" && strings.TrimSpace(o.DocumentRef) == ""}
 }
 
 // settling is what a call may be: again is safe only where it could never concern somebody else's number.
 func (n NumberName) settling() call {
 	if n.ReservationID != "" || n.MessageID != "" {
-		return call{read, ""}
+		return call{repeatability: read}
 	}
-	return call{once, ""}
+	return call{repeatability: once}
 }
 
 // Ptr is for options that tell zero from nothing: folio.Ptr[int32](8).

@@ -9,38 +9,54 @@ import (
 // restTime is how long a node that failed is passed over while others are at hand.
 const restTime = time.Second
 
-// rotation spreads calls over the nodes in turn; a node that failed rests for a moment.
+// rotation spreads calls over the nodes in turn, and sends draws to the leader; a node that failed rests for a moment.
 type rotation struct {
 	nodes []*node
 
-	mutex        sync.Mutex
-	restingUntil []time.Time
-	position     int
-	closed       bool
+	// mutex also guards restingUntil of each node.
+	mutex sync.Mutex
+	// Draws go round separately: between other calls they might never reach the leader.
+	position, drawPosition int
+	// leader according to its latest answer to a draw; nil if unknown.
+	leader *node
+	closed bool
 }
 
 func newRotation(nodes []*node) *rotation {
-	return &rotation{nodes: nodes, restingUntil: make([]time.Time, len(nodes)), position: rand.Intn(len(nodes))}
+	first := rand.Intn(len(nodes))
+	return &rotation{nodes: nodes, position: first, drawPosition: first}
 }
 
-// take gives the next node that is not resting; if all are, the one that has rested longest.
-func (r *rotation) take() (int, *node) {
+// take gives the node for an attempt. Retries go round: late answers of a leader that is stopping must not pull them back.
+func (r *rotation) take(call call, failures int) *node {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
+	switch {
+	case call.key == nil:
+		return r.next(&r.position)
+	case r.leader != nil && failures == 0:
+		return r.leader
+	default:
+		return r.next(&r.drawPosition)
+	}
+}
+
+// next gives the next node that is not resting; if all are, the one that has rested longest.
+func (r *rotation) next(position *int) *node {
 	now := time.Now()
-	chosen := r.position
+	chosen := *position
 	for offset := range r.nodes {
-		index := (r.position + offset) % len(r.nodes)
-		if !r.restingUntil[index].After(now) {
+		index := (*position + offset) % len(r.nodes)
+		if !r.nodes[index].restingUntil.After(now) {
 			chosen = index
 			break
 		}
-		if r.restingUntil[index].Before(r.restingUntil[chosen]) {
+		if r.nodes[index].restingUntil.Before(r.nodes[chosen].restingUntil) {
 			chosen = index
 		}
 	}
-	r.position = (chosen + 1) % len(r.nodes)
-	return chosen, r.nodes[chosen]
+	*position = (chosen + 1) % len(r.nodes)
+	return r.nodes[chosen]
 }
 
 // close: calls under way end, and are not repeated.
@@ -56,12 +72,23 @@ func (r *rotation) isClosed() bool {
 	return r.closed
 }
 
-func (r *rotation) failed(index int) { r.rest(index, time.Now().Add(restTime)) }
-
-func (r *rotation) succeeded(index int) { r.rest(index, time.Time{}) }
-
-func (r *rotation) rest(index int, until time.Time) {
+func (r *rotation) failed(node *node) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	r.restingUntil[index] = until
+	node.restingUntil = time.Now().Add(restTime)
+	if r.leader == node {
+		r.leader = nil
+	}
+}
+
+func (r *rotation) succeeded(node *node, response any) {
+	drawn, isDraw := response.(interface{ GetAtLeader() bool })
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	node.restingUntil = time.Time{}
+	if isDraw && drawn.GetAtLeader() {
+		r.leader = node
+	} else if isDraw && r.leader == node {
+		r.leader = nil
+	}
 }

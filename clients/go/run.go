@@ -7,19 +7,17 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
+
+	"folio-numbers/folio/sequentialid"
 )
 
-// call is how often one may be sent, and the idempotency key that it goes under, if any.
+// call says how a request may be retried.
 type call struct {
 	repeatability repeatability
-	key           string
-}
-
-func draw(key string) call {
-	if key == "" {
-		return call{once, ""}
-	}
-	return call{keyed, key}
+	// key is the idempotency key in the request of a draw; nil for other calls.
+	key *string
+	// inLane: the client generates that key.
+	inLane bool
 }
 
 // rpc is what protoc-gen-go-grpc generates for one.
@@ -40,9 +38,17 @@ func run[Request proto.Message, Response, Record any](
 	if fault != nil {
 		return nothing, fault
 	}
-	ctx = metadata.AppendToOutgoingContext(ctx, headers...)
+	single, _ := any(request).(*sequentialid.GetNextRequest)
 	response, err := withFailover(ctx, c, call, func(node *node, timeout time.Duration) (Response, *Error) {
-		return attempt(ctx, node, timeout, request, rpc, requestID)
+		deadline := time.Now().Add(timeout)
+		if single != nil && node.draws != nil && !c.rotation.isClosed() {
+			node.draws.underWay.Add(1)
+			defer node.draws.underWay.Add(-1)
+			if number, failure := node.draws.streamed(ctx, requestID, single, timeout); number != nil || failure != nil {
+				return any(number).(Response), failure
+			}
+		}
+		return attempt(metadata.AppendToOutgoingContext(ctx, headers...), node, deadline, request, rpc, requestID)
 	})
 	if err != nil {
 		return nothing, err
@@ -50,25 +56,57 @@ func run[Request proto.Message, Response, Record any](
 	return record(response), nil
 }
 
-// withFailover attempts a call at one node after the other.
+// withFailover makes a call with all its attempts, in a lane if it needs one.
 func withFailover[Response any](
 	ctx context.Context, c *Client, call call, attempt func(*node, time.Duration) (Response, *Error),
 ) (Response, error) {
 	attempts := newAttempts(c.retry, c.timeFor(ctx), call.repeatability, len(c.rotation.nodes))
+	var used lane
+	if call.inLane {
+		used = c.lanes.take()
+		*call.key = used.newKey()
+	}
+	response, failure := goRound(ctx, c, call, attempts, attempt)
+	if call.inLane {
+		if failure != nil && failure.isLateTurn() {
+			// No attempt is in doubt, so nothing was drawn.
+			used = c.lanes.renew()
+			*call.key = used.newKey()
+			response, failure = goRound(ctx, c, call, attempts, attempt)
+		}
+		c.lanes.release(used, failure)
+	}
+	if failure != nil {
+		return response, failure.because(ctx.Err()).withAdvice(call)
+	}
+	return response, nil
+}
+
+// goRound attempts a call at one node after the other.
+func goRound[Response any](
+	ctx context.Context, c *Client, call call, attempts attempts, attempt func(*node, time.Duration) (Response, *Error),
+) (Response, *Error) {
 	for {
-		index, node := c.rotation.take()
+		node := c.rotation.take(call, attempts.count)
 		response, failure := attempt(node, attempts.timeout())
 		if failure == nil {
-			c.rotation.succeeded(index)
+			c.rotation.succeeded(node, response)
 			return response, nil
 		}
+		if failure.isLateTurn() {
+			return response, attempts.outcome(failure)
+		}
 		if ctx.Err() == nil && failure.isAboutNode() {
-			c.rotation.failed(index)
+			c.rotation.failed(node)
 		}
 		pause, again := attempts.after(failure)
-		if !again || c.rotation.isClosed() || !wait(ctx, pause) {
-			return response, attempts.outcome(failure).because(ctx.Err()).withKey(call.key)
+		if again && !c.rotation.isClosed() && wait(ctx, pause) {
+			continue
 		}
+		if !attempts.reachedNode && !c.rotation.isClosed() {
+			return response, failure.withStartHint(c.rotation.nodes)
+		}
+		return response, attempts.outcome(failure)
 	}
 }
 
@@ -81,9 +119,9 @@ func (c *Client) timeFor(ctx context.Context) time.Duration {
 }
 
 func attempt[Request, Response any](
-	ctx context.Context, node *node, timeout time.Duration, request Request, rpc rpc[Request, Response], requestID string,
+	ctx context.Context, node *node, deadline time.Time, request Request, rpc rpc[Request, Response], requestID string,
 ) (Response, *Error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	ctx, noted := withDeparture(ctx)
 	response, err := rpc(node.client, ctx, request)

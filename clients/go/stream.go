@@ -83,7 +83,7 @@ func (s *stream[Response, Item]) Close() {
 }
 
 func (s *stream[Response, Item]) open() {
-	first, err := withFailover(s.ctx, s.client, call{read, ""}, s.openAt)
+	first, err := withFailover(s.ctx, s.client, call{repeatability: read}, s.openAt)
 	if err != nil {
 		s.err = err
 		return

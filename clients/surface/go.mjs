@@ -104,7 +104,6 @@ function optionLines({ name, base, fields }) {
 }
 
 function sourceOf({ from, name, compound }) {
-  if (from === "key") return "key";
   if (from === "parameter") return camel(name);
   return `${from === "compound" ? compound.name : "options"}.${goName(name)}`;
 }
@@ -134,7 +133,7 @@ function parameterTexts({ parameters, options: taken }) {
 }
 
 function requestFunction(call) {
-  const parameters = [...parameterTexts(call), ...(call.send === "keyed" ? ["key string"] : [])];
+  const parameters = parameterTexts(call);
   const rows = requestRows(requestFields(call), "\t\t");
   return [
     "",
@@ -146,22 +145,22 @@ function requestFunction(call) {
   ];
 }
 
-const SENDING = { keyed: "draw(key)", own: "number.settling()", read: 'call{read, ""}', once: 'call{once, ""}' };
+const SENDING = {
+  keyed: "options.drawing(&request.IdempotencyKey)",
+  own: "number.settling()",
+  read: "call{repeatability: read}",
+  once: "call{repeatability: once}",
+};
 
 function methodLines(call) {
   const { name, rpc, parameters, options: taken, send, record, part } = call;
-  const given = [
-    ...parameters.map((one) => camel(one.name)),
-    ...(taken ? ["options"] : []),
-    ...(send === "keyed" ? ["key"] : []),
-  ];
+  const given = [...parameters.map((one) => camel(one.name)), ...(taken ? ["options"] : [])];
   const [type, read] = answerOf(record, part, rpc.response);
   const rpcName = `sequentialid.SequentialIDServiceClient.${rpc.name}`;
   return [
     "",
     ...remark(`${goName(name)} ${lowered(rpc.comment)}`, ""),
     `func (c *Client) ${goName(name)}(${["ctx context.Context", ...parameterTexts(call)].join(", ")}) (${type}, error) {`,
-    ...(send === "keyed" ? ["\tkey := options.key()"] : []),
     `\trequest := ${camel(name)}Request(${given.join(", ")})`,
     `\treturn run(ctx, c, ${SENDING[send]}, request, ${rpcName}, ${read})`,
     "}",

@@ -175,14 +175,13 @@ export function calls(language) {
 }
 
 /**
- * Where each field of a request comes from: `key`, a parameter, a compound parameter or the options; messages have fields of their own.
+ * Where each field of a request comes from: a parameter, a compound parameter or the options; messages have fields of their own.
  * A field that callers cannot give is a mistake, save those that say how far a stream was read.
  */
 export function requestFields(call, message = call.rpc.request) {
   return messages.get(message).fields.flatMap((field) => {
     // The version that a change is meant for is the definition's.
     const name = message === "ConfigInfo" && field.name === "version" ? "expected_version" : field.name;
-    if (field.name === "idempotency_key" && call.send === "keyed") return { ...field, from: "key" };
     if (call.parameters.some((parameter) => parameter.name === name)) return { ...field, name, from: "parameter" };
     const compound = call.parameters.find((parameter) => holds(parameter.compound, name));
     if (compound !== undefined) return { ...field, name, from: "compound", compound };

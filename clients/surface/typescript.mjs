@@ -82,7 +82,6 @@ function optionLines({ name, base, isPlain, fields }) {
 }
 
 function sourceOf({ from, name, compound }) {
-  if (from === "key") return "key";
   if (from === "parameter") return camel(name);
   return `${from === "compound" ? compound.name : "options"}.${camel(name)}`;
 }
@@ -102,7 +101,7 @@ const NOTHING = { int32: "0", int64: "0n", flag: "false", text: '""' };
 function givenValue(field) {
   const source = sourceOf(field);
   const value = field.type in CHECKS ? `${CHECKS[field.type]}(${source}, "${field.wire}")` : source;
-  return field.isOptional || field.from === "key" ? value : `${value} ?? ${NOTHING[field.type]}`;
+  return field.isOptional ? value : `${value} ?? ${NOTHING[field.type]}`;
 }
 
 function parameterText({ name, compound, isOmissible, ...field }) {
@@ -116,7 +115,6 @@ function requestFunction(call) {
     parameterText(parameter).replace("?: string", ": string | undefined"),
   );
   if (call.options) parameters.push(`options: ${call.options.name}`);
-  if (call.send === "keyed") parameters.push("key: string");
   const isStream = call.send === undefined;
   return [
     `export function ${camel(call.name)}Request(${parameters.join(", ")}): wire.${call.rpc.request} {`,
@@ -130,7 +128,7 @@ function requestFunction(call) {
 }
 
 const SENDING = {
-  keyed: "drawing(key, options)",
+  keyed: "drawing(options)",
   own: "settling(number, options)",
   read: '{ repeatability: "read", options }',
   once: '{ repeatability: "once", options }',
@@ -148,13 +146,11 @@ function methodLines(call) {
   const given = parameters.map((parameter) => camel(parameter.name));
   if (mayBeReserved) given[0] = "namedNumber(number, options)";
   if (options) given.push("options");
-  if (send === "keyed") given.push("key");
   const read = part ? `response.${camel(part.wire)}` : "response";
   const [type, value] = answerOf(record, part, read);
   return [
     ...doc(rpc.comment, "  "),
     `  async ${camel(name)}(${taken.join(", ")}): Promise<${type}> {`,
-    ...(send === "keyed" ? ["    const key = options.idempotencyKey ?? randomUUID();"] : []),
     `    const request = ${camel(name)}Request(${given.join(", ")});`,
     `    const response = await this.caller.run("${camel(rpc.name)}", request, ${SENDING[send]});`,
     `    return ${value};`,
@@ -206,7 +202,6 @@ export function typescript() {
       ...requests,
     ],
     "src/client/generated/calls.ts": [
-      'import { randomUUID } from "node:crypto";',
       'import { type Caller, type CallOptions, drawing } from "../caller.js";',
       'import { present } from "../fields.js";',
       'import { namedNumber, settling } from "../named-number.js";',

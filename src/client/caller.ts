@@ -14,10 +14,13 @@ export interface CallOptions {
   readonly requestId?: string;
 }
 
+/** The caller's key ("" for none), the draw's document, or a key that the client generates (lanes.ts). */
+export type DrawGuard = { readonly key: string } | "document" | "lane";
+
 export interface Call {
   readonly repeatability: Repeatability;
-  /** Of a draw; "": it goes without. */
-  readonly key?: string;
+  /** Only of a draw: what makes it safe to retry. */
+  readonly draw?: DrawGuard;
   readonly options: CallOptions;
 }
 
@@ -40,6 +43,16 @@ export interface Caller {
   close(): void;
 }
 
-export function drawing(key: string, options: CallOptions): Call {
-  return { repeatability: key === "" ? "once" : "keyed", key, options };
+export function drawing(
+  options: CallOptions & { readonly idempotencyKey?: string | undefined; readonly documentRef?: string | undefined },
+): Call {
+  const { idempotencyKey: key, documentRef } = options;
+  if (key !== undefined && key !== null)
+    return { repeatability: key === "" ? "once" : "keyed", draw: { key }, options };
+  return { repeatability: "keyed", draw: namesDocument(documentRef) ? "document" : "lane", options };
+}
+
+/** Nodes trim a document's id, so a blank one protects no retry. */
+export function namesDocument(documentRef: string | undefined): boolean {
+  return /\S/.test(documentRef ?? "");
 }

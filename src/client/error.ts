@@ -74,10 +74,33 @@ export class FolioError extends Error {
   }
 }
 
-/** Whoever does not know what became of a call needs the key that it went under, even one made up for it. */
+/** The cluster refused a numbered key as too old: this attempt drew nothing, and no retry will. */
+export function isLateTurn(error: FolioError): boolean {
+  return error.code === "OUTCOME_UNKNOWN" && error.field === "idempotency_key";
+}
+
+/** After an unknown outcome the caller needs the call's key, even a generated one. */
 export function withKey(error: unknown, key: string): unknown {
+  return key === "" ? error : withAdvice(error, `the idempotency key ${key}`, { idempotencyKey: key });
+}
+
+/** The same for a draw that has a document instead of a key. */
+export function withDocument(error: unknown): unknown {
+  return withAdvice(error, "the same document_ref", {});
+}
+
+function withAdvice(error: unknown, guard: string, details: FolioErrorDetails): unknown {
   if (!(error instanceof FolioError) || error.code !== "OUTCOME_UNKNOWN") return error;
   const { requestId, field } = error;
-  const message = `${error.message}; to find out, repeat it with the idempotency key ${key}`;
-  return new FolioError(error.code, message, { requestId, field, idempotencyKey: key, cause: error });
+  const advice = isLateTurn(error) ? "" : `; to find out, repeat it with ${guard}`;
+  return new FolioError(error.code, error.message + advice, { requestId, field, ...details, cause: error });
+}
+
+/** For a call that reached no node. The transport's own message becomes the second line. */
+export function withStartHint(
+  { code, message, requestId, cause }: FolioError,
+  addresses: readonly string[],
+): FolioError {
+  const hint = `No Folio node answers at ${addresses.join(", ")}. To start one, run "npx folio-numbers cluster".`;
+  return new FolioError(code, `${hint}\n${message}`, { requestId, isUnreached: true, cause });
 }

@@ -1,11 +1,11 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { FolioError } from "./error.js";
-import type { Rotation } from "./rotation.js";
+import { FolioError, isLateTurn, withStartHint } from "./error.js";
+import type { Rotation, Turn } from "./rotation.js";
 
 /**
  * What may be done with a call whose outcome nobody knows.
  * - "read": it changes nothing; repeating is always right.
- * - "keyed": an idempotency key makes a repetition give the first answer.
+ * - "keyed": an idempotency key or a document makes a repetition give the first answer.
  * - "once": repeating could do it twice, so it is repeated only after a certain refusal.
  */
 export type Repeatability = "read" | "keyed" | "once";
@@ -56,7 +56,7 @@ export function requireDeadline(deadlineMs: number): void {
 export async function withFailover<Node, Result>(
   rotation: Rotation<Node>,
   limits: RetryLimits,
-  repeatability: Repeatability,
+  { repeatability, draw }: { readonly repeatability: Repeatability; readonly draw?: unknown },
   attempt: (node: Node, timeoutMs: number) => Promise<Result>,
 ): Promise<Result> {
   requireDeadline(limits.deadlineMs);
@@ -64,19 +64,26 @@ export async function withFailover<Node, Result>(
   const lastBeginsAt = endsAt - Math.min(LAST_ATTEMPT_MIN_MS, limits.deadlineMs / 4);
   const share = repeatability === "once" ? 1 : REPEATABLE_ATTEMPTS_IN_DEADLINE;
   const attemptMs = Math.max(Math.min(ATTEMPT_MIN_MS, limits.deadlineMs / 2), limits.deadlineMs / share);
+  const unreachedMax = limits.waitsForNodes === false ? rotation.size : Number.POSITIVE_INFINITY;
   let unknown: FolioError | undefined;
   let unreached = 0;
   for (let count = 1; ; count += 1) {
     const timeoutMs = Math.max(1, Math.min(endsAt - performance.now(), attemptMs));
-    const outcome = await attemptOnce(rotation, (node) => attempt(node, timeoutMs));
+    const turn = rotation.take({ isDraw: draw !== undefined, isRetry: count > 1 });
+    const outcome = await attemptOnce(rotation, turn, () => attempt(turn.node, timeoutMs));
     if (outcome.ok) return outcome.result;
     const { error } = outcome;
-    if (error.code === "OUTCOME_UNKNOWN") unknown = error;
+    if (isInDoubt(error)) unknown = error;
     const delayMs = pauseBefore(count, rotation.size, limits, error);
     unreached = error.isUnreached ? unreached + 1 : 0;
-    const isVain = rotation.closed || (limits.waitsForNodes === false && unreached >= rotation.size);
-    const over = isVain || count >= limits.attemptsMax || performance.now() + delayMs >= lastBeginsAt;
-    if (over || !mayRepeat(error, repeatability)) throw finalError(error, unknown, repeatability);
+    const over =
+      rotation.closed ||
+      unreached >= unreachedMax ||
+      count >= limits.attemptsMax ||
+      performance.now() + delayMs >= lastBeginsAt;
+    if (over || !mayRepeat(error, repeatability)) {
+      throw unreached === count ? unreachedError(error, rotation) : finalError(error, unknown, repeatability);
+    }
     if (delayMs > 0) await pause(delayMs);
   }
 }
@@ -87,12 +94,12 @@ type Outcome<Result> =
 
 async function attemptOnce<Node, Result>(
   rotation: Rotation<Node>,
-  attempt: (node: Node) => Promise<Result>,
+  turn: Turn<Node>,
+  attempt: () => Promise<Result>,
 ): Promise<Outcome<Result>> {
-  const turn = rotation.take();
   try {
-    const result = await attempt(turn.node);
-    rotation.succeeded(turn);
+    const result = await attempt();
+    rotation.succeeded(turn, atLeaderOf(result));
     return { ok: true, result };
   } catch (error) {
     if (!(error instanceof FolioError)) throw error;
@@ -101,13 +108,26 @@ async function attemptOnce<Node, Result>(
   }
 }
 
+function atLeaderOf(response: unknown): boolean | undefined {
+  return (response as { readonly atLeader?: boolean } | undefined)?.atLeader;
+}
+
+function unreachedError(last: FolioError, { addresses, closed }: Rotation<unknown>): FolioError {
+  return closed || addresses.length === 0 ? last : withStartHint(last, addresses);
+}
+
+/** Whether this attempt may have been executed. */
+function isInDoubt(error: FolioError): boolean {
+  return error.code === "OUTCOME_UNKNOWN" && !isLateTurn(error);
+}
+
 function isAboutNode(error: FolioError): boolean {
-  return error.code === "NOT_EXECUTED" || error.code === "OUTCOME_UNKNOWN" || error.code === "INTERNAL_ERROR";
+  return error.code === "NOT_EXECUTED" || isInDoubt(error) || error.code === "INTERNAL_ERROR";
 }
 
 function mayRepeat(error: FolioError, repeatability: Repeatability): boolean {
   if (error.code === "NOT_EXECUTED") return true;
-  return error.code === "OUTCOME_UNKNOWN" && repeatability !== "once";
+  return isInDoubt(error) && repeatability !== "once";
 }
 
 /** No pause while there are nodes that this round has not asked yet, unless the node itself asked for one. */

@@ -6,17 +6,18 @@ import {
   SequentialIDServiceService as rpcs,
 } from "../generated/sequentialid/sequential_id.js";
 import type { Call, Caller, CallOptions, RequestOf, ResponseOf, Responses, RpcName } from "./caller.js";
-import { FolioError, withKey } from "./error.js";
+import { FolioError } from "./error.js";
 import { defaultRetryLimits, type RetryLimits, requireDeadline, withFailover } from "./failover.js";
 import { requireUnicode } from "./fields.js";
 import { folioErrorOf } from "./grpc-failure.js";
+import { Lanes } from "./lanes.js";
 import { NodeConnection } from "./node-connection.js";
 import { ResponseStream } from "./response-stream.js";
 import { Rotation } from "./rotation.js";
 import { credentialsOf, type TlsOptions } from "./tls.js";
 
 export interface FolioClientOptions {
-  /** gRPC addresses of the nodes, host:port. Calls are spread over them, and go to another one when one fails. */
+  /** gRPC addresses of the nodes, host:port. Draws go to the leader, other calls to each in turn; all fail over. */
   readonly addresses: readonly string[];
   readonly apiKey?: string;
   /** How long a call may take with all its attempts; default 15 000. */
@@ -47,6 +48,7 @@ type Attempt<Request, Response> = (
 export class GrpcCaller implements Caller {
   readonly #rotation: Rotation<NodeConnection>;
   readonly #nodes: readonly NodeConnection[];
+  readonly #lanes = new Lanes();
   readonly #limits: RetryLimits;
   readonly #apiKey: string | undefined;
 
@@ -63,7 +65,7 @@ export class GrpcCaller implements Caller {
     this.#nodes = options.addresses.map(
       (address) => new NodeConnection({ address, credentials, metadata: () => this.#metadata() }),
     );
-    this.#rotation = new Rotation(this.#nodes);
+    this.#rotation = new Rotation(this.#nodes, options.addresses);
   }
 
   close(): void {
@@ -76,12 +78,12 @@ export class GrpcCaller implements Caller {
     // A node has something faster for draws than many calls at once.
     const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
     requireUnicode(request);
-    const { metadata, requestId, limits } = this.#prepare(call.options);
-    const answered = withFailover(this.#rotation, limits, call.repeatability, (node, timeoutMs) =>
-      node.attempt(() => attempt(node, rpc, request, metadata, { timeoutMs, requestId })),
+    const { metadata, requestId, deadlineMs } = this.#prepare(call.options);
+    return this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
+      withFailover(this.#rotation, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
+        node.attempt(() => attempt(node, rpc, keyed, metadata, { timeoutMs, requestId })),
+      ),
     );
-    const { key = "" } = call;
-    return key === "" ? answered : answered.catch((error: unknown) => Promise.reject(withKey(error, key)));
   }
 
   /** At whichever node answers first. */
@@ -92,8 +94,8 @@ export class GrpcCaller implements Caller {
   ): Promise<Responses<ResponseOf<Name>>> {
     const rpc = rpcNamed(name);
     requireUnicode(request);
-    const { metadata, requestId, limits } = this.#prepare(options);
-    return withFailover(this.#rotation, limits, "read", (node, timeoutMs) =>
+    const { metadata, requestId, deadlineMs } = this.#prepare(options);
+    return withFailover(this.#rotation, this.#limitsFor(deadlineMs), { repeatability: "read" }, (node, timeoutMs) =>
       node.attempt(() =>
         ResponseStream.open(node, rpc, request, { metadata, timeoutMs, requestId, signal: options.signal }),
       ),
@@ -109,7 +111,11 @@ export class GrpcCaller implements Caller {
   #prepare({ requestId = randomUUID(), deadlineMs = this.#limits.deadlineMs }: CallOptions) {
     const metadata = this.#metadata();
     setText(metadata, "x-request-id", requestId);
-    return { metadata, requestId, limits: { ...this.#limits, deadlineMs } };
+    return { metadata, requestId, deadlineMs };
+  }
+
+  #limitsFor(deadlineMs: number): RetryLimits {
+    return deadlineMs === this.#limits.deadlineMs ? this.#limits : { ...this.#limits, deadlineMs };
   }
 }
 

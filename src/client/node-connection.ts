@@ -78,6 +78,7 @@ export class NodeConnection {
   /** Calls under way still get their answer. */
   close(): void {
     this.#isClosed = true;
+    this.#draws.close();
     this.#channel.close();
   }
 

@@ -15,6 +15,9 @@ import { folioErrorOf } from "./grpc-failure.js";
 
 /** With more draws than that under way at a node they share a stream: a call costs more than the number itself. */
 const CALLS_MAX = 8;
+/** So do draws that follow this many calls without a pause. A pause also ends the stream. */
+const CALLS_IN_A_ROW_MAX = 64;
+const PAUSE_MS = 100;
 /** With texts of this length, so many draws fit into a message that a node takes. */
 const DRAWS_PER_MESSAGE_MAX = 64;
 const TEXTS_LENGTH_MAX = 4096;
@@ -42,12 +45,15 @@ interface Waiting {
   readonly timeout: NodeJS.Timeout;
 }
 
-/** Single draws at one node: each a call of its own, or many on a stream while many are under way. */
+/** Single draws at one node: each a call of its own, or many on a stream while the client is busy. */
 export class NodeDraws {
   readonly #address: string;
   readonly #channel: Client;
   readonly #metadata: () => Metadata;
   #underWay = 0;
+  #callsInARow = 0;
+  #lastDrawAt = Number.NEGATIVE_INFINITY;
+  #isClosed = false;
   #stream: DrawStream | undefined;
   #avoidedUntil = Number.NEGATIVE_INFINITY;
 
@@ -62,11 +68,24 @@ export class NodeDraws {
   async draw(attempt: DrawAttempt, call: () => Promise<GetNextResponse>): Promise<GetNextResponse> {
     this.#underWay += 1;
     try {
-      const isStreamed = this.#underWay > CALLS_MAX && performance.now() >= this.#avoidedUntil;
-      return (isStreamed ? await this.#openStream()?.draw(attempt) : undefined) ?? (await call());
+      return (this.#choosesStream() ? await this.#openStream()?.draw(attempt) : undefined) ?? (await call());
     } finally {
       this.#underWay -= 1;
     }
+  }
+
+  /** A stream outlives its channel: no more draws may join it. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #choosesStream(): boolean {
+    const now = performance.now();
+    if (now - this.#lastDrawAt > PAUSE_MS) this.#callsInARow = 0;
+    this.#lastDrawAt = now;
+    const isBusy = this.#underWay > CALLS_MAX || this.#callsInARow >= CALLS_IN_A_ROW_MAX;
+    if (!isBusy) this.#callsInARow += 1;
+    return isBusy && now >= this.#avoidedUntil && !this.#isClosed;
   }
 
   #openStream(): DrawStream | undefined {
@@ -85,7 +104,7 @@ export class NodeDraws {
   }
 }
 
-/** One StreamNext. It ends when nothing waits any more: neither a node that stops nor this process waits for it. */
+/** One StreamNext. It ends soon after its last answer, so it keeps neither a stopping node nor this process waiting. */
 class DrawStream {
   readonly #call: Call;
   readonly #address: string;
@@ -94,6 +113,7 @@ class DrawStream {
   readonly #waiting = new Map<string, Waiting>();
   /** Their answers may still come: no other draw on this stream may be called the same. */
   readonly #abandoned = new Set<string>();
+  readonly #idle = setTimeout(() => this.#endIfIdle(), PAUSE_MS).unref();
   #unsent: StreamedDraw[] = [];
   #isFull = false;
   #isEnded = false;
@@ -108,7 +128,7 @@ class DrawStream {
     call.on("data", ({ answers }: StreamNextResponse) => {
       this.#hasAnswered = true;
       for (const answer of answers) this.#answered(answer);
-      if (this.#waiting.size === 0) this.#end();
+      if (this.#waiting.size === 0) this.#idle.refresh();
     });
     call.on("drain", () => {
       this.#isFull = false;
@@ -178,8 +198,8 @@ class DrawStream {
     this.#call.cancel();
   }
 
-  #end(): void {
-    if (this.#isEnded) return;
+  #endIfIdle(): void {
+    if (this.#isEnded || this.#waiting.size > 0) return;
     this.#isEnded = true;
     this.#call.end();
   }
@@ -187,8 +207,10 @@ class DrawStream {
   /** By the node, or with the connection. */
   #ended(): void {
     this.#isEnded = true;
-    if (this.#waiting.size > 0 && !this.#hasAnswered) this.#isUseless();
+    clearTimeout(this.#idle);
     const ended = this.#status;
+    // A node that is down says nothing about streams, and may come back as the leader.
+    if (this.#waiting.size > 0 && !this.#hasAnswered && !this.#unanswered(ended, "").isUnreached) this.#isUseless();
     for (const requestId of [...this.#waiting.keys()]) {
       const waiting = this.#take(requestId);
       if (ended?.code === status.UNIMPLEMENTED) waiting?.resolve(undefined);

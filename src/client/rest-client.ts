@@ -50,7 +50,11 @@ export class FolioRestClient {
 
   /** @throws FolioError VALIDATION_ERROR for a server that is no URL */
   constructor(options: FolioRestClientOptions) {
-    this.#rotation = new Rotation(options.servers.map(originOf));
+    const origins = options.servers.map(originOf);
+    this.#rotation = new Rotation(
+      origins,
+      origins.map(({ host }) => host),
+    );
     this.#apiKey = options.apiKey;
     this.#fetch = trustedFetch(options.ca);
     this.#limits = {
@@ -71,7 +75,7 @@ export class FolioRestClient {
     const requestId = randomUUID();
     const key = call.repeatability === "keyed" ? (call.idempotencyKey ?? randomUUID()) : undefined;
     const headers = this.#headers(call, requestId, key);
-    const answered = withFailover(this.#rotation, this.#limits, call.repeatability, (origin, timeoutMs) =>
+    const answered = withFailover(this.#rotation, this.#limits, call, (origin, timeoutMs) =>
       attempt(origin, call, headers, { requestId, timeoutMs, fetch: this.#fetch }),
     );
     return key === undefined ? answered : answered.catch((error: unknown) => Promise.reject(withKey(error, key)));
@@ -83,7 +87,7 @@ export class FolioRestClient {
     const call: RestCall = { method: "GET", path, query, repeatability: "read" };
     const headers = this.#headers(call, requestId, undefined);
     headers.set("accept", "application/octet-stream, application/problem+json");
-    return withFailover(this.#rotation, this.#limits, call.repeatability, (origin, timeoutMs) =>
+    return withFailover(this.#rotation, this.#limits, call, (origin, timeoutMs) =>
       download(urlOf(origin, call), headers, { requestId, timeoutMs, fetch: this.#fetch }),
     );
   }

@@ -1,8 +1,9 @@
 import { randomUUID } from "node:crypto";
 import type { Call, Caller, CallOptions, RequestOf, ResponseOf, Responses, RpcName } from "../client/caller.js";
-import { FolioError, withKey } from "../client/error.js";
+import { FolioError } from "../client/error.js";
 import { defaultRetryLimits, requireDeadline, withFailover } from "../client/failover.js";
 import { requireUnicode } from "../client/fields.js";
+import { Lanes } from "../client/lanes.js";
 import { Rotation } from "../client/rotation.js";
 import type { Attempt, Failure } from "./own-rpcs.js";
 
@@ -16,6 +17,7 @@ export interface Way {
 /** Calls of a program to the node that runs in it. They are repeated as those of other programs are. */
 export class OwnCaller implements Caller {
   readonly #way: Way;
+  readonly #lanes = new Lanes();
   readonly #rotation: Rotation<Way>;
 
   constructor(way: Way) {
@@ -26,18 +28,15 @@ export class OwnCaller implements Caller {
   async run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = defaultRetryLimits.deadlineMs } = call.options;
-    const limits = { ...defaultRetryLimits, deadlineMs };
     requireDeadline(deadlineMs);
-    try {
-      const answered = withFailover(this.#rotation, limits, call.repeatability, (way, timeoutMs) =>
+    const answered = this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
+      withFailover(this.#rotation, { ...defaultRetryLimits, deadlineMs: leftMs }, call, (way, timeoutMs) =>
         way
-          .run(rpc, request, { requestId, timeoutMs })
+          .run(rpc, keyed, { requestId, timeoutMs })
           .catch((error: unknown) => Promise.reject(callerError(error, requestId))),
-      );
-      return (await answered) as ResponseOf<Name>;
-    } catch (error) {
-      throw call.key === undefined || call.key === "" ? error : withKey(error, call.key);
-    }
+      ),
+    );
+    return (await answered) as ResponseOf<Name>;
   }
 
   async open<Name extends RpcName>(

@@ -67,7 +67,7 @@ t.test("a refusal before execution is repeated at another node, with the same ke
   const keys = nodes.flatMap((node) => node.draws.map((draw) => draw.idempotencyKey));
   t.equal(keys.length, 3);
   t.equal(new Set(keys).size, 1, "one logical call, one key");
-  t.match(keys[0], /^[0-9a-f-]{36}$/);
+  t.match(keys[0], /^~[\w-]{16}\.1~1~\w{12}$/);
 });
 
 t.test("a connection that fell silent is left for another one to the same address", async (t) => {
@@ -149,7 +149,11 @@ t.test("when nobody listens the call ends as certainly not executed", async (t) 
   });
   t.teardown(() => client.close());
   const error = await failureOf(t, client.next("SG"), "NOT_EXECUTED");
-  t.match(error.message, /^127\.0\.0\.1:\d+: No connection established/);
+  t.match(error, { isUnreached: true, cause: { details: /^No connection established/ } });
+  t.match(
+    error.message,
+    /^No Folio node answers at .*"npx folio-numbers cluster"\.\n127\.0\.0\.1:\d+: No connection established/,
+  );
   t.match(error.requestId, /^[0-9a-f-]{36}$/);
 });
 

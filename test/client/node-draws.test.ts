@@ -54,6 +54,33 @@ t.test("a late answer is nobody else's, whatever callers name their requests", a
   t.same(stream.sent, ["other", "same"]);
 });
 
+t.test("a lone caller uses a stream after 64 calls in a row, until it pauses or its client is closed", async (t) => {
+  let now = 0;
+  t.capture(performance, "now", () => now);
+  const stream = new FakeStream();
+  const node = new NodeDraws(
+    "node",
+    { makeBidiStreamRequest: () => stream } as unknown as Client,
+    () => new Metadata(),
+  );
+  const attempt = { request: GetNextRequest.create(), requestId: "id", timeoutMs: 10_000 };
+  const ways = async (count: number) => {
+    let taken = "";
+    while (taken.length < count) {
+      const drawn = node.draw(attempt, async () => GetNextResponse.create({ fullNumber: "c" }));
+      stream.answer("id", "s");
+      taken += (await drawn).fullNumber;
+    }
+    return taken;
+  };
+  t.match(await ways(66), /^c{64}ss$/);
+  now += 101;
+  t.match(await ways(65), /^c{64}s$/);
+  node.close();
+  t.equal(await ways(1), "c");
+  stream.emit("end");
+});
+
 t.test("a draw may wait for ever", async (t) => {
   const { stream, draw } = busyNode();
   const patient = draw("patient", Number.POSITIVE_INFINITY);

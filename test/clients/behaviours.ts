@@ -1,14 +1,13 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse } from "yaml";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { clusterHere, realCluster } from "../cluster/real-cluster.js";
 import { go } from "./go.js";
-import { type Driver, outputOf, type Workbench } from "./language.js";
+import { drawsInLanes } from "./lanes.js";
+import { type Driver, folderFor, outputOf, type Workbench } from "./language.js";
 import { python } from "./python.js";
 import { type Behaviour, CLIENT_KEY, Run } from "./run.js";
 import { typescriptDriver } from "./typescript.js";
@@ -19,12 +18,6 @@ const mustHaveAll = process.env["FOLIO_TEST_ALL"] === "1";
 
 const source = new URL("../../../clients/behaviours.yaml", import.meta.url);
 const behaviours = parse(readFileSync(source, "utf8")) as readonly Behaviour[];
-
-async function folderFor(t: Test): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "folio-clients-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 function selfSigned(folder: string): Certificate {
   const [cert, key] = [join(folder, "cert.pem"), join(folder, "key.pem")];
@@ -44,6 +37,7 @@ t.test("every client does the same", async (t) => {
 
   const behaves = async (t: Test, language: string, driver: Driver): Promise<void> => {
     clients += 1;
+    await drawsInLanes(t, driver);
     for (const [number, { name, steps, not_in }] of behaviours.entries()) {
       await t.test(name, { skip: not_in === language }, async (t) => {
         const run = new Run(t, { driver, cluster, certificate, prefix: `C${clients}B${number}-` });

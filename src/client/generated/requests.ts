@@ -24,12 +24,12 @@ import {
   type VoidOptions,
 } from "./options.js";
 
-export function nextRequest(prefix: string, options: DrawOptions, key: string): wire.GetNextRequest {
+export function nextRequest(prefix: string, options: DrawOptions): wire.GetNextRequest {
   return {
     prefix: prefix ?? "",
     clientId: options.clientId ?? "",
     correlationId: options.correlationId ?? "",
-    idempotencyKey: key,
+    idempotencyKey: options.idempotencyKey ?? "",
     generatedBy: options.generatedBy ?? "",
     site: options.site ?? "",
     partition: options.partition ?? "",
@@ -39,13 +39,13 @@ export function nextRequest(prefix: string, options: DrawOptions, key: string): 
   };
 }
 
-export function nextBatchRequest(prefix: string, count: number, options: BatchOptions, key: string): wire.GetNextBatchRequest {
+export function nextBatchRequest(prefix: string, count: number, options: BatchOptions): wire.GetNextBatchRequest {
   return {
     prefix: prefix ?? "",
     count: optionalInt32(count, "count") ?? 0,
     clientId: options.clientId ?? "",
     correlationId: options.correlationId ?? "",
-    idempotencyKey: key,
+    idempotencyKey: options.idempotencyKey ?? "",
     generatedBy: options.generatedBy ?? "",
     site: options.site ?? "",
     partition: options.partition ?? "",

@@ -11,8 +11,9 @@ import grpc
 from .calls import Call, Result
 from .draws import BaseDraws
 from .errors import FolioError, FolioErrorCode
-from .failover import Attempts, RetryLimits, is_about_node, require_deadline
+from .failover import Attempts, RetryLimits, is_about_node, is_late_turn, require_deadline
 from .grpc_failure import folio_error_of
+from .lanes import Lane, Lanes
 from .rotation import Rotation
 from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 from .tls import TlsOptions, credentials_of
@@ -49,8 +50,8 @@ class BaseClient:
     ) -> None:
         """
         Args:
-            addresses: gRPC addresses of the nodes, "host:port". Calls are spread over them, and go to another one when
-                one fails.
+            addresses: gRPC addresses of the nodes, "host:port". Draws go to the leader, other calls to each in turn;
+                all fail over.
             deadline_ms: how long a call may take with all its attempts
             tls: True: with the authorities that gRPC trusts. Default: plain text.
             channel_credentials: for what `tls` does not cover; wins over it
@@ -63,6 +64,7 @@ class BaseClient:
             _require_address(address)
         require_deadline(deadline_ms)
         self._rotation = Rotation(addresses)
+        self._lanes = Lanes()
         self._api_key = api_key
         self._deadline_ms = deadline_ms
         self._retry = retry
@@ -99,7 +101,7 @@ class BaseClient:
     def _begin(self, call: Call[Result]) -> Course[Result]:
         deadline_ms = self._deadline_ms if call.deadline_ms is None else call.deadline_ms
         attempts = Attempts(self._retry, deadline_ms, call.repeatability, len(self._rotation.addresses))
-        return Course(call, self._api_key, attempts, self._rotation)
+        return Course(call, self._api_key, attempts, self._rotation, self._lanes)
 
 
 def _require_address(address: str) -> None:
@@ -112,13 +114,23 @@ def _require_address(address: str) -> None:
 class Course(Generic[Result]):
     """The way of one call from node to node."""
 
-    def __init__(self, call: Call[Result], api_key: Optional[str], attempts: Attempts, rotation: Rotation) -> None:
+    def __init__(
+        self, call: Call[Result], api_key: Optional[str], attempts: Attempts, rotation: Rotation, lanes: Lanes
+    ) -> None:
         self._call = call
         self._metadata = call.metadata(api_key)
         self._attempts = attempts
         self._rotation = rotation
+        self._lanes = lanes
+        #: Never released if the caller gives up.
+        self._lane = self._enter(lanes.take()) if call.needs_lane() else None
+        self._may_renew = self._lane is not None
         #: The node to ask now.
-        self.address = rotation.take()
+        self.address = rotation.take(is_draw=call.is_draw, is_retry=False)
+
+    def _enter(self, lane: Lane) -> Lane:
+        self._call.request.idempotency_key = lane.new_key()
+        return lane
 
     def send(self, stub: SequentialIDServiceStub) -> Any:
         """The answer, or with grpc.aio what to await for it."""
@@ -134,7 +146,9 @@ class Course(Generic[Result]):
         return self._attempts.timeout_seconds()
 
     def succeeded(self, answer: Any) -> Result:
-        self._rotation.succeeded(self.address)
+        self._rotation.succeeded(self.address, answer.at_leader if self._call.is_draw else None)
+        if self._lane is not None:
+            self._lanes.release(self._lane, None)
         return self._call.read(answer)
 
     def failed(self, failure: grpc.RpcError) -> float:
@@ -146,12 +160,17 @@ class Course(Generic[Result]):
             FolioError: if the call ends here
         """
         error = folio_error_of(failure, self.address, self._call.request_id)
+        if self._may_renew and is_late_turn(self._attempts.outcome(error)):
+            # No attempt is in doubt, so nothing was drawn.
+            self._may_renew = False
+            self._lane = self._enter(self._lanes.renew())
+            return 0.0
         if is_about_node(error):
             self._rotation.failed(self.address)
         pause_seconds = self._attempts.pause_seconds(error)
         if pause_seconds is None:
-            raise self._ended(error) from failure
-        self.address = self._rotation.take()
+            raise self._ended(error if self._attempts.reached_node else self._with_start_hint(error)) from failure
+        self.address = self._rotation.take(is_draw=self._call.is_draw, is_retry=True)
         return pause_seconds
 
     def closed(self, *, under_way: bool = False) -> FolioError:
@@ -160,4 +179,13 @@ class Course(Generic[Result]):
         return self._ended(FolioError(code, "the client is closed", request_id=self._call.request_id))
 
     def _ended(self, last: FolioError) -> FolioError:
-        return self._call.with_key(self._attempts.outcome(last))
+        error = self._attempts.outcome(last)
+        if self._lane is not None:
+            self._lanes.release(self._lane, error)
+        return self._call.with_advice(error)
+
+    def _with_start_hint(self, error: FolioError) -> FolioError:
+        """For a call that reached no node. gRPC's own message becomes the second line."""
+        addresses = ", ".join(self._rotation.addresses)
+        hint = f'No Folio node answers at {addresses}. To start one, run "npx folio-numbers cluster".'
+        return FolioError(error.code, f"{hint}\n{error.message}", request_id=error.request_id, is_unreached=True)

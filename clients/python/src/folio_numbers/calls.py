@@ -14,7 +14,7 @@ from google.protobuf.message import Message
 
 from . import options, records
 from .errors import FolioError
-from .failover import Repeatability
+from .failover import Repeatability, is_late_turn
 from .fields import fill
 from .stubs.sequentialid import sequential_id_pb2 as wire
 
@@ -25,25 +25,31 @@ Read = Callable[[Any], Result]
 @dataclass(frozen=True)
 class Call(Generic[Result]):
     rpc: str
-    request: Message
+    request: Any
     repeatability: Repeatability
     read: Callable[[Any], Result]
     request_id: str
     #: None: the client's.
     deadline_ms: Optional[float]
-    #: Of a draw; "": it goes without.
-    key: str = ""
+    is_draw: bool = False
 
     def metadata(self, api_key: Optional[str]) -> tuple[tuple[str, str], ...]:
         texts = [("x-request-id", self.request_id), ("x-api-key", api_key)]
         return tuple((name, _printable(name, text)) for name, text in texts if text is not None)
 
-    def with_key(self, error: FolioError) -> FolioError:
-        """Whoever does not know what became of a call needs the key that it went under, even one made up for it."""
-        if self.key == "" or error.code != "OUTCOME_UNKNOWN":
+    def needs_lane(self) -> bool:
+        """Whether the client generates its key. Nodes trim a document's id, so a blank one protects no retry."""
+        request = self.request
+        return self.repeatability == "keyed" and not (request.idempotency_key or request.document_ref.strip())
+
+    def with_advice(self, error: FolioError) -> FolioError:
+        """Says how to retry a draw whose outcome is unknown. The caller needs its key, even a generated one."""
+        if self.repeatability != "keyed" or error.code != "OUTCOME_UNKNOWN":
             return error
-        message = f"{error.message}; to find out, repeat it with the idempotency key {self.key}"
-        return FolioError(error.code, message, request_id=error.request_id, idempotency_key=self.key)
+        key = self.request.idempotency_key or None
+        guard = f"the idempotency key {key}" if key else "the same document_ref"
+        message = error.message if is_late_turn(error) else f"{error.message}; to find out, repeat it with {guard}"
+        return FolioError(error.code, message, field=error.field, request_id=error.request_id, idempotency_key=key)
 
 
 def read(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
@@ -61,11 +67,7 @@ def settle(rpc: str, request: Message, fields: Mapping[str, object], answer: Rea
 
 
 def draw(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
-    key = fields.get("idempotency_key")
-    if key is None:
-        key = str(uuid.uuid4())
-    fields = {**fields, "idempotency_key": key}
-    return _call(rpc, request, fields, "once" if key == "" else "keyed", answer, str(key))
+    return _call(rpc, request, fields, "once" if fields.get("idempotency_key") == "" else "keyed", answer, is_draw=True)
 
 
 def update_config(
@@ -118,7 +120,7 @@ def _call(
     given: Mapping[str, Any],
     repeatability: Repeatability,
     answer: Read[Result],
-    key: str = "",
+    is_draw: bool = False,
 ) -> Call[Result]:
     fields = dict(given)
     deadline_ms = fields.pop("deadline_ms", None)
@@ -131,7 +133,7 @@ def _call(
         read=answer,
         request_id=str(uuid.uuid4()) if request_id is None else request_id,
         deadline_ms=deadline_ms,
-        key=key,
+        is_draw=is_draw,
     )
 
 

@@ -142,8 +142,10 @@ class DrawStream:
     def end(self, error: Optional[BaseException] = None) -> None:
         """By the node, or with the connection."""
         with self._lock:
+            # A node that is down says nothing about streams, and may come back as the leader.
+            is_down = isinstance(error, grpc.RpcError) and folio_error_of(error, self._address, "").is_unreached
             # Before it has ended for others, who would open the next one.
-            if self._answered_at == 0.0:
+            if self._answered_at == 0.0 and not is_down:
                 self._avoid()
             self._is_ended = True
             # The sender need not wait any more.

@@ -42,6 +42,7 @@ class FolioError(Exception):
         request_id: str = "",
         retry_after_ms: Optional[float] = None,
         idempotency_key: Optional[str] = None,
+        is_unreached: bool = False,
     ) -> None:
         super().__init__(code, message)
         self.code = code
@@ -54,6 +55,8 @@ class FolioError(Exception):
         self.retry_after_ms = retry_after_ms
         #: The key to repeat the call with, where its outcome is not known and it had one.
         self.idempotency_key = idempotency_key
+        #: No connection to a node was made.
+        self.is_unreached = is_unreached
 
     def __str__(self) -> str:
         return f"{self.code}: {self.message}"

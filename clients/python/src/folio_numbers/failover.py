@@ -12,7 +12,7 @@ from .errors import FolioError
 
 #: What may be done with a call whose outcome nobody knows.
 #: "read": it changes nothing; repeating is always right.
-#: "keyed": an idempotency key makes a repetition give the first answer.
+#: "keyed": an idempotency key or a document makes a repetition give the first answer.
 #: "once": repeating could do it twice, so it is repeated only after a certain refusal.
 Repeatability = Literal["read", "keyed", "once"]
 
@@ -58,6 +58,7 @@ class Attempts:
         self._attempt_ms = max(min(ATTEMPT_MIN_MS, deadline_ms / 2), deadline_ms / share)
         self._count = 0
         self._unknown: Optional[FolioError] = None
+        self.reached_node = False
 
     def timeout_seconds(self) -> Optional[float]:
         """For the attempt that begins now; None if it has no end."""
@@ -66,6 +67,9 @@ class Attempts:
 
     def pause_seconds(self, error: FolioError) -> Optional[float]:
         """How long to wait after this error before the next attempt; None if there is none."""
+        self.reached_node = self.reached_node or not error.is_unreached
+        if is_late_turn(error):
+            return None
         self._count += 1
         if error.code == "OUTCOME_UNKNOWN":
             self._unknown = error
@@ -106,7 +110,12 @@ class Attempts:
 
 def is_about_node(error: FolioError) -> bool:
     """Whether another node may do better."""
-    return error.code in ("NOT_EXECUTED", "OUTCOME_UNKNOWN", "INTERNAL_ERROR")
+    return error.code in ("NOT_EXECUTED", "OUTCOME_UNKNOWN", "INTERNAL_ERROR") and not is_late_turn(error)
+
+
+def is_late_turn(error: FolioError) -> bool:
+    """The cluster refused a numbered key as too old: this attempt drew nothing, and no retry will."""
+    return error.code == "OUTCOME_UNKNOWN" and error.field == "idempotency_key"
 
 
 def _now_ms() -> float:

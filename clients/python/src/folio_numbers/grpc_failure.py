@@ -63,7 +63,7 @@ def folio_error_of(
     status = error.code()
     code = codes.get(status, "OUTCOME_UNKNOWN")
     if status is grpc.StatusCode.UNAVAILABLE and _NEVER_SENT.match(sentence):
-        code = "NOT_EXECUTED"
+        return FolioError("NOT_EXECUTED", f"{address}: {sentence}", request_id=request_id, is_unreached=True)
     return FolioError(code, f"{address}: {sentence}", request_id=request_id)
 
 

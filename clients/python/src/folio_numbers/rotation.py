@@ -5,40 +5,57 @@ from __future__ import annotations
 import random
 import threading
 import time
-from typing import Sequence
+from typing import Optional, Sequence
 
 #: How long a node that failed is passed over while others are at hand.
 REST_SECONDS = 1.0
 
 
 class Rotation:
-    """Spreads calls over the nodes in turn; a node that failed rests for a moment. Threads may share it."""
+    """Spreads calls over the nodes in turn, and sends draws to the leader; a node that failed rests for a moment.
+
+    Threads may share it.
+    """
 
     def __init__(self, addresses: Sequence[str]) -> None:
         self.addresses = tuple(addresses)
         self._resting_until = [0.0] * len(self.addresses)
-        self._position = random.randrange(len(self.addresses))
+        #: Draws go round separately: between other calls they might never reach the leader.
+        self._positions = dict.fromkeys(("draws", "others"), random.randrange(len(self.addresses)))
+        #: According to its latest answer to a draw.
+        self._leader: Optional[str] = None
         self._lock = threading.Lock()
 
-    def take(self) -> str:
-        """The next node that is not resting; if all are, the one that has rested longest."""
+    def take(self, *, is_draw: bool, is_retry: bool) -> str:
+        """Retries go round: late answers of a leader that is stopping must not pull them back."""
         with self._lock:
-            now = time.monotonic()
-            count = len(self.addresses)
-            places = [(self._position + offset) % count for offset in range(count)]
-            awake = (place for place in places if self._resting_until[place] <= now)
-            chosen = next(awake, None)
-            if chosen is None:
-                chosen = min(places, key=self._resting_until.__getitem__)
-            self._position = (chosen + 1) % count
-            return self.addresses[chosen]
+            if is_draw and not is_retry and self._leader is not None:
+                return self._leader
+            return self._next("draws" if is_draw else "others")
+
+    def _next(self, calls: str) -> str:
+        """The next node that is not resting; if all are, the one that has rested longest."""
+        now = time.monotonic()
+        count = len(self.addresses)
+        places = [(self._positions[calls] + offset) % count for offset in range(count)]
+        awake = (place for place in places if self._resting_until[place] <= now)
+        chosen = next(awake, None)
+        if chosen is None:
+            chosen = min(places, key=self._resting_until.__getitem__)
+        self._positions[calls] = (chosen + 1) % count
+        return self.addresses[chosen]
 
     def failed(self, address: str) -> None:
-        self._rest(address, time.monotonic() + REST_SECONDS)
+        self._note(address, time.monotonic() + REST_SECONDS, False)
 
-    def succeeded(self, address: str) -> None:
-        self._rest(address, 0.0)
+    def succeeded(self, address: str, at_leader: Optional[bool]) -> None:
+        """Only answers to draws have `at_leader`."""
+        self._note(address, 0.0, at_leader)
 
-    def _rest(self, address: str, until: float) -> None:
+    def _note(self, address: str, resting_until: float, leads: Optional[bool]) -> None:
         with self._lock:
-            self._resting_until[self.addresses.index(address)] = until
+            self._resting_until[self.addresses.index(address)] = resting_until
+            if leads:
+                self._leader = address
+            elif leads is False and self._leader == address:
+                self._leader = None

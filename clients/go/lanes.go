@@ -1,0 +1,77 @@
+package folio
+
+import (
+	"encoding/base64"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// laneIdleMax: a cluster keeps a lane for at least this long.
+const laneIdleMax = time.Hour
+
+// lanes are the idempotency keys that a client generates (../README.md). A lane carries one draw at a time, and the
+// cluster keeps only its newest key.
+type lanes struct {
+	mutex  sync.Mutex
+	client string
+	opened int
+	// free is a stack, so that as few lanes as possible stay in use.
+	free []lane
+}
+
+type lane struct {
+	name string
+	// turn of its next draw.
+	turn int64
+	// answeredAt is by the wall clock alone, which also runs while the machine sleeps.
+	answeredAt time.Time
+}
+
+// take also drops lanes that never drew: at the limit of keys they would hide those that still work.
+func (l *lanes) take() lane {
+	oldest := time.Now().Add(-laneIdleMax)
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	for len(l.free) > 0 {
+		top := l.free[len(l.free)-1]
+		l.free = l.free[:len(l.free)-1]
+		if top.answeredAt.After(oldest) {
+			return top
+		}
+	}
+	return l.open()
+}
+
+// renew starts over under a new name: the lanes have expired, or a copy of this client uses them.
+func (l *lanes) renew() lane {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.client, l.free = "", nil
+	return l.open()
+}
+
+func (l *lanes) open() lane {
+	if l.client == "" {
+		l.client = base64.RawURLEncoding.EncodeToString(randomBytes(12))
+	}
+	l.opened++
+	return lane{name: l.client + "." + strconv.Itoa(l.opened), turn: 1}
+}
+
+// release ends a lane's draw. A lane in doubt is never used again, so that the key in the error keeps finding its number.
+func (l *lanes) release(used lane, failure *Error) {
+	if failure == nil {
+		used.turn++
+		used.answeredAt = time.Now().Round(0)
+	} else if failure.Code == OutcomeUnknown || failure.Code == InternalError {
+		return
+	}
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.free = append(l.free, used)
+}
+
+func (l lane) newKey() string {
+	return "~" + l.name + "~" + strconv.FormatInt(l.turn, 10) + "~" + base64.RawURLEncoding.EncodeToString(randomBytes(6))
+}

@@ -1,0 +1,26 @@
+package folio
+
+import (
+	"testing"
+	"time"
+)
+
+func TestALaneThatWasIdleForAnHourIsDropped(t *testing.T) {
+	var lanes lanes
+	first := lanes.take()
+	lanes.release(first, nil)
+	lanes.free[0].answeredAt = time.Now().Add(-laneIdleMax)
+	if next := lanes.take(); next.name == first.name || next.turn != 1 {
+		t.Errorf("%v follows %v", next, first)
+	}
+}
+
+func TestARefusedNewLaneDoesNotHideOneThatWorks(t *testing.T) {
+	var lanes lanes
+	works, refused := lanes.take(), lanes.take()
+	lanes.release(works, nil)
+	lanes.release(refused, &Error{Code: NotExecuted})
+	if next := lanes.take(); next.name != works.name || next.turn != 2 {
+		t.Errorf("%v follows %v", next, works)
+	}
+}
