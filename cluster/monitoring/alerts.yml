@@ -109,6 +109,14 @@ groups:
           description: SCRUB_INTERVAL_HOURS says how often they should be; at 0 they are checked at each start only.
           runbook: docs/operations/alerts.md#foliofilesnotchecked
 
+      - alert: FolioKeysRunOut
+        expr: max(idempotency_keys{job="folio"} / idempotency_keys_max{job="folio"}) > 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the idempotency keys are in use"
+          description: At the limit, calls with a new key are rejected. Send a document_ref instead, and keep one client per program.
+          runbook: docs/operations/alerts.md#foliokeysrunout
+
       - alert: FolioBackupOld
         expr: time() - max(backup_timestamp_seconds{job="folio"} > 0) > 2 * 86400
         for: 1h

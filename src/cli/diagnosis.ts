@@ -18,6 +18,7 @@ const CERTIFICATE_SECONDS_MIN = 14 * DAY_SECONDS;
 const LAG_ENTRIES_MAX = 10_000;
 const TIME_AHEAD_SECONDS_MAX = 10;
 const RANGE_USED_MAX = 0.9;
+const KEYS_USED_MAX = 0.8;
 const DISK_FREE_MIN = 0.1;
 const CLUSTER = "the cluster";
 
@@ -47,6 +48,7 @@ export function diagnose(looks: readonly NodeLook[], now: number): readonly Find
     ...silent.filter(({ address }) => !missed.includes(address)).map(silence),
     ...ofVoters(nodes),
     ...ofVersions(cluster),
+    ...ofKeys(best),
     ...ofBackup(cluster, now),
     ...certificates.filter(({ isOver }) => !isOver).map(({ finding }) => finding),
     ...answering.flatMap(ofMetrics),
@@ -158,6 +160,15 @@ function ofVersions(cluster: unknown): readonly Finding[] {
   if (versions.length < 2) return [];
   const remedy = "end the upgrade: restart the nodes that run the older one with the newer, one after the other";
   return [{ about: CLUSTER, problem: `its nodes run versions ${versions.join(" and ")}`, remedy }];
+}
+
+function ofKeys({ metrics }: NodeLook): readonly Finding[] {
+  const [count = 0, max = 0] = [largestOf(metrics, "idempotency_keys"), largestOf(metrics, "idempotency_keys_max")];
+  if (count <= KEYS_USED_MAX * max) return [];
+  const remedy = "send a document_ref instead of a key, and keep one client per program";
+  return [
+    { about: CLUSTER, problem: `${count} of ${max} idempotency keys are in use`, remedy, alert: "FolioKeysRunOut" },
+  ];
 }
 
 function ofBackup(cluster: unknown, now: number): readonly Finding[] {

@@ -17,6 +17,7 @@ import { systemClock, systemPause } from "../system-ports.js";
 import { registerCertificateGauge } from "../telemetry/certificate-gauge.js";
 import { registerClusterGauges } from "../telemetry/cluster-gauges.js";
 import { registerDiskGauges } from "../telemetry/disk-gauges.js";
+import { registerKeyGauges } from "../telemetry/key-gauges.js";
 import { registerLogMetrics } from "../telemetry/log-metrics.js";
 import { MeasuredBackend } from "../telemetry/measured-backend.js";
 import { createMetrics, type NodeMetrics } from "../telemetry/metrics.js";
@@ -135,6 +136,7 @@ async function startOn(
   });
   const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, watchRanges(metrics.ranges, logger));
   registerViews(metrics, options, { backend, transport });
+  registerKeyGauges(metrics.registry, () => sequence.idempotencyKeys(systemClock.wall()));
   const administration = administrationOf(config, replica, security);
   const joining = joiningOf(config, logger, security);
   const members = () => replica.view().members;

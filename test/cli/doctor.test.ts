@@ -85,6 +85,7 @@ t.test("each fault is named once, with what to do", async (t) => {
       /^node 1 .*: the disk with its data has 47683 MiB free$/,
     ],
     [look(well, { metrics: 'sequence_range_used_ratio{prefix="CL"} 0.95' }), /^sequence CL: 95 % of the numbers/],
+    [look(well, { metrics: "idempotency_keys 81\nidempotency_keys_max 100" }), /81 of 100 idempotency keys/],
     [look(well, { metricsRefusal: 401 }), /^node 1 .*: its metrics could not be looked at: it answers 401$/],
     [look(well, { metricsRefusal: 502 }), /^node 1 .*: its metrics could not be looked at: it answers 502$/],
     [[look(well), look({ ...well, cluster_id: "d" })], /^the cluster: the nodes that answer belong to 2 clusters$/],

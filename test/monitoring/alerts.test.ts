@@ -29,6 +29,8 @@ const WELL: Series = {
   'sequence_range_used_ratio{job="folio",instance="a",prefix="CL"}': `0.5x${LOOKS}`,
   'log_lines_dropped_total{job="folio",instance="a"}': `3x${LOOKS}`,
   'storage_scrub_timestamp_seconds{job="folio",instance="a"}': `0x${LOOKS}`,
+  'idempotency_keys{job="folio",instance="a"}': `790x${LOOKS}`,
+  'idempotency_keys_max{job="folio",instance="a"}': `1000x${LOOKS}`,
   'backup_timestamp_seconds{job="folio",instance="a"}': `0x${LOOKS}`,
   'tls_certificate_expiry_timestamp_seconds{job="folio",instance="a",to="peers"}': `1000000000x${LOOKS}`,
   'storage_disk_size_bytes{job="folio",instance="a"}': `1000x${LOOKS}`,
@@ -72,6 +74,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     series: { 'storage_scrub_timestamp_seconds{job="folio",instance="a"}': `1x${LOOKS}` },
     every: "3h",
   },
+  FolioKeysRunOut: { series: { 'idempotency_keys{job="folio",instance="a"}': `810x${LOOKS}` } },
   FolioBackupOld: {
     series: { 'backup_timestamp_seconds{job="folio",instance="a"}': `1x${LOOKS}` },
     every: "2h",
