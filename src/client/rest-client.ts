@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
-import { FolioError, withKey } from "./error.js";
+import { namesDocument } from "./caller.js";
+import { FolioError, withDocument, withKey } from "./error.js";
 import { defaultRetryLimits, type Repeatability, type RetryLimits, withFailover } from "./failover.js";
 import { type Download, download } from "./rest-download.js";
 import { folioErrorOfAnswer, folioErrorOfFetch } from "./rest-failure.js";
@@ -73,11 +74,13 @@ export class FolioRestClient {
   /** As the node gave it, with its headers. */
   answer(call: RestCall): Promise<RestAnswer> {
     const requestId = randomUUID();
-    const key = call.repeatability === "keyed" ? (call.idempotencyKey ?? randomUUID()) : undefined;
+    const byDocument = call.idempotencyKey === undefined && drawsForDocument(call);
+    const key = call.repeatability === "keyed" && !byDocument ? (call.idempotencyKey ?? randomUUID()) : undefined;
     const headers = this.#headers(call, requestId, key);
     const answered = withFailover(this.#rotation, this.#limits, call, (origin, timeoutMs) =>
       attempt(origin, call, headers, { requestId, timeoutMs, fetch: this.#fetch }),
     );
+    if (byDocument) return answered.catch((error: unknown) => Promise.reject(withDocument(error)));
     return key === undefined ? answered : answered.catch((error: unknown) => Promise.reject(withKey(error, key)));
   }
 
@@ -117,6 +120,11 @@ export function originOf(server: string): URL {
     });
   }
   return url;
+}
+
+/** Such a draw is safe to retry without a key. */
+function drawsForDocument({ path, body }: RestCall): boolean {
+  return (path === "/next" || path === "/batch") && namesDocument(String(body?.["document_ref"] ?? ""));
 }
 
 function urlOf(origin: URL, call: RestCall): URL {

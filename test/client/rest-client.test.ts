@@ -49,3 +49,15 @@ t.test("a call whose outcome is known, or that went without a key, names none", 
   t.equal(once.idempotencyKey, undefined);
   t.equal(once.message, "the deadline passed");
 });
+
+t.test("a draw for a document is retried without a key", async (t) => {
+  const { client, backend } = await world(t);
+  backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
+  const error = await failureOf(
+    t,
+    client.call({ ...draw, body: { prefix: "SG", document_ref: "a" } }),
+    "OUTCOME_UNKNOWN",
+  );
+  t.match(error.message, /repeat it with the same document_ref$/);
+  t.match(backend.commands, [{ idempotencyKey: /^$/ }, { idempotencyKey: /^$/ }]);
+});
