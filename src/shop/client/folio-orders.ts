@@ -171,8 +171,8 @@ export class FolioOrders {
   }
 
   /** Needs an operator's key. */
-  addProduct(product: Product): Promise<Product> {
-    return this.#one({ ...creating("/products"), body: snakeCased(product) as Fields });
+  addProduct({ productId, ...product }: Product): Promise<Product> {
+    return this.#one({ ...creating("/products"), body: snakeCased({ productId, ...product }) as Fields });
   }
 
   products(options: GrowingListOptions = {}): Promise<Listed<Product>> {
