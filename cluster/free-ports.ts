@@ -34,15 +34,25 @@ async function freePort(host: string): Promise<number> {
   throw new Error(`no port between ${lowest} and ${highest} is free on ${host}`);
 }
 
+/** Keeps other callers of this module away from these ports. @returns whether all of them are free */
+export async function reservePorts(ports: readonly number[], host: string): Promise<boolean> {
+  for (const first of new Set(ports.map((port) => port - ((port - lowest) % blockSize)))) {
+    if (!(await holdBlock(first, host))) return false;
+  }
+  const reasons = await Promise.all([...new Set(ports)].map((port) => whyPortIsTaken(port, host)));
+  return reasons.every((reason) => reason === undefined);
+}
+
+async function holdBlock(first: number, host: string): Promise<boolean> {
+  const server = await listen(first, host).catch(() => undefined);
+  server?.unref();
+  return server !== undefined;
+}
+
 async function takeBlock(host: string): Promise<void> {
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     const first = lowest + blockSize * randomInt(Math.floor((highest + 1 - lowest) / blockSize));
-    try {
-      (await listen(first, host)).unref();
-    } catch {
-      // Another process has the port or its block: try the next.
-      continue;
-    }
+    if (!(await holdBlock(first, host))) continue;
     next = first + 1;
     end = first + blockSize;
     return;

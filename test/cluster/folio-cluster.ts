@@ -2,20 +2,23 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
-import { localPorts, whyPortIsTaken } from "../../cluster/ports.js";
+import { reservePorts } from "../../cluster/free-ports.js";
+import { localPorts } from "../../cluster/ports.js";
 import { trustedFetch } from "../../src/client/trusted-fetch.js";
 
 export const cliEntry = fileURLToPath(import.meta.resolve("#folio"));
 export const host = "127.0.0.1";
 
-/** A shift at which all ports of so many nodes are free. */
-export async function freeOffset(nodes = 3): Promise<number> {
+/** An offset at which the ports of this many nodes are free, and no other test takes them. */
+export async function freeOffset(
+  nodes = 3,
+  morePorts: (offset: number) => readonly number[] = () => [],
+): Promise<number> {
   for (;;) {
     const offset = 10_000 + Math.floor(Math.random() * 12_000);
     const ids = Array.from({ length: nodes }, (_, place) => place + 1);
     const ports = ids.flatMap((id) => Object.values(localPorts(id, offset)));
-    const taken = await Promise.all(ports.map((port) => whyPortIsTaken(port, host)));
-    if (taken.every((reason) => reason === undefined)) return offset;
+    if (await reservePorts([...ports, ...morePorts(offset)], host)) return offset;
   }
 }
 

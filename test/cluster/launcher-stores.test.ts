@@ -8,7 +8,13 @@ import { until } from "./waiting.js";
 t.test(
   "`folio cluster --stores` answers callers of the old system at its ports, and names one that is taken",
   async (t) => {
-    const offset = await freeOffset(7);
+    const offset = await freeOffset(0, (offset) =>
+      [
+        centrePorts(offset),
+        storePorts(1, offset),
+        ...[1, 2, 3].map((id) => localPorts(id, offset + NODES_MOVE_BY)),
+      ].flatMap(Object.values),
+    );
     const folder = t.testdir();
     const start = (name: string) =>
       folioCluster(t, "--stores", "1", "--port-offset", String(offset), "--data-dir", join(folder, name));
