@@ -115,7 +115,8 @@ t.test("a client takes a list of any length over, and names what is wrong by its
   const world = new World();
   const { address } = await startGrpcEdge(t, { backend: await domainBackend(t, world) });
   world.apply(yearly);
-  const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
+  // On a busy machine, the default deadline makes the client retry, and those numbers count as repeated.
+  const client = new FolioClient({ addresses: [address], apiKey: "admin-key", deadlineMs: 300_000 });
   const anybody = new FolioClient({ addresses: [address] });
   t.teardown(() => client.close());
   t.teardown(() => anybody.close());

@@ -20,15 +20,16 @@ const ROUNDS_MAX = 12;
 
 /**
  * The codes that the calls ended with. Node and callers share this process: where it stood still while they waited, as it
- * may on a busy machine, an answer can come too late, and a caller who knows nothing is right to say so. Then they are
- * made again.
+ * may on a busy machine, an answer can come too late, and a caller who knows nothing is right to say so. Only those calls
+ * are made again, so each round is lighter than the last.
  */
 async function codesOf(calls: readonly (() => Promise<FolioErrorCode>)[]): Promise<readonly FolioErrorCode[]> {
   const delay = monitorEventLoopDelay({ resolution: 10 });
+  let codes: readonly FolioErrorCode[] = [];
   for (let round = 1; ; round += 1) {
     delay.reset();
     delay.enable();
-    const codes = await Promise.all(calls.map((call) => call()));
+    codes = await Promise.all(calls.map((call, place) => (codes[place] === "NOT_EXECUTED" ? codes[place] : call())));
     delay.disable();
     const isStalled = delay.max / 1e6 > STALL_MAX_MS;
     if (!isStalled || round === ROUNDS_MAX || codes.every((code) => code === "NOT_EXECUTED")) return codes;

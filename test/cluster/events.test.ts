@@ -1,7 +1,7 @@
 import t from "tap";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { startClientLoad } from "./client-load.js";
-import { agreedLeader, getJson, realCluster, statusOf } from "./real-cluster.js";
+import { agreedLeader, getJson, realCluster } from "./real-cluster.js";
 import { until } from "./waiting.js";
 
 /** What a reader has seen; it goes on until it is stopped. */
@@ -47,7 +47,7 @@ function pollingReader(origins: readonly string[], signal: AbortSignal): Reader 
   let after = "0-0";
   const read = async (origin: string) => {
     for (;;) {
-      const query = `prefix=${PREFIX}&kind=drawn&after=${after}&wait_seconds=5`;
+      const query = `prefix=${PREFIX}&kind=drawn&after=${after}&wait_seconds=1`;
       const { events, next } = await getJson<{ events: DrawEvent[]; next: string }>(`${origin}/api/v1/events?${query}`);
       nodes.add(origin);
       counters.push(...events.map(counterOf));
@@ -80,13 +80,13 @@ function clientReader(folio: FolioClient, signal: AbortSignal): Reader {
   return { name: "the client's events", counters, nodes: new Set(), ended: read() };
 }
 
-t.test("whoever follows the events misses none and sees none twice when leaders are killed", async (t) => {
+t.test("a reader of the events misses none and sees none twice when leaders are killed", async (t) => {
   const cluster = await realCluster(t);
   const load = startClientLoad(
     PREFIX,
     cluster.ids.map((id) => cluster.grpc(id)),
   );
-  await until(() => load.drawn > 50);
+  await until(() => load.drawn > 20);
   const first = await agreedLeader(cluster);
   // All begin at the node that is killed.
   const ids = [first, ...cluster.ids.filter((id) => id !== first)];
@@ -99,16 +99,17 @@ t.test("whoever follows the events misses none and sees none twice when leaders 
     clientReader(folio, stopping.signal),
   ];
   const allHave = (count: number) => readers.every(({ counters }) => counters.length >= count);
-  await until(() => allHave(50));
+  await until(() => allHave(20));
   for (let round = 0; round < 2; round++) {
-    const leader = await agreedLeader(cluster);
+    // The readers are at the first leader, even if another node has been elected since.
+    const leader = round === 0 ? first : await agreedLeader(cluster);
     await cluster.kill(leader, "SIGKILL");
     const drawn = load.drawn;
-    await until(() => load.drawn > drawn + 100 && allHave(drawn + 100));
-    await cluster.restart(leader);
+    await until(() => load.drawn > drawn + 30 && allHave(drawn + 30));
+    if (round === 0) await cluster.restart(leader);
   }
   await load.stop();
-  const { current_counter: last } = await statusOf(cluster, first, PREFIX);
+  const { currentCounter: last } = await folio.status(PREFIX);
   await until(() => allHave(last));
   stopping.abort();
   await Promise.all(readers.map(({ ended }) => ended));

@@ -39,7 +39,7 @@ t.test("a node that waits to be let in lives, says why it is not ready, and serv
     t.equal((await at("/livez"))?.status, 200, child.lastLines().join("\n"));
     const reasonAt = async (path: string) => {
       const response = await fetch(`${origin}${path}`);
-      t.equal(response.status, 503);
+      if (response.status !== 503) throw new Error(`${path} answered ${response.status}, not 503`);
       return ((await response.json()) as { readonly reason: string }).reason;
     };
     t.match(await reasonAt("/ready"), /^Waiting until the cluster lets this node in|^Not let in yet/);

@@ -20,6 +20,9 @@ export const noBrowser: string | false =
     ? false
     : "left out: there is no Chromium here; CHROMIUM may name one";
 
+/** Only ends a step that hangs. Playwright's default is too short for a busy machine. */
+export const STEP_TIMEOUT_MS = 90_000;
+
 export async function openBrowser(t: Test): Promise<Browser> {
   if (executablePath === undefined) throw new Error("there is no Chromium");
   // The sandbox needs rights that containers and root do not have; the only pages here are Folio's own.

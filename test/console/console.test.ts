@@ -4,7 +4,7 @@ import t, { type Test } from "tap";
 import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/real-cluster.js";
 import { until } from "../cluster/waiting.js";
 import { centreWith, openStore } from "../shop/backend/lone-store.js";
-import { noBrowser, openBrowser } from "./browser.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 /** With what the API answers meanwhile. */
 const BYTES_MAX = 200_000;
@@ -18,6 +18,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   const open = async (t: Test, path: string, node = 1): Promise<Page> => {
     const context = await browser.newContext();
+    context.setDefaultTimeout(STEP_TIMEOUT_MS);
     t.teardown(() => context.close());
     const page = await context.newPage();
     page.on("pageerror", (error) => complaints.push(error.message));
@@ -62,6 +63,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   await t.test("the page is light, and loads nothing from elsewhere", async (t) => {
     const context = await browser.newContext();
+    context.setDefaultTimeout(STEP_TIMEOUT_MS);
     t.teardown(() => context.close());
     const page = await context.newPage();
     const responses: Response[] = [];

@@ -53,8 +53,10 @@ export async function write(page: Page, label: string, text: string): Promise<vo
 
 /** What axe-core finds wrong with the page as it is now, contrast included. */
 export async function requireAccessible(t: Test, page: Page, what: string): Promise<void> {
-  await page.evaluate(axe.source);
-  const found = await page.evaluate<Result[]>("axe.run().then(({ violations }) => violations)");
+  if (await page.evaluate("globalThis.axe === undefined")) await page.evaluate(axe.source);
+  const found = await page.evaluate<Result[]>(
+    "axe.run({ resultTypes: ['violations'] }).then(({ violations }) => violations)",
+  );
   const told = found.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html} ${node.failureSummary}`));
   t.same(told, [], `${what} is accessible`);
 }

@@ -3,7 +3,7 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { startNode } from "../../src/embedded/start-node.js";
 import { until } from "../cluster/waiting.js";
-import { noBrowser, openBrowser } from "./browser.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 import { close, open, press, reach, requireAccessible, write } from "./keyboard.js";
 
 const HOST = "127.0.0.1";
@@ -24,7 +24,7 @@ async function openConsole(t: Test): Promise<Page> {
   t.teardown(() => node.close());
   const browser = await openBrowser(t);
   const page = await browser.newPage({ timezoneId: "UTC" });
-  page.setDefaultTimeout(20_000);
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   await page.goto(`http://${HOST}:${rest}/console/`);
   return page;

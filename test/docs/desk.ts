@@ -161,7 +161,7 @@ export async function typed(desk: Desk, commands: readonly Command[], before = "
   const env = { ...inherited, ...desk.env, TYPIST: desk.typist, NODE: process.execPath, ROOT: root };
   const script = `exec 2>&1 </dev/null\n${INSTALLED}${steps.join("\n")}\n`;
   const text = await new Promise<string>((resolve) => {
-    execFile("sh", ["-c", script], { cwd: desk.folder, env, timeout: 60_000 }, (_error, output) => resolve(output));
+    execFile("sh", ["-c", script], { cwd: desk.folder, env, timeout: 180_000 }, (_error, output) => resolve(output));
   });
   const parts = text.split(END);
   return commands.map((_, place) => ({

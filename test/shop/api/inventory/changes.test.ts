@@ -19,7 +19,9 @@ async function start(t: Test, level = NEWEST_LEVEL): Promise<Call> {
   const replica = new LoneReplica(level);
   for (const store of ["s1", "s2"]) replica.inventory.tables.putStore(store, { journal: store, setAside: 0 });
   const access = new ApiKeys({ clients: [{ name: "till", key: "c" }], admins: [{ name: "boss", key: "a" }] });
-  const orders = { stock: stockOf(replica), orders: {} as OrdersAtRest["orders"] };
+  // A timer calls this every ten seconds.
+  const noOrders: Partial<OrdersAtRest["orders"]> = { releaseHeld: async () => {} };
+  const orders = { stock: stockOf(replica), orders: noOrders as OrdersAtRest["orders"] };
   const { app } = await startEdge(t, { access, guests: [shopRoutes(orders)] });
   return async (method, path, payload, headers = {}) => {
     const key = method === "PUT" || path === "products" ? "a" : "c";

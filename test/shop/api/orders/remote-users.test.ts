@@ -148,6 +148,8 @@ t.test("the circuit closes once the service has answered as often as it must", a
 t.test("a slow service holds up the first orders only", async (t) => {
   const { service, url } = await userService(t);
   service.isSilent = true;
+  // Counted at the caller: on a busy machine, a request can time out before the service has seen it.
+  const requests = t.capture(globalThis, "fetch", fetch);
   const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 60_000, timeoutMs: 50 });
   const { orders } = await startServices(t, { directory });
   for (let count = 0; count < 6; count++) {
@@ -155,7 +157,7 @@ t.test("a slow service holds up the first orders only", async (t) => {
     t.equal(status, 201);
     t.notOk("user" in Object(body.data));
   }
-  t.equal(service.calls, 3, "then nobody waits for it any more");
+  t.equal(requests().length, 3, "later orders don't wait for it");
 });
 
 t.test(
