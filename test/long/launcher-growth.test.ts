@@ -7,9 +7,9 @@ import { localPorts } from "../../cluster/ports.js";
 import { serves } from "../../cluster/readiness.js";
 import { readClaim } from "../../src/data-directory/identity-claim.js";
 import { certifyNodes } from "../../src/tls/certified-nodes.js";
-import { damageLog } from "./damaged-log.js";
-import { folioCluster, freeOffset, host, next } from "./folio-cluster.js";
-import { until } from "./waiting.js";
+import { damageLog } from "../cluster/damaged-log.js";
+import { folioCluster, freeOffset, host, next } from "../cluster/folio-cluster.js";
+import { until } from "../cluster/waiting.js";
 
 /** With what `folio certs --joiners` makes for it, at the ports of node 5. */
 async function startLearner(dataDir: string, offset: number): Promise<NodeProcess> {

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import t from "tap";
 import { localPorts } from "../../cluster/ports.js";
 import { folio } from "../cli/command-line.js";
-import { damageLog } from "./damaged-log.js";
-import { folioCluster, freeOffset, host, next } from "./folio-cluster.js";
+import { damageLog } from "../cluster/damaged-log.js";
+import { folioCluster, freeOffset, host, next } from "../cluster/folio-cluster.js";
 
 t.test(
   "after `folio recover` the cluster starts beside founders whose data are damaged or lost: they are said and left out",
