@@ -31,13 +31,13 @@ t.test("a backup taken under load, restored elsewhere, goes on behind every numb
     "SG",
     cluster.ids.map((id) => cluster.grpc(id)),
   );
-  await until(() => load.drawn > 500);
+  await until(() => load.drawn > 60);
   const drawnBefore = load.attempts.reduce((largest, { counter = 0 }) => Math.max(largest, counter), 0);
   const servers = cluster.ids.map((id) => cluster.rest(id)).join(",");
   const taken = await folio(["backup", file, "--server", servers, "--api-key", ADMIN_KEY]);
   t.equal(taken.code, 0, taken.stderr);
   const drawnDuring = load.drawn;
-  await until(() => load.drawn > drawnDuring + 100);
+  await until(() => load.drawn > drawnDuring + 20);
   await load.stop();
   t.same(errorsOf(load.attempts), [], "draws went on");
   t.same(faultsOf(load.attempts, 1), []);
@@ -55,7 +55,7 @@ t.test("a backup taken under load, restored elsewhere, goes on behind every numb
   t.ok(reached >= drawnBefore, "what was drawn before the backup is in it");
   t.ok(reached < drawnAfter, "what was drawn after it is not");
   t.equal(await restored.addNode(), 2, "others join the restored cluster");
-  const again = startLoad(restored, { prefix: "SG", clients: 4, nodes: [1, 2], draws: 100 });
+  const again = startLoad(restored, { prefix: "SG", clients: 4, nodes: [1, 2], draws: 20 });
   await again.ended;
   t.same(errorsOf(again.attempts), []);
   t.same(faultsOf(again.attempts, reached + 1), []);

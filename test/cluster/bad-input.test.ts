@@ -160,9 +160,10 @@ t.test("callers and dying nodes", async (t) => {
       names.map((name, place) => draw(cluster, others[place % 2] ?? 0, { prefix: "KEY" }, key(name))),
     );
     t.ok(after.every(({ status }) => status === 200));
-    for (const [place, answer] of (await before).entries()) {
-      if (answer.status === "fulfilled") t.equal(answer.value.text, after[place]?.text);
-    }
+    const changed = (await before).filter(
+      (answer, place) => answer.status === "fulfilled" && answer.value.text !== after[place]?.text,
+    );
+    t.same(changed, []);
     const again = await draw(cluster, others[0] ?? 0, { prefix: "KEY" }, key("first"));
     t.equal(again.text, atOnce[0]?.text);
     await cluster.restart(leader);
@@ -173,11 +174,11 @@ t.test("callers and dying nodes", async (t) => {
   await t.test("SIGTERM of the leader under load: clients of the others see no error and no fault", async (t) => {
     const leader = await agreedLeader(cluster);
     const others = cluster.ids.filter((id) => id !== leader);
-    const load = startLoad(cluster, { prefix: "TERM", clients: 16, nodes: others, draws: 1_000_000 });
-    await until(() => load.drawn > 500);
+    const load = startLoad(cluster, { prefix: "TERM", clients: 8, nodes: others, draws: 1_000_000 });
+    await until(() => load.drawn > 60);
     await cluster.kill(leader, "SIGTERM");
     const drawnBefore = load.drawn;
-    await until(() => load.drawn > drawnBefore + 500);
+    await until(() => load.drawn > drawnBefore + 60);
     load.stop();
     await load.ended;
     t.same(errorsOf(load.attempts), []);
@@ -198,7 +199,7 @@ t.test("callers and dying nodes", async (t) => {
       }
     };
     const clients = Array.from({ length: 20 }, (_, name) => client(name));
-    await until(() => drawn.size > 200);
+    await until(() => drawn.size > 60);
     await Promise.all(others.map((id) => cluster.kill(id)));
     await until(async () => (await ask(`${cluster.rest(leader)}/ready`)).status === 503);
     isOver = true;

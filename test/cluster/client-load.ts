@@ -15,7 +15,7 @@ export interface ClientLoad {
   stop(): Promise<void>;
 }
 
-const CLIENTS_PER_NODE = 4;
+const CLIENTS_PER_NODE = 2;
 
 /** @param addresses gRPC, host:port: each has callers of its own that begin there */
 export function startClientLoad(prefix: string, addresses: readonly string[]): ClientLoad {

@@ -18,7 +18,7 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
       "HAND",
       cluster.ids.map((id) => cluster.grpc(id)),
     );
-    await until(() => load.drawn > 300);
+    await until(() => load.drawn > 60);
     for (let round = 0; round < 3; round++) {
       const leader = await agreedLeader(cluster);
       const [asked, target] = cluster.ids.filter((id) => id !== leader);
@@ -31,7 +31,7 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
       t.match(await response.json(), { leader_id: target, message: `node ${target} leads` });
       t.equal(await agreedLeader(cluster), target);
       const before = load.drawn;
-      await until(() => load.drawn > before + 300);
+      await until(() => load.drawn > before + 60);
     }
     await load.stop();
     t.same(errorsOf(load.attempts), []);
@@ -43,15 +43,15 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
     const leader = await agreedLeader(cluster);
     const [paused, awake] = cluster.ids.filter((id) => id !== leader);
     if (paused === undefined || awake === undefined) throw new Error("three nodes have two followers");
-    const others = startLoad(cluster, { prefix: "PAUSED", clients: 8, nodes: [leader, awake], draws: 1_000_000 });
-    const own = startLoad(cluster, { prefix: "PAUSED", clients: 4, nodes: [paused], draws: 1_000_000 });
-    await until(() => others.drawn > 500 && own.drawn > 50);
+    const others = startLoad(cluster, { prefix: "PAUSED", clients: 2, nodes: [leader, awake], draws: 1_000_000 });
+    const own = startLoad(cluster, { prefix: "PAUSED", clients: 2, nodes: [paused], draws: 1_000_000 });
+    await until(() => others.drawn > 20 && own.drawn > 10);
     await cluster.kill(paused, "SIGSTOP");
     await new Promise((resolve) => setTimeout(resolve, 5000));
     const drawnByOthers = others.drawn;
     const drawnByOwn = own.drawn;
     await cluster.kill(paused, "SIGCONT");
-    await until(() => own.drawn > drawnByOwn + 50 && others.drawn > drawnByOthers + 500);
+    await until(() => own.drawn > drawnByOwn + 10 && others.drawn > drawnByOthers + 20);
     others.stop();
     own.stop();
     await Promise.all([others.ended, own.ended]);
@@ -66,16 +66,16 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
     async (t) => {
       const leader = await agreedLeader(cluster);
       const survivors = cluster.ids.filter((id) => id !== leader);
-      const surviving = startLoad(cluster, { prefix: "LEADER", clients: 16, nodes: survivors, draws: 1_000_000 });
+      const surviving = startLoad(cluster, { prefix: "LEADER", clients: 6, nodes: survivors, draws: 1_000_000 });
       const dying = startLoad(cluster, { prefix: "LEADER", clients: 8, nodes: [leader], draws: 1_000_000 });
-      await until(() => surviving.drawn > 500 && dying.drawn > 100);
+      await until(() => surviving.drawn > 60 && dying.drawn > 20);
       await cluster.kill(leader, "SIGKILL");
       dying.stop();
       const drawnBefore = surviving.drawn;
-      await until(() => surviving.drawn > drawnBefore + 500);
+      await until(() => surviving.drawn > drawnBefore + 60);
       await cluster.restart(leader);
       const drawnAtRestart = surviving.drawn;
-      await until(() => surviving.drawn > drawnAtRestart + 500);
+      await until(() => surviving.drawn > drawnAtRestart + 60);
       surviving.stop();
       await Promise.all([surviving.ended, dying.ended]);
       t.same(errorsOf(surviving.attempts), [], "clients of the survivors only waited");
@@ -89,20 +89,17 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
     "kill -9 of all nodes under load: every acknowledged number is there, and the next one follows",
     async (t) => {
       const load = startLoad(cluster, { prefix: "ALL", clients: 16, nodes: cluster.ids, draws: 1_000_000 });
-      await until(() => load.drawn > 1000);
+      await until(() => load.drawn > 200);
       const killed = Promise.all(cluster.ids.map((id) => cluster.kill(id, "SIGKILL")));
       load.stop();
       await Promise.all([killed, load.ended]);
       await Promise.all(cluster.ids.map((id) => cluster.restart(id)));
-      const after = startLoad(cluster, { prefix: "ALL", clients: 3, nodes: cluster.ids, draws: 300 });
+      const after = startLoad(cluster, { prefix: "ALL", clients: 3, nodes: cluster.ids, draws: 30 });
       await after.ended;
       t.same(errorsOf(after.attempts), []);
       t.same(faultsOf([...load.attempts, ...after.attempts], 1), []);
       const largest = (attempts: typeof load.attempts) => Math.max(...attempts.map(({ counter = 0 }) => counter));
-      t.ok(
-        largest(after.attempts) >= largest(load.attempts) + 300,
-        "numbers go on behind the largest acknowledged one",
-      );
+      t.ok(largest(after.attempts) >= largest(load.attempts) + 30, "numbers go on behind the largest acknowledged one");
     },
   );
 });

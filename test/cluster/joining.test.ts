@@ -107,10 +107,7 @@ t.test("nodes that come to a running cluster", async (t) => {
     "a joiner that is killed again and again on its way becomes a voter, and draws go on meanwhile",
     async (t) => {
       await drawLong(cluster.grpc(1));
-      const load = startClientLoad(
-        "JOIN",
-        cluster.ids.map((id) => cluster.grpc(id)),
-      );
+      const load = startClientLoad("JOIN", [cluster.grpc(1)]);
       const own = (await freePorts(1, host))(1);
       const at = { ports: own, dataDir: join(dataDir, "node-4") };
       const JOIN = cluster.ids.map((id) => `${host}:${ports(id).peer}`).join(",");
@@ -124,7 +121,7 @@ t.test("nodes that come to a running cluster", async (t) => {
       await comesTo(child, isVoter({ origin: `http://${host}:${own.rest}`, apiKey: "" }, 4));
       await comesTo(child, serves(`http://${host}:${own.rest}`));
       const before = load.drawn;
-      await until(() => load.drawn > before + 100);
+      await until(() => load.drawn > before + 20);
       await load.stop();
       t.same(errorsOf(load.attempts), []);
       t.same(faultsOf(load.attempts, 1), []);

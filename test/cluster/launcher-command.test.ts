@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { localPorts } from "../../cluster/ports.js";
+import { folio } from "../cli/command-line.js";
 import { folioCluster, freeOffset, host, next } from "./folio-cluster.js";
 import { until } from "./waiting.js";
 
@@ -69,11 +70,10 @@ t.test("`folio cluster` says what its options take", async (t) => {
     [["--stores", "5"], /--stores/],
     [["--stores", "2", "--tls"], /--stores.*--tls/],
   ] as const) {
-    const run = folioCluster(t, ...parameters);
-    t.equal(await run.exited, 2);
-    t.match(run.output(), complaint);
+    const run = await folio(["cluster", ...parameters]);
+    t.match(run, { code: 2, stderr: complaint });
   }
-  const help = folioCluster(t, "--help");
-  t.equal(await help.exited, 0);
-  for (const option of ["--nodes", "--data-dir", "--port-offset"]) t.match(help.output(), option);
+  const help = await folio("cluster --help");
+  t.equal(help.code, 0);
+  for (const option of ["--nodes", "--data-dir", "--port-offset"]) t.match(help.stdout, option);
 });

@@ -6,26 +6,22 @@ import { garbageCollector } from "../garbage-collector.js";
 
 const fakeNode = fileURLToPath(new URL("fake-node.js", import.meta.url));
 
-t.test(
-  "the wait for a node that never serves ends at its deadline, whatever is collected meanwhile",
-  { timeout: 30_000 },
-  async (t) => {
-    const cluster = new LocalCluster({
-      nodes: 1,
-      dataDir: t.testdir(),
-      ports: await freePorts(1, "127.0.0.1"),
-      command: [fakeNode],
-      env: { FAKE_NODE: "never ready" },
-      readyMs: 1000,
-    });
-    t.teardown(() => cluster.killAll());
-    const collect = garbageCollector();
-    const collecting = setInterval(collect, 20);
-    t.teardown(() => clearInterval(collecting));
-    await t.rejects(cluster.start(), {
-      name: "LaunchError",
-      message: /^node 1 does not serve: /,
-    });
-    t.equal(cluster.pid(1), undefined, "and the node is stopped");
-  },
-);
+t.test("the wait for a node that never serves ends at its deadline, whatever is collected meanwhile", async (t) => {
+  const cluster = new LocalCluster({
+    nodes: 1,
+    dataDir: t.testdir(),
+    ports: await freePorts(1, "127.0.0.1"),
+    command: [fakeNode],
+    env: { FAKE_NODE: "never ready" },
+    readyMs: 1000,
+  });
+  t.teardown(() => cluster.killAll());
+  const collect = garbageCollector();
+  const collecting = setInterval(collect, 300);
+  t.teardown(() => clearInterval(collecting));
+  await t.rejects(cluster.start(), {
+    name: "LaunchError",
+    message: /^node 1 does not serve: /,
+  });
+  t.equal(cluster.pid(1), undefined, "and the node is stopped");
+});

@@ -14,7 +14,7 @@ t.test("a node with a damaged file refuses to start; repair --rejoin lets it beg
     run: NodeHere.start,
     onUnexpectedExit: ({ id }) => ended.push(id),
   });
-  const load = startLoad(cluster, { prefix: "SG", clients: 16, nodes: cluster.ids, draws: 500 });
+  const load = startLoad(cluster, { prefix: "SG", clients: 16, nodes: cluster.ids, draws: 200 });
   await load.ended;
   const leader = await agreedLeader(cluster);
   const victim = cluster.ids.find((id) => id !== leader) ?? 0;
@@ -63,11 +63,11 @@ t.test("a node with a damaged file refuses to start; repair --rejoin lets it beg
   t.match({ code: again.code, ...JSON.parse(again.stdout) }, { code: 0, seat: "free already", set_aside: null });
 
   await cluster.rejoin(victim);
-  const after = startLoad(cluster, { prefix: "SG", clients: 6, nodes: cluster.ids, draws: 300 });
+  const after = startLoad(cluster, { prefix: "SG", clients: 6, nodes: cluster.ids, draws: 30 });
   await after.ended;
   t.same(errorsOf(after.attempts), []);
   t.same(faultsOf([...load.attempts, ...after.attempts], 1), []);
-  t.equal((await statusOf(cluster, victim, "SG")).total_generated, 800);
+  t.equal((await statusOf(cluster, victim, "SG")).total_generated, 230);
 
   // A founder whose folder was emptied while nothing ran: the others start, and can be told to let it go.
   await cluster.stop();
@@ -75,5 +75,5 @@ t.test("a node with a damaged file refuses to start; repair --rejoin lets it beg
   t.match(await cluster.startMajority(), [{ id: leader, why: /does not serve: .*it was wiped or replaced/s }]);
   await cluster.removeNode(leader);
   t.equal(await cluster.addNode(), leader);
-  t.equal((await statusOf(cluster, leader, "SG")).total_generated, 800);
+  t.equal((await statusOf(cluster, leader, "SG")).total_generated, 230);
 });

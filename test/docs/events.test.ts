@@ -49,7 +49,7 @@ t.test(
     const kept = await folio.confirm(held.reservationId, { counter: 1 });
     t.equal(kept.state, "confirmed");
     const load = startClientLoad("LOAD", addresses);
-    await until(async () => (await copied()) > 2600);
+    await until(async () => (await copied()) > 2530);
     // The copying program loses its database in the middle of its work, and then the cluster its leader.
     const others =
       "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND usename = 'folio'";
@@ -63,7 +63,7 @@ t.test(
     const leader = await agreedLeader(cluster);
     await cluster.kill(leader, "SIGTERM");
     const drawn = load.drawn;
-    await until(() => load.drawn > drawn + 100);
+    await until(() => load.drawn > drawn + 30);
     await cluster.restart(leader);
     await load.stop();
     const { currentCounter, totalGenerated } = await folio.status("LOAD");

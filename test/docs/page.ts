@@ -33,7 +33,9 @@ export async function programOf(t: Test, source: string, addresses: readonly str
   writeFileSync(join(folder, "program.mts"), own);
   const compiler = join(root, "node_modules/@typescript/native/bin/tsc");
   const options =
-    "--ignoreConfig --strict --noUncheckedIndexedAccess --module nodenext --target es2023 --types node".split(" ");
+    "--ignoreConfig --skipLibCheck --singleThreaded --strict --noUncheckedIndexedAccess --module nodenext --target es2023 --types node".split(
+      " ",
+    );
   await outputOf({ program: process.execPath, parameters: [compiler, ...options, "program.mts"], cwd: folder });
   return import(pathToFileURL(join(folder, "program.mjs")).href);
 }

@@ -13,7 +13,8 @@ export const TUTORIAL = "docs/shop/tutorial.md";
 
 const BLOCK = /^```(\w+)\n(.*?)^```$/gms;
 const COMPILER = join(root, "node_modules/@typescript/native/bin/tsc");
-const OPTIONS = "--ignoreConfig --strict --noUncheckedIndexedAccess --module nodenext --target es2023 --types node";
+const OPTIONS =
+  "--ignoreConfig --skipLibCheck --singleThreaded --strict --noUncheckedIndexedAccess --module nodenext --target es2023 --types node";
 /** What a reader has installed, once the programs are compiled. */
 const TSX = 'tsx() { "$NODE" "$(basename "$1" .mts).mjs"; }';
 

@@ -12,7 +12,7 @@ const CHECKERS: Readonly<Record<string, string>> = {
   "19a": "forwarded once",
 };
 
-t.test("bugs planted in a copy are noticed", { timeout: 300_000 }, async (t) => {
+t.test("bugs planted in a copy are noticed", async (t) => {
   for (const bug of QUICK) {
     const mutant = MUTANTS.find((candidate) => candidate.bug === bug);
     if (mutant === undefined) throw new Error(`there is no mutant ${bug}`);

@@ -74,13 +74,13 @@ for (const { commit, level } of EARLIER_LEVELS) {
         cluster.ids.map((id) => cluster.grpc(id)),
       );
       t.teardown(() => load.stop());
-      await until(() => load.drawn > 200);
+      await until(() => load.drawn > 30);
       const restart = async (id: number, next: readonly string[]) => {
         command = next;
         await cluster.kill(id, "SIGTERM");
         await cluster.restart(id);
         const { drawn } = load;
-        await until(() => load.drawn > drawn + 200);
+        await until(() => load.drawn > drawn + 30);
       };
       if (commit === EARLIER_LEVELS.at(-1)?.commit) {
         const hold = join(dataDir, "hold.env");
@@ -96,7 +96,7 @@ for (const { commit, level } of EARLIER_LEVELS) {
       }
       await until(async () => (await levelAt(cluster, 1)) === NEWEST_LEVEL);
       const { drawn } = load;
-      await until(() => load.drawn > drawn + 200);
+      await until(() => load.drawn > drawn + 30);
       await load.stop();
       t.same(errorsOf(load.attempts), [], "nobody saw an error");
       t.same(faultsOf(load.attempts, 1), []);

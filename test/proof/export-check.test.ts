@@ -83,26 +83,29 @@ t.test("a part of the time is a part of the records, and whole in itself", async
 
 t.test("no change of an export goes unnoticed by a checkpoint", async (t) => {
   const found = new Set<string>();
-  const change = fc.constantFrom("alter", "remove", "insert", "swap");
-  const property = fc.asyncProperty(entries, change, fc.nat(), fc.nat(), async (history, how, one, other) => {
+  const change = fc.tuple(fc.constantFrom("alter", "remove", "insert", "swap"), fc.nat(), fc.nat());
+  const changes = fc.array(change, { minLength: 10, maxLength: 10 });
+  const property = fc.asyncProperty(entries, changes, async (history, list) => {
     const world = worldOf(history);
     const lines = await exported(world, "A");
     fc.pre(lines.length > 1);
-    const [place, second] = [one % lines.length, other % lines.length];
-    const line = lines[place] ?? "";
-    const changed = [...lines];
-    if (how === "alter") {
-      const at = other % line.length;
-      changed[place] = `${line.slice(0, at)}${line[at] === "1" ? "2" : "1"}${line.slice(at + 1)}`;
-    } else if (how === "remove") changed.splice(place, 1);
-    else if (how === "insert") changed.splice(second, 0, line);
-    else [changed[place], changed[second]] = [lines[second] ?? "", line];
-    if (changed.join("\n") === lines.join("\n")) return;
-    const { faults } = check(changed, await checkpointOf(world, "A"));
-    notDeepEqual(faults, []);
-    for (const { kind } of faults) found.add(kind);
+    for (const [how, one, other] of list) {
+      const [place, second] = [one % lines.length, other % lines.length];
+      const line = lines[place] ?? "";
+      const changed = [...lines];
+      if (how === "alter") {
+        const at = other % line.length;
+        changed[place] = `${line.slice(0, at)}${line[at] === "1" ? "2" : "1"}${line.slice(at + 1)}`;
+      } else if (how === "remove") changed.splice(place, 1);
+      else if (how === "insert") changed.splice(second, 0, line);
+      else [changed[place], changed[second]] = [lines[second] ?? "", line];
+      if (changed.join("\n") === lines.join("\n")) continue;
+      const { faults } = check(changed, await checkpointOf(world, "A"));
+      notDeepEqual(faults, []);
+      for (const { kind } of faults) found.add(kind);
+    }
   });
-  await fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 40 });
   t.same([...found].sort(), ["altered", "checkpoint", "inserted", "missing", "moved"]);
 });
 

@@ -8,7 +8,7 @@ export type SlowFiles = Readonly<Record<string, number>>;
 
 const PATH = join(ROOT, "test/runner/slow-files.json");
 const QUICK_SECONDS_MAX = 2;
-const QUICK_CPU_SECONDS_MAX = 0.6;
+const QUICK_CPU_SECONDS_MAX = 0.5;
 
 export function readSlowFiles(): SlowFiles {
   return JSON.parse(readFileSync(PATH, "utf8")) as SlowFiles;

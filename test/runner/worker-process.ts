@@ -13,6 +13,12 @@ export interface FileResult extends FileReport {
 }
 
 const HAS_PROCESS_GROUPS = process.platform !== "win32";
+/** V8's background threads take CPU time from the other workers, and most test code doesn't run long enough to repay it. */
+const V8_FLAGS = [
+  ...["--min-semi-space-size=32", "--max-semi-space-size=32", "--single-threaded-gc"],
+  // Optimizes later. Newer versions of Node don't have this flag.
+  ...(process.version.startsWith("v20.") ? ["--interrupt-budget=1500000"] : []),
+];
 const CLEAN_EXIT = "the process exited with 0";
 
 /** The runner's side of a worker. */
@@ -32,8 +38,7 @@ export class WorkerProcess {
     this.#child = fork(new URL("worker.js", import.meta.url), {
       // tap's own limit would count for all of the worker's files together.
       env: { ...env, TAP_TIMEOUT: "0" },
-      // Fewer garbage collections, and no helper threads for them: the other workers need the cores.
-      execArgv: ["--min-semi-space-size=32", "--max-semi-space-size=32", "--single-threaded-gc"],
+      execArgv: V8_FLAGS,
       stdio: ["ignore", log, log, "ipc"],
       detached: HAS_PROCESS_GROUPS,
     });

@@ -1,3 +1,4 @@
+import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import { civilFromDays, daysFromCivil, formatCivilDate } from "../../src/sequence/definition/civil-date.js";
@@ -109,7 +110,7 @@ t.test("closings say of every day what a calendar with a note on each day does",
       }
       for (let day = -1; day < DAYS + 21; day++) {
         const found = closings.filter(({ first, last }) => first <= day && day <= last).map(({ mode }) => mode);
-        t.same(found, notes.has(day) ? [notes.get(day)] : [], formatCivilDate(civilFromDays(day)));
+        deepStrictEqual(found, notes.has(day) ? [notes.get(day)] : [], formatCivilDate(civilFromDays(day)));
       }
       const touching = closings.filter(({ first, mode }, place) => {
         const before = closings[place - 1];

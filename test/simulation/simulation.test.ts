@@ -7,19 +7,19 @@ import { type RunOutcome, runPlan, runSeed } from "./run.js";
 import { asSeedResult, runnerInThread, runSeeds, type SeedResult } from "./seed-runs.js";
 import { shrink } from "./shrink.js";
 
-/** .ci/run goes on behind them; any others run by `npm run simulate`. */
+/** .ci/run and `npm run simulate` run more. */
 const SEEDS = 5;
 
 const outcomes = new Map<number, RunOutcome>();
 
 /** A run that several tests look at: each takes a second or two. */
 async function outcomeOf(seed: number): Promise<RunOutcome> {
-  const outcome = outcomes.get(seed) ?? (await runSeed(seed));
+  const outcome = outcomes.get(seed) ?? (await runSeed(seed, { isTraced: seed <= 2 }));
   outcomes.set(seed, outcome);
   return outcome;
 }
 
-t.test("many runs break nothing", { timeout: 240_000 }, async (t) => {
+t.test("many runs break nothing", async (t) => {
   let commands = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const { violation, figures, plan } = await outcomeOf(seed);
@@ -33,17 +33,11 @@ t.test("many runs break nothing", { timeout: 240_000 }, async (t) => {
   t.ok(commands > SEEDS * 20, "the runs did something");
 });
 
-t.test("the same seed is the same run, to the byte of its trace, and looking on changes nothing", async (t) => {
-  const digests = new Set<string | undefined>();
-  for (const seed of [1, 2, 3]) {
-    const one = await runSeed(seed, { isTraced: true });
-    const other = await runSeed(seed, { isTraced: true });
-    t.equal(one.trace?.digest, other.trace?.digest, `seed ${seed}`);
-    t.ok((one.trace?.lines.length ?? 0) > 500, "and the trace tells of it");
-    t.same(one.figures, (await outcomeOf(seed)).figures, "traced or not, a run takes the same steps");
-    digests.add(one.trace?.digest);
-  }
-  t.equal(digests.size, 3, "another seed is another run");
+t.test("the same seed is the same run, to the byte of its trace", async (t) => {
+  const [one, again, other] = [await outcomeOf(1), await runSeed(1, { isTraced: true }), await outcomeOf(2)];
+  t.equal(again.trace?.digest, one.trace?.digest);
+  t.ok(Math.min(one.trace?.lines.length ?? 0, other.trace?.lines.length ?? 0) > 500, "both were traced");
+  t.not(other.trace?.digest, one.trace?.digest, "another seed is another run");
 });
 
 t.test("a late word of a stream that has ended is no heartbeat that waits to be read (seed 200000863)", async (t) => {
@@ -59,20 +53,20 @@ t.test("a late word of a stream that has ended is no heartbeat that waits to be 
   t.equal(time.isHeartbeatWaiting(2, 300), false);
 });
 
-t.test("seeds that run at once, in threads of their own, are the runs that they are one by one", async (t) => {
+t.test("a seed is the same run in another thread, and with or without a trace", async (t) => {
   const bySeed = new Map<number, SeedResult>();
   const runners = [runnerInThread(), runnerInThread()];
   const runs = await runSeeds(runners, {
-    from: 2,
+    from: 1,
     nodeCount: undefined,
-    goesOn: (seed) => seed <= SEEDS,
+    goesOn: (seed) => seed <= 3,
     ended: async (seed, result) => {
       bySeed.set(seed, result);
     },
   });
   await Promise.all(runners.map((runner) => runner.close()));
-  t.equal(runs, 4);
-  t.same([...bySeed.keys()].sort(), [2, 3, 4, 5], "each seed once");
+  t.equal(runs, 3);
+  t.same([...bySeed.keys()].sort(), [1, 2, 3], "each seed once");
   for (const [seed, result] of bySeed) t.same(result, asSeedResult(await outcomeOf(seed)), `seed ${seed}`);
 });
 

@@ -24,7 +24,9 @@ async function openLevel(directory: string): Promise<Level> {
 
 /** Half of it compressible, half not. */
 function contentOf(row: number): Buffer {
-  return Buffer.from(Array.from({ length: 200 }, (_, i) => (i < 100 ? 65 : (row * 7919 + i * 31 + (row ^ i)) & 255)));
+  const content = Buffer.allocUnsafe(200).fill(65);
+  for (let i = 100; i < 200; i++) content[i] = (row * 7919 + i * 31 + (row ^ i)) & 255;
+  return content;
 }
 
 async function fill(level: Level, from: number, count: number): Promise<void> {

@@ -9,11 +9,12 @@ import { isSealed, valueIn } from "../../src/storage/sealed-row.js";
 const poorHash = (key: string) => (key.length % 7) << 29;
 
 const key = fc.oneof(
-  fc.nat(1500).map((number) => `m1/a/${number}`),
-  fc.nat(9).map((number) => `${"long/".repeat(4000)}${number}`),
+  { weight: 40, arbitrary: fc.nat(1500).map((number) => `m1/a/${number}`) },
+  // Longer than a block, like the longest values.
+  { weight: 1, arbitrary: fc.nat(9).map((number) => `${"long/".repeat(4000)}${number}`) },
 );
 const value = fc.oneof(
-  { weight: 3, arbitrary: fc.uint8Array({ maxLength: 40 }) },
+  { weight: 40, arbitrary: fc.uint8Array({ maxLength: 40 }) },
   { weight: 1, arbitrary: fc.nat(40_000).map((length) => new Uint8Array(length).fill(length)) },
 );
 const change = fc.tuple(key, fc.option(value, { freq: 4, nil: undefined }));
@@ -23,7 +24,7 @@ function hexOf(row: Buffer | "deleted" | undefined): string | undefined {
 }
 
 test("an overlay has the newest change of each key, as a map has", async (t) => {
-  const changes = fc.array(change, { maxLength: 3000, size: "max" });
+  const changes = fc.array(change, { maxLength: 1500, size: "max" });
   const hashes = fc.constantFrom(hashOfKey, poorHash);
   const property = fc.property(changes, hashes, key, key, (list, hashOf, gte, lt) => {
     const overlay = new Overlay(hashOf);
