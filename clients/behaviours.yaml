@@ -15,7 +15,7 @@
 #
 # A client can be made `at` a written address, or at:
 #   nodes           every node of the cluster
-#   nobody          an address where nobody listens
+#   nobody          an address where nothing listens
 #   loses-first     a node whose first answer is lost with its connection, after it did what it was asked
 #   loses-all       the same, with every answer
 #   cuts-first      a node whose first answer breaks off with its connection after 30 000 bytes
@@ -379,7 +379,7 @@
     - next: { prefix: "${prefix}", idempotency_key: "" }
       gives: { counter: 4 }
 
-- name: where nobody listens a call was certainly not executed
+- name: where nothing listens a call was certainly not executed
   steps:
     - client: { at: [nobody], attempts_max: 3 }
     - next: { prefix: "${prefix}" }

@@ -68,7 +68,7 @@ func New(options Options) (*Client, error) {
 		return nil, invalid("addresses", "at least one host:port")
 	}
 	for _, address := range options.Addresses {
-		// Whoever gives the address of the REST listener would only hear that no such name is known.
+		// A REST URL would otherwise fail with a confusing name resolution error.
 		if address == "" || strings.HasPrefix(address, "http:") || strings.HasPrefix(address, "https:") {
 			return nil, invalid("addresses", fmt.Sprintf("gRPC addresses, as host:port, not %q", address))
 		}

@@ -72,7 +72,7 @@ func CodeOf(err error) Code {
 	return ""
 }
 
-// invalid is what never leaves the client.
+// invalid is the error for a request that is rejected before it is sent.
 func invalid(field, message string) *Error {
 	return &Error{Code: ValidationError, Field: field, Message: field + " must be " + message}
 }

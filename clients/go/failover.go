@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// repeatability is what may be done with a call whose outcome nobody knows.
+// repeatability says whether a call can be retried after an unknown outcome.
 type repeatability int
 
 const (
@@ -20,8 +20,8 @@ const (
 const (
 	// A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline.
 	repeatableAttemptsInDeadline = 3
-	// In less than this a node can hardly say that it did not execute a call: it would look as if nobody knew.
-	// A deadline that is shorter than two of them is halved all the same.
+	// A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown. A deadline
+	// shorter than two of these is still halved.
 	attemptMin = time.Second
 	// For the same reason none begins with less than this left, or a quarter of the deadline if that is shorter.
 	lastAttemptMin = time.Second

@@ -47,7 +47,7 @@ func (c *Client) ImportNumbers(
 	return imported, nil
 }
 
-// behind is what a dry run goes on after, since nothing of it was written.
+// behind tells the next call of a dry run where the earlier ones ended, since they wrote nothing.
 func (i *ImportedNumbers) behind(options ImportOptions) (numbers []string) {
 	if options.DryRun {
 		for _, one := range i.Series {

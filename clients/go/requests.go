@@ -109,7 +109,7 @@ func (o DrawOptions) drawing(key *string) call {
 	return call{repeatability: keyed, key: key, inLane: *key == "" && strings.TrimSpace(o.DocumentRef) == ""}
 }
 
-// settling is what a call may be: again is safe only where it could never concern somebody else's number.
+// settling allows retries only if the call can't affect another caller's number.
 func (n NumberName) settling() call {
 	if n.ReservationID != "" || n.MessageID != "" {
 		return call{repeatability: read}

@@ -61,7 +61,7 @@ func (s *stream[Response, Item]) next() (item Item, there bool) {
 		}
 		response, err := s.receiver.Recv()
 		if err != nil {
-			// The node went away, which is what the others are for.
+			// The node failed: continue with another.
 			s.leave()
 			continue
 		}

@@ -5,7 +5,7 @@ global:
 
 rule_files: [alerts.yml]
 
-# Add an Alertmanager here to be told by mail or chat:
+# Add an Alertmanager here for alerts by mail or chat:
 # alerting: { alertmanagers: [{ static_configs: [{ targets: ["alertmanager:9093"] }] }] }
 
 scrape_configs:

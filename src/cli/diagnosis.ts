@@ -90,7 +90,7 @@ const SILENCE_REMEDIES: readonly (readonly [RegExp, string])[] = [
 
 function silence({ address, failure }: NodeLook): Finding {
   const remedy = SILENCE_REMEDIES.find(([why]) => why.test(failure))?.[1] ?? "";
-  return { about: address, problem: `does not tell of itself: ${failure}`, remedy };
+  return { about: address, problem: `does not report its status: ${failure}`, remedy };
 }
 
 function ofClusters(looks: readonly NodeLook[]): readonly Finding[] {
@@ -213,7 +213,7 @@ function ofMetrics(look: NodeLook): readonly Finding[] {
   const findings: Finding[] = [];
   if ((largestOf(metrics, "raft_state_divergence_total") ?? 0) > 0) {
     const remedy =
-      "/ready tells which node is wrong: stop it, keep its folder, and let it begin anew with folio repair --rejoin";
+      "/ready tells which node is wrong: stop it, keep its folder, and replace its data with folio repair --rejoin";
     findings.push({ about, problem: "its data and another node's differ", remedy, alert: "FolioStateDiverged" });
   }
   const ahead = largestOf(metrics, "cluster_time_ahead_seconds") ?? 0;

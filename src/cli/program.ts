@@ -3,6 +3,7 @@ import { FolioError } from "../client/error.js";
 import { visibleText } from "../telemetry/visible-text.js";
 import { CommandFailure } from "./command-failure.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "./exit-code.js";
+import { OWN_CALL } from "./own-call.js";
 import { withHint, withoutDanger } from "./unknown-command.js";
 
 /** The `folio` command around the given subcommands. */
@@ -11,6 +12,7 @@ export function buildProgram(version: string, subcommands: readonly Command[]): 
     .description("sequential document numbers from a replicated cluster")
     .version(version)
     .showHelpAfterError("(run folio --help for more)")
+    .addHelpText("after", `\nWithout a global install, type ${OWN_CALL} wherever help and messages say folio.`)
     .addHelpText("after", exitCodeHelp);
   for (const subcommand of subcommands) program.addCommand(subcommand);
   settle(program);

@@ -3,7 +3,7 @@ import { FolioError, isLateTurn, withStartHint } from "./error.js";
 import type { Rotation, Turn } from "./rotation.js";
 
 /**
- * What may be done with a call whose outcome nobody knows.
+ * Whether a call can be retried after an unknown outcome.
  * - "read": it changes nothing; repeating is always right.
  * - "keyed": an idempotency key or a document makes a repetition give the first answer.
  * - "once": repeating could do it twice, so it is repeated only after a certain refusal.
@@ -31,8 +31,8 @@ export const defaultRetryLimits: RetryLimits = {
 /** A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline. */
 const REPEATABLE_ATTEMPTS_IN_DEADLINE = 3;
 /**
- * In less than this a node can hardly say that it did not execute a call: it would look as if nobody knew. A deadline
- * that is shorter than two of them is halved all the same.
+ * A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown. A deadline
+ * shorter than two of these is still halved.
  */
 const ATTEMPT_MIN_MS = 1000;
 /** For the same reason none begins with less than this left, or a quarter of the deadline if that is shorter. */

@@ -119,7 +119,7 @@ export class GrpcCaller implements Caller {
   }
 }
 
-/** Whoever gives the address of the REST listener would only hear that no such name is known. */
+/** A REST URL would otherwise fail with a confusing name resolution error. */
 function requireAddress(address: string): void {
   if (!/^(https?:|$)/i.test(address)) return;
   const message = `addresses must be gRPC addresses, as host:port, not "${address}"`;

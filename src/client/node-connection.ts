@@ -55,8 +55,8 @@ export class NodeConnection {
   }
 
   /**
-   * Makes an attempt here. If its time is up without an answer, and nobody else has had one meanwhile, the next is made on
-   * a new connection; but not if there was none yet, which may only need more time than one attempt has.
+   * Makes an attempt here. If its time is up without an answer, and no other call has had one meanwhile, the next is made
+   * on a new connection; but not if there was none yet, which may only need more time than one attempt has.
    */
   async attempt<Result>(run: () => Promise<Result>): Promise<Result> {
     const began = performance.now();
@@ -86,7 +86,7 @@ export class NodeConnection {
     if (this.#isClosed) return;
     const { address, credentials, metadata } = this.#options;
     this.#channel.close();
-    // Else grpc-js would take the connection that there is.
+    // Otherwise grpc-js would reuse the existing connection.
     this.#channel = new Client(address, credentials, { ...OPTIONS, "grpc.use_local_subchannel_pool": 1 });
     this.#draws = new NodeDraws(address, this.#channel, metadata);
   }

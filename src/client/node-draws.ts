@@ -148,7 +148,7 @@ class DrawStream {
   }
 
   draw({ request, requestId, timeoutMs }: DrawAttempt): Promise<GetNextResponse | undefined> {
-    // Answers are told apart by the request's id, which callers may choose.
+    // Answers are matched by the request's id, which callers may choose.
     const isTaken = this.#waiting.has(requestId) || this.#abandoned.has(requestId);
     if (isTaken || lengthOf(request) > TEXTS_LENGTH_MAX) return Promise.resolve(undefined);
     const waitMs = Math.min(Math.ceil(timeoutMs), TIMEOUT_MS_MAX);

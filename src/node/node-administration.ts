@@ -109,7 +109,7 @@ export class NodeAdministration implements Administration {
     // A displaced store can't return: its replacement may have acted under the same id.
     if (found.configuration !== undefined && isDisplaced(found.configuration, found)) {
       const known = `node ${id} at ${address} holds store ${found.storeId}, and knows that its id was given to another store`;
-      return { detail: `${known}: let it begin anew with \`folio repair --rejoin\`` };
+      return { detail: `${known}: replace its data with \`folio repair --rejoin\`` };
     }
     return found;
   }

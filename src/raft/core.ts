@@ -120,7 +120,7 @@ export class RaftCore {
   get configuration(): Configuration {
     return this.#state.log.configuration;
   }
-  /** Whom the leader replicates to, those that depart included; nobody elsewhere. */
+  /** The peers that the leader replicates to, including departing ones; empty on other nodes. */
   get peers(): readonly NodeId[] {
     const { role } = this.#state;
     return role.name === "leader" ? [...role.progress.keys()] : [];
@@ -162,7 +162,7 @@ export class RaftCore {
     return peer === options.id ? durableIndex : role.progress.get(peer)?.matchIndex;
   }
 
-  /** Voters that the leader does not count on for a change of membership now; nobody elsewhere. */
+  /** Voters that the leader does not count on for a change of membership now; empty on other nodes. */
   get votersBehind(): readonly NodeId[] {
     const { role } = this.#state;
     return role.name === "leader" ? votersBehind(this.#state, role, this.configuration) : [];
@@ -183,16 +183,16 @@ export class RaftCore {
   resume(now: number): void {
     this.#begin(now);
     const { role } = this.#state;
-    // A leader heard nobody either: it gets the time to hear them before it is judged (CheckQuorum).
+    // A leader couldn't hear its peers either, so it gets more time before CheckQuorum.
     if (role.name === "leader") role.quorumDeadline = now + this.#state.options.electionTimeoutMs;
     else excuseSilence(this.#state);
     this.#end();
   }
 
   /**
-   * The connection to a peer broke. If the peer led, it may be dead: this node starts a PreVote soon
-   * instead of waiting for the election timeout, and grants those of others. The term rule and PreVote keep a
-   * mere network hiccup from deposing anybody.
+   * The connection to a peer broke. If the peer led, it may be dead: this node starts a PreVote soon instead of waiting
+   * for the election timeout, and grants those of others. The term rule and PreVote keep a mere network hiccup from
+   * deposing a leader.
    */
   peerUnreachable(peer: NodeId, now: number): void {
     this.#begin(now);
@@ -201,8 +201,8 @@ export class RaftCore {
   }
 
   /**
-   * Another stream to the peer is up: whoever is at its end need not be who asked. Two stores may run under one
-   * id, and a vote that the one was granted must not elect the other.
+   * Another stream to the peer is up: it may lead to a different process than the one that asked. Two stores may run
+   * under one id, and a vote that the one was granted must not elect the other.
    */
   streamReplaced(peer: NodeId, now: number): void {
     this.#begin(now);
@@ -239,7 +239,7 @@ export class RaftCore {
     return false;
   }
 
-  /** A deposed leader or late candidate is told the term, so that it steps down. */
+  /** A deposed leader or late candidate is sent the term, so that it steps down. */
   #answerStale(message: RaftMessage): void {
     const state = this.#state;
     const reply = { from: this.id, to: message.from, term: state.term };
@@ -363,7 +363,7 @@ export class RaftCore {
     return begun;
   }
 
-  /** Takes what may be sent and told now. Ends the leader's turn: peers get what is new. */
+  /** Takes what may be sent and reported now. Ends the leader's turn: peers get what is new. */
   takeEffects(now: number): Effects {
     this.#begin(now);
     if (this.#state.role.name === "leader") replicate(this.#state, this.#state.role);

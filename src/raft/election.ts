@@ -36,7 +36,7 @@ export function electionTimedOut(state: CoreState): void {
 export function startPreVote(state: CoreState): void {
   const { role } = state;
   if (!mayStand(state)) {
-    // They look again later, as configurations change.
+    // Non-voters check again later, because the configuration may change.
     restartElectionTimer(state);
     return;
   }
@@ -64,7 +64,7 @@ function preVoteAgain(state: CoreState, role: Candidate): void {
   restartElectionTimer(state);
 }
 
-/** Undefined while nobody is asked. */
+/** Undefined unless a PreVote is in progress. */
 export function preVotesOf(role: Role): PreVotes | undefined {
   return role.name === "preCandidate" || role.name === "candidate" ? role.preVotes : undefined;
 }
@@ -102,22 +102,21 @@ export function hardStatePersisted(state: CoreState): void {
   const { role, votedFor, options } = state;
   if (votedFor !== undefined && role.name !== "leader") letVotesArrive(state);
   if (role.name === "candidate") {
-    // Its own vote counts once it is on disk, like everybody's. A voter that is alone would else lead a
-    // term that a crash lets it forget, and use for other entries (Log Matching).
+    // Its own vote counts once it is on disk, like any other. A voter that is alone would otherwise lead a term that a
+    // crash lets it forget, and use for other entries (Log Matching).
     role.votes.set(options.id, true);
     countVotes(state, role);
   }
-  // Due now, and begun by the next tick: where the process stood still, its leader's words may wait to be read first.
+  // Leave it to the next tick: after a stall, messages from the leader may be waiting to be read.
   if (state.preVotesOnceDurable && role.name === "follower" && votedFor === undefined)
     state.electionDeadline = state.now;
   state.preVotesOnceDurable = false;
 }
 
 /**
- * A vote sets out only now. The others begin to write theirs when a candidate's request reaches them, and may take as long
- * as this disk did: it must not call another election over their heads. Who voted for another waits for no write: they
- * were asked when it was, and once a majority is done there is a leader. Its disk may have hung for once, and it may be
- * the only one left that can win.
+ * The vote is only sent now. Voters start writing when the request arrives and may take as long as this disk did, so a
+ * candidate waits that long before another election. A node that voted for another doesn't extend its wait: the others
+ * were asked at the same time, its own slow write may be an exception, and it may be the only node that can still win.
  */
 function letVotesArrive(state: CoreState): void {
   const othersWriteMs = state.votedFor === state.options.id ? voteWriteMs(state) : 0;
@@ -138,7 +137,7 @@ function countPreVotes(state: CoreState): boolean {
   const result = preVotes === undefined ? "open" : tally(state.log.voters, preVotes);
   if (result === "open") return false;
   if (result === "won") startElection(state, { leadershipTransfer: false });
-  // What it stands for already is not refused with what it might stand for.
+  // A refused PreVote for the next term doesn't end the candidacy in this one.
   else if (role.name === "candidate") role.preVotes = undefined;
   else becomeFollower(state, undefined, "a majority refused");
   return true;
@@ -168,8 +167,8 @@ export function excuseSilence(state: CoreState): void {
 }
 
 /**
- * Answers a PreVote; term and vote stay as they are. Whoever is about to promise a vote, or to learn of a term, says
- * nothing until that is on its disk: a term after this one would overtake it.
+ * Answers a PreVote; term and vote stay as they are. A node stays silent while its vote or a new term is being written:
+ * a later term would overtake that write.
  */
 export function receivePreVote(state: CoreState, request: VoteRequest): void {
   const { log, term, options } = state;
@@ -189,9 +188,9 @@ export function receivePreVote(state: CoreState, request: VoteRequest): void {
 }
 
 /**
- * Who was told yes is about to write its vote, and asks for this node's only then. Whoever stood meanwhile would split the
- * votes, and where a write takes longer than the spread of election timeouts, of every next term, too. So it is
- * given the time of a write, once per term: one that cannot win, because nobody hears it, holds nobody up for longer.
+ * A node that was granted a PreVote first writes its own vote, then asks for this node's. Standing meanwhile would split
+ * the votes, in every term if a write takes longer than the spread of election timeouts. So this node waits for one write,
+ * but only once per term, so that a candidate that can't win doesn't block the election.
  */
 function giveWay(state: CoreState, { from, term }: VoteRequest): void {
   if (term <= state.gaveWayInTerm) return;

@@ -135,7 +135,7 @@ t.test("of a node that is down it is said once, whether the others or the caller
   const silent = look(undefined, { address: "10.0.0.3:8080", failure: "connect ECONNREFUSED" });
   const missed = { ...well, nodes: [member(1), member(2), member(3, { reachable: false })] };
   t.same(problems([look(missed), silent]), ["node 3 (10.0.0.3:7070): does not answer the other nodes"]);
-  t.same(problems([look(well), silent]), ["10.0.0.3:8080: does not tell of itself: connect ECONNREFUSED"]);
+  t.same(problems([look(well), silent]), ["10.0.0.3:8080: does not report its status: connect ECONNREFUSED"]);
   t.same(problems([look(well), { ...silent, isFound: true }]), [], "it may be out of the caller's reach alone");
 });
 

@@ -206,7 +206,7 @@ export class Identities {
     return (
       `the cluster knows node ${nodeId} by store ${member.storeId}, but this data directory holds store ` +
       `${storeId}: it was wiped or replaced, and must not vote as if it remembered. Put the node's own ` +
-      "directory back, or stop it and let it begin anew with `folio repair --rejoin`. If that store runs elsewhere, two " +
+      "directory back, or stop it and replace its data with `folio repair --rejoin`. If that store runs elsewhere, two " +
       `processes call themselves node ${nodeId}: stop this one, or give it a NODE_ID of its own`
     );
   }

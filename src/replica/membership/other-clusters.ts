@@ -118,7 +118,7 @@ export class OtherClusters {
   #whyRefused(others: string): string {
     return (
       `${others}. No other node of its own cluster answers, so it serves no calls. Check DATA_DIR: if the directory is not this node's, ` +
-      "put its own back, or stop it and let it begin anew with `folio repair --rejoin`. If it is, correct PEERS or JOIN, " +
+      "put its own back, or stop it and replace its data with `folio repair --rejoin`. If it is, correct PEERS or JOIN, " +
       "or stop those who run there, and start this node again."
     );
   }

@@ -105,7 +105,7 @@ class BaseClient:
 
 
 def _require_address(address: str) -> None:
-    """Whoever gives the address of the REST listener would only hear that no such name is known."""
+    """A REST URL would otherwise fail with a confusing name resolution error."""
     if not isinstance(address, str) or re.match(r"https?:|$", address, re.IGNORECASE):
         message = f"addresses must be gRPC addresses, as host:port, not {address!r}"
         raise FolioError("VALIDATION_ERROR", message, field="addresses")

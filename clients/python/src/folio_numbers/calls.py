@@ -61,7 +61,7 @@ def change(rpc: str, request: Message, fields: Mapping[str, object], answer: Rea
 
 
 def settle(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
-    """Again is safe only where the call could never concern somebody else's number."""
+    """Allows retries only if the call can't affect another caller's number."""
     is_own = fields.get("reservation_id") or fields.get("message_id")
     return _call(rpc, request, fields, "read" if is_own else "once", answer)
 

@@ -24,7 +24,7 @@ DRAWS_PER_MESSAGE_MAX = 64
 DRAW_BYTES_MAX = 4096
 #: Nodes end streams after 45 s.
 LIFE_SECONDS = 30.0
-#: So long a client that is closed waits for a stream to end. Nodes end one on which nobody waits at once.
+#: How long a closing client waits for a stream to end. Nodes end an idle one at once.
 ENDING_SECONDS = 1.0
 #: Where streams do not seem to work (an older node, a proxy between) draws are calls of their own for so long.
 AVOIDED_SECONDS = 60.0
@@ -54,7 +54,7 @@ class DrawStream:
         self._is_ended = False
         self._answered_at = 0.0
         self._unsent: dict[str, wire.StreamedDraw] = {}
-        #: By request id. Who gave up stays in it: the answer may still come, and is nobody else's.
+        #: By request id. Abandoned requests stay, so that a late answer can't reach another caller.
         self._waiting: dict[str, Answered] = {}
 
     def seconds_left(self) -> float:
@@ -82,7 +82,7 @@ class DrawStream:
 
     @contextmanager
     def waiting(self, request_id: str, answered: Answered) -> Iterator[None]:
-        """For as long as somebody waits for the answer."""
+        """For as long as the caller waits for the answer."""
         began = time.monotonic()
         try:
             yield
@@ -133,7 +133,7 @@ class DrawStream:
         )
 
     def finish(self) -> bool:
-        """Takes no more draws. False if somebody still waits."""
+        """Takes no more draws. False if a caller still waits."""
         with self._lock:
             self._ends_at = 0.0
             self.ready.set()
@@ -144,7 +144,7 @@ class DrawStream:
         with self._lock:
             # A node that is down says nothing about streams, and may come back as the leader.
             is_down = isinstance(error, grpc.RpcError) and folio_error_of(error, self._address, "").is_unreached
-            # Before it has ended for others, who would open the next one.
+            # Do this before other threads see the stream as ended and open the next one.
             if self._answered_at == 0.0 and not is_down:
                 self._avoid()
             self._is_ended = True
@@ -279,7 +279,7 @@ class AsyncDraws(BaseDraws):
     def _open(self, metadata: Metadata) -> DrawStream:
         stream = DrawStream(self._address, asyncio.Event(), self._avoid_streams)
         stream.call = self._open_stream(_requests_of_loop(stream), metadata=metadata)
-        # Event loops forget tasks that nobody else knows.
+        # Event loops keep only weak references to tasks.
         stream.receiver = asyncio.ensure_future(_receive_in_loop(stream))
         return stream
 

@@ -1,4 +1,4 @@
-"""What may be done with a call that failed, and when. Pure: whoever sends the calls also does the waiting."""
+"""What may be done with a call that failed, and when. Pure: the caller does the waiting."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Literal, Optional
 
 from .errors import FolioError
 
-#: What may be done with a call whose outcome nobody knows.
+#: Whether a call can be retried after an unknown outcome.
 #: "read": it changes nothing; repeating is always right.
 #: "keyed": an idempotency key or a document makes a repetition give the first answer.
 #: "once": repeating could do it twice, so it is repeated only after a certain refusal.
@@ -18,7 +18,7 @@ Repeatability = Literal["read", "keyed", "once"]
 
 #: A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline.
 REPEATABLE_ATTEMPTS_IN_DEADLINE = 3
-#: In less than this a node can hardly say that it did not execute a call: it would look as if nobody knew.
+#: A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown.
 #: A deadline that is shorter than two of them is halved all the same.
 ATTEMPT_MIN_MS = 1000.0
 #: For the same reason none begins with less than this left, or a quarter of the deadline if that is shorter.
