@@ -13,6 +13,8 @@ plugins:
       - outputServices=grpc-js
       - outputJsonMethods=false
       - outputPartialMethods=true
+      # TypeScript 7.1 rejects the declarations of exact types.
+      - useExactTypes=false
       - useOptionals=none
       - exportCommonSymbols=false
       - annotateFilesWithVersion=false

@@ -41,6 +41,20 @@ const { metafile } = await build({
 });
 writeFileSync(join(outdir, "LICENSES.txt"), licencesOf(Object.keys(metafile.inputs)));
 
+// In an ES module, esbuild replaces `require` with a function that throws, and gRPC fails as it loads. This check comes first
+// and says what to do. It is added after the build, which would replace its `require`, too.
+const bundleCheck = `try {
+  if (typeof require === "function") require("node:process");
+} catch (cause) {
+  throw new Error("this bundle cannot load gRPC: keep folio-numbers external (--external:folio-numbers)", { cause });
+}
+`;
+writeFileSync(join(outdir, "bundle-check.js"), bundleCheck);
+for (const entry of entries) {
+  const path = join(outdir, `${entry}.js`);
+  writeFileSync(path, `import "../bundle-check.js";\n${readFileSync(path, "utf8")}`);
+}
+
 const declarations = mkdtempSync(join(tmpdir(), "folio-types-"));
 if (await emit("-p", "scripts/tsconfig.client.json", "--outDir", declarations)) copyDeclarations();
 else process.exitCode = 1;

@@ -179,7 +179,12 @@ function brokenBy({ message, field }: Extract<FromNode, { readonly kind: "broken
   return new FolioError("NOT_EXECUTED", message);
 }
 
-/** Where the package has it; the program that imports this may be a bundle itself. */
+/** A bundler takes neither this file along nor LevelDB's compiled code. */
 function threadFile(): string {
-  return createRequire(import.meta.url).resolve("#node-thread");
+  try {
+    return createRequire(import.meta.url).resolve("#node-thread");
+  } catch (cause) {
+    const message = "the node's own files were not found: if you use a bundler, keep folio-numbers external";
+    throw new FolioError("NOT_EXECUTED", message, { cause });
+  }
 }

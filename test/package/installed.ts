@@ -3,12 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import t from "tap";
-import { codeIn, outputOf, programsIn } from "../clients/language.js";
+import { codeIn, programsIn } from "../clients/language.js";
 import { freeOffset } from "../cluster/folio-cluster.js";
+import { bundles, compiles, TOOLS } from "./build-tools.js";
 import { type Guide, OwnProject } from "./own-project.js";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
-const compiler = join(root, "node_modules/@typescript/native/bin/tsc");
 /** npm installs everything that builds Folio once more, which takes minutes: a job of its own does. */
 const isLong = process.env["FOLIO_TEST_PACKAGE"] === "long";
 /** In `dist`, while they run. */
@@ -27,15 +27,6 @@ async function guideIn(path: string): Promise<Guide> {
   }
   return { install, cluster, run, program };
 }
-
-/** A program that compiles only if the package's types are known. */
-const typed = `import { FolioClient, FolioError, type DrawnNumber } from "folio-numbers";
-const folio = new FolioClient({ addresses: ["127.0.0.1:9090"] });
-export const drawn: Promise<DrawnNumber> = folio.next("INV");
-// @ts-expect-error a prefix is a text
-folio.next(1);
-export const code: "NOT_EXECUTED" | "OTHER" = new FolioError("NOT_EXECUTED", "").code === "NOT_EXECUTED" ? "NOT_EXECUTED" : "OTHER";
-`;
 
 const commonJs = `const { FolioClient } = require("folio-numbers"); console.log(typeof FolioClient);`;
 
@@ -79,11 +70,6 @@ t.test("Folio runs in a project of one's own", async (t) => {
 
     await own.install(tarball);
     t.match((await own.firstNumber(t)).number, aNumber, "three commands draw a number");
-
-    await writeFile(join(own.folder, "typed.mts"), typed);
-    const strict = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023"];
-    const parameters = [compiler, ...strict, "first.mts", "typed.mts"];
-    t.equal(await outputOf({ program: process.execPath, parameters, cwd: own.folder }), "", "its types are known");
   });
 
   await t.test("inside a program, as the page shows it", async (t) => {
@@ -101,20 +87,24 @@ t.test("Folio runs in a project of one's own", async (t) => {
     const started = [1, 2, 3].map((id) => own.started(t, `npx tsx member.mts ${id} "${own.folder}"`, /^INV00000\d$/m));
     t.same((await Promise.all(started)).sort(), ["INV000001", "INV000002", "INV000003"]);
     t.match(await own.output("npx tsx --test tests.mts"), /^# pass 1$/m);
-    const strict = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"];
-    const types = ["--typeRoots", join(root, "node_modules/@types")];
-    const parameters = [compiler, ...strict, ...types, "single.mts", "member.mts", "tests.mts"];
-    t.equal(await outputOf({ program: process.execPath, parameters, cwd: own.folder }), "", "their types are known");
   });
 
+  const tools = await project("tools");
+  await tools.output(`npm install --silent --no-audit ${TOOLS}`);
+  const modules = join(tools.folder, "node_modules");
+  await t.test("with its types", (t) => compiles(t, own, modules));
+  await t.test("in a bundle", (t) => bundles(t, own, modules));
+
+  const installed = own.folder;
   const versions = isLong ? [22, 24] : [24];
   for (const version of versions) {
     await t.test(`with Node ${version}`, async (t) => {
       const home = await project(`node-${version}`);
       await home.output(`npm install --silent node@${version}`);
-      const own = await project(`with-node-${version}`, join(home.folder, "node_modules/node/bin/node"));
+      // The installed package again: its compiled libraries suit every Node.
+      await rm(join(installed, "data"), { recursive: true });
+      const own = new OwnProject(installed, guide, join(home.folder, "node_modules/node/bin/node"));
       t.match(await own.output("node --version"), `v${version}.`);
-      await own.install(tarball);
       const { cluster, number } = await own.firstNumber(t);
       t.match(number, aNumber);
       t.notMatch(cluster, /warning/i);

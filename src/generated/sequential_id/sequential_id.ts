@@ -233,10 +233,10 @@ export const GetNextRequest: MessageFns<GetNextRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetNextRequest>, I>>(base?: I): GetNextRequest {
-    return GetNextRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetNextRequest>): GetNextRequest {
+    return GetNextRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetNextRequest>, I>>(object: I): GetNextRequest {
+  fromPartial(object: DeepPartial<GetNextRequest>): GetNextRequest {
     const message = createBaseGetNextRequest();
     message.prefix = object.prefix ?? "";
     message.clientId = object.clientId ?? "";
@@ -341,10 +341,10 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetNextResponse>, I>>(base?: I): GetNextResponse {
-    return GetNextResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetNextResponse>): GetNextResponse {
+    return GetNextResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetNextResponse>, I>>(object: I): GetNextResponse {
+  fromPartial(object: DeepPartial<GetNextResponse>): GetNextResponse {
     const message = createBaseGetNextResponse();
     message.fullNumber = object.fullNumber ?? "";
     message.counter = (object.counter !== undefined && object.counter !== null) ? BigInt(object.counter) : 0n;
@@ -402,10 +402,10 @@ export const GetStatusRequest: MessageFns<GetStatusRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetStatusRequest>, I>>(base?: I): GetStatusRequest {
-    return GetStatusRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetStatusRequest>): GetStatusRequest {
+    return GetStatusRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetStatusRequest>, I>>(object: I): GetStatusRequest {
+  fromPartial(object: DeepPartial<GetStatusRequest>): GetStatusRequest {
     const message = createBaseGetStatusRequest();
     message.prefix = object.prefix ?? "";
     return message;
@@ -540,10 +540,10 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetStatusResponse>, I>>(base?: I): GetStatusResponse {
-    return GetStatusResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetStatusResponse>): GetStatusResponse {
+    return GetStatusResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetStatusResponse>, I>>(object: I): GetStatusResponse {
+  fromPartial(object: DeepPartial<GetStatusResponse>): GetStatusResponse {
     const message = createBaseGetStatusResponse();
     message.currentCounter = (object.currentCounter !== undefined && object.currentCounter !== null)
       ? BigInt(object.currentCounter)
@@ -654,10 +654,10 @@ export const ResetCounterRequest: MessageFns<ResetCounterRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ResetCounterRequest>, I>>(base?: I): ResetCounterRequest {
-    return ResetCounterRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ResetCounterRequest>): ResetCounterRequest {
+    return ResetCounterRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ResetCounterRequest>, I>>(object: I): ResetCounterRequest {
+  fromPartial(object: DeepPartial<ResetCounterRequest>): ResetCounterRequest {
     const message = createBaseResetCounterRequest();
     message.prefix = object.prefix ?? "";
     message.setTo = (object.setTo !== undefined && object.setTo !== null) ? BigInt(object.setTo) : 0n;
@@ -763,10 +763,10 @@ export const ResetCounterResponse: MessageFns<ResetCounterResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ResetCounterResponse>, I>>(base?: I): ResetCounterResponse {
-    return ResetCounterResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ResetCounterResponse>): ResetCounterResponse {
+    return ResetCounterResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ResetCounterResponse>, I>>(object: I): ResetCounterResponse {
+  fromPartial(object: DeepPartial<ResetCounterResponse>): ResetCounterResponse {
     const message = createBaseResetCounterResponse();
     message.success = object.success ?? false;
     message.message = object.message ?? "";
@@ -877,10 +877,10 @@ export const UpdateConfigRequest: MessageFns<UpdateConfigRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<UpdateConfigRequest>, I>>(base?: I): UpdateConfigRequest {
-    return UpdateConfigRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<UpdateConfigRequest>): UpdateConfigRequest {
+    return UpdateConfigRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<UpdateConfigRequest>, I>>(object: I): UpdateConfigRequest {
+  fromPartial(object: DeepPartial<UpdateConfigRequest>): UpdateConfigRequest {
     const message = createBaseUpdateConfigRequest();
     message.prefix = object.prefix ?? "";
     message.paddingLength = object.paddingLength ?? 0;
@@ -970,10 +970,10 @@ export const UpdateConfigResponse: MessageFns<UpdateConfigResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<UpdateConfigResponse>, I>>(base?: I): UpdateConfigResponse {
-    return UpdateConfigResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<UpdateConfigResponse>): UpdateConfigResponse {
+    return UpdateConfigResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<UpdateConfigResponse>, I>>(object: I): UpdateConfigResponse {
+  fromPartial(object: DeepPartial<UpdateConfigResponse>): UpdateConfigResponse {
     const message = createBaseUpdateConfigResponse();
     message.success = object.success ?? false;
     message.message = object.message ?? "";
@@ -1032,10 +1032,10 @@ export const GetConfigRequest: MessageFns<GetConfigRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetConfigRequest>, I>>(base?: I): GetConfigRequest {
-    return GetConfigRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetConfigRequest>): GetConfigRequest {
+    return GetConfigRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetConfigRequest>, I>>(object: I): GetConfigRequest {
+  fromPartial(object: DeepPartial<GetConfigRequest>): GetConfigRequest {
     const message = createBaseGetConfigRequest();
     message.prefix = object.prefix ?? "";
     return message;
@@ -1098,10 +1098,10 @@ export const GetConfigResponse: MessageFns<GetConfigResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetConfigResponse>, I>>(base?: I): GetConfigResponse {
-    return GetConfigResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetConfigResponse>): GetConfigResponse {
+    return GetConfigResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetConfigResponse>, I>>(object: I): GetConfigResponse {
+  fromPartial(object: DeepPartial<GetConfigResponse>): GetConfigResponse {
     const message = createBaseGetConfigResponse();
     message.config = (object.config !== undefined && object.config !== null)
       ? PrefixConfig.fromPartial(object.config)
@@ -1239,10 +1239,10 @@ export const PrefixConfig: MessageFns<PrefixConfig> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<PrefixConfig>, I>>(base?: I): PrefixConfig {
-    return PrefixConfig.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<PrefixConfig>): PrefixConfig {
+    return PrefixConfig.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<PrefixConfig>, I>>(object: I): PrefixConfig {
+  fromPartial(object: DeepPartial<PrefixConfig>): PrefixConfig {
     const message = createBasePrefixConfig();
     message.prefix = object.prefix ?? "";
     message.paddingLength = object.paddingLength ?? 0;
@@ -1302,10 +1302,10 @@ export const HealthCheckRequest: MessageFns<HealthCheckRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<HealthCheckRequest>, I>>(base?: I): HealthCheckRequest {
-    return HealthCheckRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<HealthCheckRequest>): HealthCheckRequest {
+    return HealthCheckRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<HealthCheckRequest>, I>>(object: I): HealthCheckRequest {
+  fromPartial(object: DeepPartial<HealthCheckRequest>): HealthCheckRequest {
     const message = createBaseHealthCheckRequest();
     message.service = object.service ?? "";
     return message;
@@ -1371,10 +1371,10 @@ export const HealthCheckResponse: MessageFns<HealthCheckResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<HealthCheckResponse>, I>>(base?: I): HealthCheckResponse {
-    return HealthCheckResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<HealthCheckResponse>): HealthCheckResponse {
+    return HealthCheckResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<HealthCheckResponse>, I>>(object: I): HealthCheckResponse {
+  fromPartial(object: DeepPartial<HealthCheckResponse>): HealthCheckResponse {
     const message = createBaseHealthCheckResponse();
     message.status = object.status ?? 0;
     message.details = (globalThis.Object.entries(object.details ?? {}) as [string, string][]).reduce(
@@ -1446,14 +1446,10 @@ export const HealthCheckResponse_DetailsEntry: MessageFns<HealthCheckResponse_De
     }
   },
 
-  create<I extends Exact<DeepPartial<HealthCheckResponse_DetailsEntry>, I>>(
-    base?: I,
-  ): HealthCheckResponse_DetailsEntry {
-    return HealthCheckResponse_DetailsEntry.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<HealthCheckResponse_DetailsEntry>): HealthCheckResponse_DetailsEntry {
+    return HealthCheckResponse_DetailsEntry.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<HealthCheckResponse_DetailsEntry>, I>>(
-    object: I,
-  ): HealthCheckResponse_DetailsEntry {
+  fromPartial(object: DeepPartial<HealthCheckResponse_DetailsEntry>): HealthCheckResponse_DetailsEntry {
     const message = createBaseHealthCheckResponse_DetailsEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? "";
@@ -1550,10 +1546,10 @@ export const GetNextBatchRequest: MessageFns<GetNextBatchRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetNextBatchRequest>, I>>(base?: I): GetNextBatchRequest {
-    return GetNextBatchRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetNextBatchRequest>): GetNextBatchRequest {
+    return GetNextBatchRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetNextBatchRequest>, I>>(object: I): GetNextBatchRequest {
+  fromPartial(object: DeepPartial<GetNextBatchRequest>): GetNextBatchRequest {
     const message = createBaseGetNextBatchRequest();
     message.prefix = object.prefix ?? "";
     message.count = object.count ?? 0;
@@ -1645,10 +1641,10 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetNextBatchResponse>, I>>(base?: I): GetNextBatchResponse {
-    return GetNextBatchResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetNextBatchResponse>): GetNextBatchResponse {
+    return GetNextBatchResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetNextBatchResponse>, I>>(object: I): GetNextBatchResponse {
+  fromPartial(object: DeepPartial<GetNextBatchResponse>): GetNextBatchResponse {
     const message = createBaseGetNextBatchResponse();
     message.ids = object.ids?.map((e) => BatchID.fromPartial(e)) || [];
     message.batchId = object.batchId ?? "";
@@ -1719,10 +1715,10 @@ export const BatchID: MessageFns<BatchID> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<BatchID>, I>>(base?: I): BatchID {
-    return BatchID.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<BatchID>): BatchID {
+    return BatchID.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<BatchID>, I>>(object: I): BatchID {
+  fromPartial(object: DeepPartial<BatchID>): BatchID {
     const message = createBaseBatchID();
     message.fullNumber = object.fullNumber ?? "";
     message.counter = (object.counter !== undefined && object.counter !== null) ? BigInt(object.counter) : 0n;
@@ -1941,13 +1937,9 @@ type DeepPartial<T> = T extends bigint ? string | number | bigint
   : T extends {} ? { [K in keyof T]?: DeepPartial<T[K]> }
   : Partial<T>;
 
-type KeysOfUnion<T> = T extends T ? keyof T : never;
-type Exact<P, I extends P> = P extends Builtin ? P
-  : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
-
 interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
   decode(input: BinaryReader | Uint8Array, length?: number): T;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
+  create(base?: DeepPartial<T>): T;
+  fromPartial(object: DeepPartial<T>): T;
 }

@@ -930,10 +930,10 @@ export const GetNextRequest: MessageFns<GetNextRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetNextRequest>, I>>(base?: I): GetNextRequest {
-    return GetNextRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetNextRequest>): GetNextRequest {
+    return GetNextRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetNextRequest>, I>>(object: I): GetNextRequest {
+  fromPartial(object: DeepPartial<GetNextRequest>): GetNextRequest {
     const message = createBaseGetNextRequest();
     message.prefix = object.prefix ?? "";
     message.clientId = object.clientId ?? "";
@@ -1098,10 +1098,10 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetNextResponse>, I>>(base?: I): GetNextResponse {
-    return GetNextResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetNextResponse>): GetNextResponse {
+    return GetNextResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetNextResponse>, I>>(object: I): GetNextResponse {
+  fromPartial(object: DeepPartial<GetNextResponse>): GetNextResponse {
     const message = createBaseGetNextResponse();
     message.fullNumber = object.fullNumber ?? "";
     message.prefix = object.prefix ?? "";
@@ -1163,10 +1163,10 @@ export const StreamNextRequest: MessageFns<StreamNextRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<StreamNextRequest>, I>>(base?: I): StreamNextRequest {
-    return StreamNextRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<StreamNextRequest>): StreamNextRequest {
+    return StreamNextRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<StreamNextRequest>, I>>(object: I): StreamNextRequest {
+  fromPartial(object: DeepPartial<StreamNextRequest>): StreamNextRequest {
     const message = createBaseStreamNextRequest();
     message.draws = object.draws?.map((e) => StreamedDraw.fromPartial(e)) || [];
     return message;
@@ -1243,10 +1243,10 @@ export const StreamedDraw: MessageFns<StreamedDraw> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<StreamedDraw>, I>>(base?: I): StreamedDraw {
-    return StreamedDraw.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<StreamedDraw>): StreamedDraw {
+    return StreamedDraw.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<StreamedDraw>, I>>(object: I): StreamedDraw {
+  fromPartial(object: DeepPartial<StreamedDraw>): StreamedDraw {
     const message = createBaseStreamedDraw();
     message.requestId = object.requestId ?? "";
     message.request = (object.request !== undefined && object.request !== null)
@@ -1302,10 +1302,10 @@ export const StreamNextResponse: MessageFns<StreamNextResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<StreamNextResponse>, I>>(base?: I): StreamNextResponse {
-    return StreamNextResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<StreamNextResponse>): StreamNextResponse {
+    return StreamNextResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<StreamNextResponse>, I>>(object: I): StreamNextResponse {
+  fromPartial(object: DeepPartial<StreamNextResponse>): StreamNextResponse {
     const message = createBaseStreamNextResponse();
     message.answers = object.answers?.map((e) => StreamedAnswer.fromPartial(e)) || [];
     return message;
@@ -1379,10 +1379,10 @@ export const StreamedAnswer: MessageFns<StreamedAnswer> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<StreamedAnswer>, I>>(base?: I): StreamedAnswer {
-    return StreamedAnswer.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<StreamedAnswer>): StreamedAnswer {
+    return StreamedAnswer.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<StreamedAnswer>, I>>(object: I): StreamedAnswer {
+  fromPartial(object: DeepPartial<StreamedAnswer>): StreamedAnswer {
     const message = createBaseStreamedAnswer();
     message.requestId = object.requestId ?? "";
     message.number = (object.number !== undefined && object.number !== null)
@@ -1484,10 +1484,10 @@ export const StreamedFailure: MessageFns<StreamedFailure> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<StreamedFailure>, I>>(base?: I): StreamedFailure {
-    return StreamedFailure.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<StreamedFailure>): StreamedFailure {
+    return StreamedFailure.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<StreamedFailure>, I>>(object: I): StreamedFailure {
+  fromPartial(object: DeepPartial<StreamedFailure>): StreamedFailure {
     const message = createBaseStreamedFailure();
     message.status = object.status ?? 0;
     message.code = object.code ?? "";
@@ -1677,10 +1677,10 @@ export const GetNextBatchRequest: MessageFns<GetNextBatchRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetNextBatchRequest>, I>>(base?: I): GetNextBatchRequest {
-    return GetNextBatchRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetNextBatchRequest>): GetNextBatchRequest {
+    return GetNextBatchRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetNextBatchRequest>, I>>(object: I): GetNextBatchRequest {
+  fromPartial(object: DeepPartial<GetNextBatchRequest>): GetNextBatchRequest {
     const message = createBaseGetNextBatchRequest();
     message.prefix = object.prefix ?? "";
     message.count = object.count ?? 0;
@@ -1782,10 +1782,10 @@ export const NumberRange: MessageFns<NumberRange> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<NumberRange>, I>>(base?: I): NumberRange {
-    return NumberRange.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<NumberRange>): NumberRange {
+    return NumberRange.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<NumberRange>, I>>(object: I): NumberRange {
+  fromPartial(object: DeepPartial<NumberRange>): NumberRange {
     const message = createBaseNumberRange();
     message.firstCounter = (object.firstCounter !== undefined && object.firstCounter !== null)
       ? BigInt(object.firstCounter)
@@ -1987,10 +1987,10 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetNextBatchResponse>, I>>(base?: I): GetNextBatchResponse {
-    return GetNextBatchResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetNextBatchResponse>): GetNextBatchResponse {
+    return GetNextBatchResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetNextBatchResponse>, I>>(object: I): GetNextBatchResponse {
+  fromPartial(object: DeepPartial<GetNextBatchResponse>): GetNextBatchResponse {
     const message = createBaseGetNextBatchResponse();
     message.fullNumbers = object.fullNumbers?.map((e) => e) || [];
     message.prefix = object.prefix ?? "";
@@ -2187,10 +2187,10 @@ export const ReserveRequest: MessageFns<ReserveRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ReserveRequest>, I>>(base?: I): ReserveRequest {
-    return ReserveRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ReserveRequest>): ReserveRequest {
+    return ReserveRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ReserveRequest>, I>>(object: I): ReserveRequest {
+  fromPartial(object: DeepPartial<ReserveRequest>): ReserveRequest {
     const message = createBaseReserveRequest();
     message.prefix = object.prefix ?? "";
     message.ttlSeconds = (object.ttlSeconds !== undefined && object.ttlSeconds !== null)
@@ -2358,10 +2358,10 @@ export const ReserveResponse: MessageFns<ReserveResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ReserveResponse>, I>>(base?: I): ReserveResponse {
-    return ReserveResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ReserveResponse>): ReserveResponse {
+    return ReserveResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ReserveResponse>, I>>(object: I): ReserveResponse {
+  fromPartial(object: DeepPartial<ReserveResponse>): ReserveResponse {
     const message = createBaseReserveResponse();
     message.reservationId = object.reservationId ?? "";
     message.prefix = object.prefix ?? "";
@@ -2570,10 +2570,10 @@ export const ConfirmRequest: MessageFns<ConfirmRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ConfirmRequest>, I>>(base?: I): ConfirmRequest {
-    return ConfirmRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ConfirmRequest>): ConfirmRequest {
+    return ConfirmRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ConfirmRequest>, I>>(object: I): ConfirmRequest {
+  fromPartial(object: DeepPartial<ConfirmRequest>): ConfirmRequest {
     const message = createBaseConfirmRequest();
     message.reservationId = object.reservationId ?? "";
     message.prefix = object.prefix ?? "";
@@ -2786,10 +2786,10 @@ export const ReleaseRequest: MessageFns<ReleaseRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ReleaseRequest>, I>>(base?: I): ReleaseRequest {
-    return ReleaseRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ReleaseRequest>): ReleaseRequest {
+    return ReleaseRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ReleaseRequest>, I>>(object: I): ReleaseRequest {
+  fromPartial(object: DeepPartial<ReleaseRequest>): ReleaseRequest {
     const message = createBaseReleaseRequest();
     message.reservationId = object.reservationId ?? "";
     message.prefix = object.prefix ?? "";
@@ -2990,10 +2990,10 @@ export const VoidRequest: MessageFns<VoidRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<VoidRequest>, I>>(base?: I): VoidRequest {
-    return VoidRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<VoidRequest>): VoidRequest {
+    return VoidRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<VoidRequest>, I>>(object: I): VoidRequest {
+  fromPartial(object: DeepPartial<VoidRequest>): VoidRequest {
     const message = createBaseVoidRequest();
     message.prefix = object.prefix ?? "";
     message.counter = (object.counter !== undefined && object.counter !== null) ? BigInt(object.counter) : undefined;
@@ -3148,10 +3148,10 @@ export const SettledResponse: MessageFns<SettledResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<SettledResponse>, I>>(base?: I): SettledResponse {
-    return SettledResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<SettledResponse>): SettledResponse {
+    return SettledResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<SettledResponse>, I>>(object: I): SettledResponse {
+  fromPartial(object: DeepPartial<SettledResponse>): SettledResponse {
     const message = createBaseSettledResponse();
     message.state = object.state ?? "";
     message.prefix = object.prefix ?? "";
@@ -3246,10 +3246,10 @@ export const ListGapsRequest: MessageFns<ListGapsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListGapsRequest>, I>>(base?: I): ListGapsRequest {
-    return ListGapsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListGapsRequest>): ListGapsRequest {
+    return ListGapsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListGapsRequest>, I>>(object: I): ListGapsRequest {
+  fromPartial(object: DeepPartial<ListGapsRequest>): ListGapsRequest {
     const message = createBaseListGapsRequest();
     message.prefix = object.prefix ?? "";
     message.state = object.state ?? "";
@@ -3315,10 +3315,10 @@ export const ListGapsResponse: MessageFns<ListGapsResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListGapsResponse>, I>>(base?: I): ListGapsResponse {
-    return ListGapsResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListGapsResponse>): ListGapsResponse {
+    return ListGapsResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListGapsResponse>, I>>(object: I): ListGapsResponse {
+  fromPartial(object: DeepPartial<ListGapsResponse>): ListGapsResponse {
     const message = createBaseListGapsResponse();
     message.gaps = object.gaps?.map((e) => Gap.fromPartial(e)) || [];
     message.next = object.next ?? undefined;
@@ -3562,10 +3562,10 @@ export const Gap: MessageFns<Gap> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Gap>, I>>(base?: I): Gap {
-    return Gap.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Gap>): Gap {
+    return Gap.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Gap>, I>>(object: I): Gap {
+  fromPartial(object: DeepPartial<Gap>): Gap {
     const message = createBaseGap();
     message.state = object.state ?? "";
     message.period = object.period ?? "";
@@ -3672,10 +3672,10 @@ export const ValidateRequest: MessageFns<ValidateRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ValidateRequest>, I>>(base?: I): ValidateRequest {
-    return ValidateRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ValidateRequest>): ValidateRequest {
+    return ValidateRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ValidateRequest>, I>>(object: I): ValidateRequest {
+  fromPartial(object: DeepPartial<ValidateRequest>): ValidateRequest {
     const message = createBaseValidateRequest();
     message.prefix = object.prefix ?? "";
     message.after = object.after ?? "";
@@ -3752,10 +3752,10 @@ export const ValidateResponse: MessageFns<ValidateResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ValidateResponse>, I>>(base?: I): ValidateResponse {
-    return ValidateResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ValidateResponse>): ValidateResponse {
+    return ValidateResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ValidateResponse>, I>>(object: I): ValidateResponse {
+  fromPartial(object: DeepPartial<ValidateResponse>): ValidateResponse {
     const message = createBaseValidateResponse();
     message.valid = object.valid ?? false;
     message.series = object.series?.map((e) => SeriesCount.fromPartial(e)) || [];
@@ -3967,10 +3967,10 @@ export const SeriesCount: MessageFns<SeriesCount> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<SeriesCount>, I>>(base?: I): SeriesCount {
-    return SeriesCount.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<SeriesCount>): SeriesCount {
+    return SeriesCount.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<SeriesCount>, I>>(object: I): SeriesCount {
+  fromPartial(object: DeepPartial<SeriesCount>): SeriesCount {
     const message = createBaseSeriesCount();
     message.prefix = object.prefix ?? "";
     message.period = object.period ?? "";
@@ -4070,10 +4070,10 @@ export const Scope: MessageFns<Scope> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Scope>, I>>(base?: I): Scope {
-    return Scope.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Scope>): Scope {
+    return Scope.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Scope>, I>>(object: I): Scope {
+  fromPartial(object: DeepPartial<Scope>): Scope {
     const message = createBaseScope();
     message.site = object.site ?? "";
     message.partition = object.partition ?? "";
@@ -4220,10 +4220,10 @@ export const ResetCounterRequest: MessageFns<ResetCounterRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ResetCounterRequest>, I>>(base?: I): ResetCounterRequest {
-    return ResetCounterRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ResetCounterRequest>): ResetCounterRequest {
+    return ResetCounterRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ResetCounterRequest>, I>>(object: I): ResetCounterRequest {
+  fromPartial(object: DeepPartial<ResetCounterRequest>): ResetCounterRequest {
     const message = createBaseResetCounterRequest();
     message.prefix = object.prefix ?? "";
     message.newValue = (object.newValue !== undefined && object.newValue !== null) ? BigInt(object.newValue) : 0n;
@@ -4323,10 +4323,10 @@ export const ResetCounterResponse: MessageFns<ResetCounterResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ResetCounterResponse>, I>>(base?: I): ResetCounterResponse {
-    return ResetCounterResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ResetCounterResponse>): ResetCounterResponse {
+    return ResetCounterResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ResetCounterResponse>, I>>(object: I): ResetCounterResponse {
+  fromPartial(object: DeepPartial<ResetCounterResponse>): ResetCounterResponse {
     const message = createBaseResetCounterResponse();
     message.success = object.success ?? false;
     message.message = object.message ?? "";
@@ -4425,10 +4425,10 @@ export const GetStatusRequest: MessageFns<GetStatusRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetStatusRequest>, I>>(base?: I): GetStatusRequest {
-    return GetStatusRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetStatusRequest>): GetStatusRequest {
+    return GetStatusRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetStatusRequest>, I>>(object: I): GetStatusRequest {
+  fromPartial(object: DeepPartial<GetStatusRequest>): GetStatusRequest {
     const message = createBaseGetStatusRequest();
     message.prefix = object.prefix ?? "";
     message.consistency = object.consistency ?? "";
@@ -4708,10 +4708,10 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetStatusResponse>, I>>(base?: I): GetStatusResponse {
-    return GetStatusResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetStatusResponse>): GetStatusResponse {
+    return GetStatusResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetStatusResponse>, I>>(object: I): GetStatusResponse {
+  fromPartial(object: DeepPartial<GetStatusResponse>): GetStatusResponse {
     const message = createBaseGetStatusResponse();
     message.prefix = object.prefix ?? "";
     message.currentCounter = (object.currentCounter !== undefined && object.currentCounter !== null)
@@ -5105,10 +5105,10 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ConfigInfo>, I>>(base?: I): ConfigInfo {
-    return ConfigInfo.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ConfigInfo>): ConfigInfo {
+    return ConfigInfo.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ConfigInfo>, I>>(object: I): ConfigInfo {
+  fromPartial(object: DeepPartial<ConfigInfo>): ConfigInfo {
     const message = createBaseConfigInfo();
     message.prefix = object.prefix ?? undefined;
     message.format = object.format ?? undefined;
@@ -5189,10 +5189,10 @@ export const GetConfigRequest: MessageFns<GetConfigRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetConfigRequest>, I>>(base?: I): GetConfigRequest {
-    return GetConfigRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetConfigRequest>): GetConfigRequest {
+    return GetConfigRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetConfigRequest>, I>>(object: I): GetConfigRequest {
+  fromPartial(object: DeepPartial<GetConfigRequest>): GetConfigRequest {
     const message = createBaseGetConfigRequest();
     message.prefix = object.prefix ?? "";
     return message;
@@ -5255,10 +5255,10 @@ export const GetConfigResponse: MessageFns<GetConfigResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetConfigResponse>, I>>(base?: I): GetConfigResponse {
-    return GetConfigResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetConfigResponse>): GetConfigResponse {
+    return GetConfigResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetConfigResponse>, I>>(object: I): GetConfigResponse {
+  fromPartial(object: DeepPartial<GetConfigResponse>): GetConfigResponse {
     const message = createBaseGetConfigResponse();
     message.config = (object.config !== undefined && object.config !== null)
       ? ConfigInfo.fromPartial(object.config)
@@ -5346,10 +5346,10 @@ export const UpdateConfigRequest: MessageFns<UpdateConfigRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<UpdateConfigRequest>, I>>(base?: I): UpdateConfigRequest {
-    return UpdateConfigRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<UpdateConfigRequest>): UpdateConfigRequest {
+    return UpdateConfigRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<UpdateConfigRequest>, I>>(object: I): UpdateConfigRequest {
+  fromPartial(object: DeepPartial<UpdateConfigRequest>): UpdateConfigRequest {
     const message = createBaseUpdateConfigRequest();
     message.config = (object.config !== undefined && object.config !== null)
       ? ConfigInfo.fromPartial(object.config)
@@ -5428,10 +5428,10 @@ export const UpdateConfigResponse: MessageFns<UpdateConfigResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<UpdateConfigResponse>, I>>(base?: I): UpdateConfigResponse {
-    return UpdateConfigResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<UpdateConfigResponse>): UpdateConfigResponse {
+    return UpdateConfigResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<UpdateConfigResponse>, I>>(object: I): UpdateConfigResponse {
+  fromPartial(object: DeepPartial<UpdateConfigResponse>): UpdateConfigResponse {
     const message = createBaseUpdateConfigResponse();
     message.success = object.success ?? false;
     message.message = object.message ?? "";
@@ -5564,10 +5564,10 @@ export const DeleteSequenceRequest: MessageFns<DeleteSequenceRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<DeleteSequenceRequest>, I>>(base?: I): DeleteSequenceRequest {
-    return DeleteSequenceRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<DeleteSequenceRequest>): DeleteSequenceRequest {
+    return DeleteSequenceRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<DeleteSequenceRequest>, I>>(object: I): DeleteSequenceRequest {
+  fromPartial(object: DeepPartial<DeleteSequenceRequest>): DeleteSequenceRequest {
     const message = createBaseDeleteSequenceRequest();
     message.prefix = object.prefix ?? "";
     message.reason = object.reason ?? "";
@@ -5655,10 +5655,10 @@ export const DeleteSequenceResponse: MessageFns<DeleteSequenceResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<DeleteSequenceResponse>, I>>(base?: I): DeleteSequenceResponse {
-    return DeleteSequenceResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<DeleteSequenceResponse>): DeleteSequenceResponse {
+    return DeleteSequenceResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<DeleteSequenceResponse>, I>>(object: I): DeleteSequenceResponse {
+  fromPartial(object: DeepPartial<DeleteSequenceResponse>): DeleteSequenceResponse {
     const message = createBaseDeleteSequenceResponse();
     message.message = object.message ?? "";
     message.version = (object.version !== undefined && object.version !== null) ? BigInt(object.version) : 0n;
@@ -5778,10 +5778,10 @@ export const ClosePeriodRequest: MessageFns<ClosePeriodRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ClosePeriodRequest>, I>>(base?: I): ClosePeriodRequest {
-    return ClosePeriodRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ClosePeriodRequest>): ClosePeriodRequest {
+    return ClosePeriodRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ClosePeriodRequest>, I>>(object: I): ClosePeriodRequest {
+  fromPartial(object: DeepPartial<ClosePeriodRequest>): ClosePeriodRequest {
     const message = createBaseClosePeriodRequest();
     message.prefix = object.prefix ?? "";
     message.period = object.period ?? "";
@@ -5883,10 +5883,10 @@ export const ClosePeriodResponse: MessageFns<ClosePeriodResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ClosePeriodResponse>, I>>(base?: I): ClosePeriodResponse {
-    return ClosePeriodResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ClosePeriodResponse>): ClosePeriodResponse {
+    return ClosePeriodResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ClosePeriodResponse>, I>>(object: I): ClosePeriodResponse {
+  fromPartial(object: DeepPartial<ClosePeriodResponse>): ClosePeriodResponse {
     const message = createBaseClosePeriodResponse();
     message.message = object.message ?? "";
     message.period = object.period ?? "";
@@ -5942,10 +5942,10 @@ export const ListClosingsRequest: MessageFns<ListClosingsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListClosingsRequest>, I>>(base?: I): ListClosingsRequest {
-    return ListClosingsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListClosingsRequest>): ListClosingsRequest {
+    return ListClosingsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListClosingsRequest>, I>>(object: I): ListClosingsRequest {
+  fromPartial(object: DeepPartial<ListClosingsRequest>): ListClosingsRequest {
     const message = createBaseListClosingsRequest();
     message.prefix = object.prefix ?? "";
     return message;
@@ -5997,10 +5997,10 @@ export const ListClosingsResponse: MessageFns<ListClosingsResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListClosingsResponse>, I>>(base?: I): ListClosingsResponse {
-    return ListClosingsResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListClosingsResponse>): ListClosingsResponse {
+    return ListClosingsResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListClosingsResponse>, I>>(object: I): ListClosingsResponse {
+  fromPartial(object: DeepPartial<ListClosingsResponse>): ListClosingsResponse {
     const message = createBaseListClosingsResponse();
     message.closings = object.closings?.map((e) => Closing.fromPartial(e)) || [];
     return message;
@@ -6074,10 +6074,10 @@ export const Closing: MessageFns<Closing> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Closing>, I>>(base?: I): Closing {
-    return Closing.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Closing>): Closing {
+    return Closing.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Closing>, I>>(object: I): Closing {
+  fromPartial(object: DeepPartial<Closing>): Closing {
     const message = createBaseClosing();
     message.firstDay = object.firstDay ?? "";
     message.lastDay = object.lastDay ?? "";
@@ -6186,10 +6186,10 @@ export const ExplainRequest: MessageFns<ExplainRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ExplainRequest>, I>>(base?: I): ExplainRequest {
-    return ExplainRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ExplainRequest>): ExplainRequest {
+    return ExplainRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ExplainRequest>, I>>(object: I): ExplainRequest {
+  fromPartial(object: DeepPartial<ExplainRequest>): ExplainRequest {
     const message = createBaseExplainRequest();
     message.prefix = object.prefix ?? "";
     message.reason = object.reason ?? "";
@@ -6246,10 +6246,10 @@ export const ExplainResponse: MessageFns<ExplainResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ExplainResponse>, I>>(base?: I): ExplainResponse {
-    return ExplainResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ExplainResponse>): ExplainResponse {
+    return ExplainResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ExplainResponse>, I>>(object: I): ExplainResponse {
+  fromPartial(object: DeepPartial<ExplainResponse>): ExplainResponse {
     const message = createBaseExplainResponse();
     message.messageId = object.messageId ?? "";
     return message;
@@ -6387,10 +6387,10 @@ export const ImportNumbersRequest: MessageFns<ImportNumbersRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ImportNumbersRequest>, I>>(base?: I): ImportNumbersRequest {
-    return ImportNumbersRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ImportNumbersRequest>): ImportNumbersRequest {
+    return ImportNumbersRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ImportNumbersRequest>, I>>(object: I): ImportNumbersRequest {
+  fromPartial(object: DeepPartial<ImportNumbersRequest>): ImportNumbersRequest {
     const message = createBaseImportNumbersRequest();
     message.prefix = object.prefix ?? "";
     message.numbers = object.numbers?.map((e) => OldNumber.fromPartial(e)) || [];
@@ -6485,10 +6485,10 @@ export const OldNumber: MessageFns<OldNumber> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<OldNumber>, I>>(base?: I): OldNumber {
-    return OldNumber.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<OldNumber>): OldNumber {
+    return OldNumber.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<OldNumber>, I>>(object: I): OldNumber {
+  fromPartial(object: DeepPartial<OldNumber>): OldNumber {
     const message = createBaseOldNumber();
     message.fullNumber = object.fullNumber ?? "";
     message.count = (object.count !== undefined && object.count !== null) ? BigInt(object.count) : undefined;
@@ -6582,10 +6582,10 @@ export const ImportNumbersResponse: MessageFns<ImportNumbersResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ImportNumbersResponse>, I>>(base?: I): ImportNumbersResponse {
-    return ImportNumbersResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ImportNumbersResponse>): ImportNumbersResponse {
+    return ImportNumbersResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ImportNumbersResponse>, I>>(object: I): ImportNumbersResponse {
+  fromPartial(object: DeepPartial<ImportNumbersResponse>): ImportNumbersResponse {
     const message = createBaseImportNumbersResponse();
     message.prefix = object.prefix ?? "";
     message.takenOver = (object.takenOver !== undefined && object.takenOver !== null) ? BigInt(object.takenOver) : 0n;
@@ -6701,10 +6701,10 @@ export const ImportedSeries: MessageFns<ImportedSeries> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ImportedSeries>, I>>(base?: I): ImportedSeries {
-    return ImportedSeries.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ImportedSeries>): ImportedSeries {
+    return ImportedSeries.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ImportedSeries>, I>>(object: I): ImportedSeries {
+  fromPartial(object: DeepPartial<ImportedSeries>): ImportedSeries {
     const message = createBaseImportedSeries();
     message.period = object.period ?? "";
     message.scopeKey = object.scopeKey ?? "";
@@ -6805,10 +6805,10 @@ export const ExportRecordsRequest: MessageFns<ExportRecordsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ExportRecordsRequest>, I>>(base?: I): ExportRecordsRequest {
-    return ExportRecordsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ExportRecordsRequest>): ExportRecordsRequest {
+    return ExportRecordsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ExportRecordsRequest>, I>>(object: I): ExportRecordsRequest {
+  fromPartial(object: DeepPartial<ExportRecordsRequest>): ExportRecordsRequest {
     const message = createBaseExportRecordsRequest();
     message.prefix = object.prefix ?? "";
     message.fromTime = object.fromTime ?? "";
@@ -6875,10 +6875,10 @@ export const ExportRecordsResponse: MessageFns<ExportRecordsResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ExportRecordsResponse>, I>>(base?: I): ExportRecordsResponse {
-    return ExportRecordsResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ExportRecordsResponse>): ExportRecordsResponse {
+    return ExportRecordsResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ExportRecordsResponse>, I>>(object: I): ExportRecordsResponse {
+  fromPartial(object: DeepPartial<ExportRecordsResponse>): ExportRecordsResponse {
     const message = createBaseExportRecordsResponse();
     message.records = object.records?.map((e) => e) || [];
     message.next = object.next ?? "";
@@ -6956,10 +6956,10 @@ export const ListCheckpointsRequest: MessageFns<ListCheckpointsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListCheckpointsRequest>, I>>(base?: I): ListCheckpointsRequest {
-    return ListCheckpointsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListCheckpointsRequest>): ListCheckpointsRequest {
+    return ListCheckpointsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListCheckpointsRequest>, I>>(object: I): ListCheckpointsRequest {
+  fromPartial(object: DeepPartial<ListCheckpointsRequest>): ListCheckpointsRequest {
     const message = createBaseListCheckpointsRequest();
     message.prefix = object.prefix ?? "";
     message.after = object.after ?? "";
@@ -7046,10 +7046,10 @@ export const ListCheckpointsResponse: MessageFns<ListCheckpointsResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListCheckpointsResponse>, I>>(base?: I): ListCheckpointsResponse {
-    return ListCheckpointsResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListCheckpointsResponse>): ListCheckpointsResponse {
+    return ListCheckpointsResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListCheckpointsResponse>, I>>(object: I): ListCheckpointsResponse {
+  fromPartial(object: DeepPartial<ListCheckpointsResponse>): ListCheckpointsResponse {
     const message = createBaseListCheckpointsResponse();
     message.checkpoints = object.checkpoints?.map((e) => Checkpoint.fromPartial(e)) || [];
     message.journal = (object.journal !== undefined && object.journal !== null)
@@ -7175,10 +7175,10 @@ export const Checkpoint: MessageFns<Checkpoint> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Checkpoint>, I>>(base?: I): Checkpoint {
-    return Checkpoint.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Checkpoint>): Checkpoint {
+    return Checkpoint.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Checkpoint>, I>>(object: I): Checkpoint {
+  fromPartial(object: DeepPartial<Checkpoint>): Checkpoint {
     const message = createBaseCheckpoint();
     message.clusterId = object.clusterId ?? "";
     message.prefix = object.prefix ?? "";
@@ -7370,10 +7370,10 @@ export const AuditRequest: MessageFns<AuditRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<AuditRequest>, I>>(base?: I): AuditRequest {
-    return AuditRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<AuditRequest>): AuditRequest {
+    return AuditRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<AuditRequest>, I>>(object: I): AuditRequest {
+  fromPartial(object: DeepPartial<AuditRequest>): AuditRequest {
     const message = createBaseAuditRequest();
     message.prefix = object.prefix ?? "";
     message.after = object.after ?? "";
@@ -7447,10 +7447,10 @@ export const AuditResponse: MessageFns<AuditResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<AuditResponse>, I>>(base?: I): AuditResponse {
-    return AuditResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<AuditResponse>): AuditResponse {
+    return AuditResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<AuditResponse>, I>>(object: I): AuditResponse {
+  fromPartial(object: DeepPartial<AuditResponse>): AuditResponse {
     const message = createBaseAuditResponse();
     message.records = object.records?.map((e) => Event.fromPartial(e)) || [];
     message.next = object.next ?? "";
@@ -7601,10 +7601,10 @@ export const WatchRequest: MessageFns<WatchRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<WatchRequest>, I>>(base?: I): WatchRequest {
-    return WatchRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<WatchRequest>): WatchRequest {
+    return WatchRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<WatchRequest>, I>>(object: I): WatchRequest {
+  fromPartial(object: DeepPartial<WatchRequest>): WatchRequest {
     const message = createBaseWatchRequest();
     message.after = object.after ?? "";
     message.prefix = object.prefix ?? "";
@@ -7675,10 +7675,10 @@ export const WatchResponse: MessageFns<WatchResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<WatchResponse>, I>>(base?: I): WatchResponse {
-    return WatchResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<WatchResponse>): WatchResponse {
+    return WatchResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<WatchResponse>, I>>(object: I): WatchResponse {
+  fromPartial(object: DeepPartial<WatchResponse>): WatchResponse {
     const message = createBaseWatchResponse();
     message.events = object.events?.map((e) => Event.fromPartial(e)) || [];
     message.next = object.next ?? "";
@@ -8018,10 +8018,10 @@ export const Event: MessageFns<Event> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Event>, I>>(base?: I): Event {
-    return Event.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Event>): Event {
+    return Event.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Event>, I>>(object: I): Event {
+  fromPartial(object: DeepPartial<Event>): Event {
     const message = createBaseEvent();
     message.messageId = object.messageId ?? "";
     message.kind = object.kind ?? "";
@@ -8115,10 +8115,10 @@ export const Event_DetailsEntry: MessageFns<Event_DetailsEntry> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Event_DetailsEntry>, I>>(base?: I): Event_DetailsEntry {
-    return Event_DetailsEntry.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Event_DetailsEntry>): Event_DetailsEntry {
+    return Event_DetailsEntry.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Event_DetailsEntry>, I>>(object: I): Event_DetailsEntry {
+  fromPartial(object: DeepPartial<Event_DetailsEntry>): Event_DetailsEntry {
     const message = createBaseEvent_DetailsEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? "";
@@ -8185,10 +8185,10 @@ export const Number: MessageFns<Number> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Number>, I>>(base?: I): Number {
-    return Number.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Number>): Number {
+    return Number.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Number>, I>>(object: I): Number {
+  fromPartial(object: DeepPartial<Number>): Number {
     const message = createBaseNumber();
     message.counter = (object.counter !== undefined && object.counter !== null) ? BigInt(object.counter) : 0n;
     message.fullNumber = object.fullNumber ?? "";
@@ -8258,10 +8258,10 @@ export const CounterRange: MessageFns<CounterRange> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<CounterRange>, I>>(base?: I): CounterRange {
-    return CounterRange.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<CounterRange>): CounterRange {
+    return CounterRange.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<CounterRange>, I>>(object: I): CounterRange {
+  fromPartial(object: DeepPartial<CounterRange>): CounterRange {
     const message = createBaseCounterRange();
     message.firstCounter = (object.firstCounter !== undefined && object.firstCounter !== null)
       ? BigInt(object.firstCounter)
@@ -8307,10 +8307,10 @@ export const HealthRequest: MessageFns<HealthRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<HealthRequest>, I>>(base?: I): HealthRequest {
-    return HealthRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<HealthRequest>): HealthRequest {
+    return HealthRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<HealthRequest>, I>>(_: I): HealthRequest {
+  fromPartial(_: DeepPartial<HealthRequest>): HealthRequest {
     const message = createBaseHealthRequest();
     return message;
   },
@@ -8386,10 +8386,10 @@ export const HealthResponse: MessageFns<HealthResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<HealthResponse>, I>>(base?: I): HealthResponse {
-    return HealthResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<HealthResponse>): HealthResponse {
+    return HealthResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<HealthResponse>, I>>(object: I): HealthResponse {
+  fromPartial(object: DeepPartial<HealthResponse>): HealthResponse {
     const message = createBaseHealthResponse();
     message.status = object.status ?? 0;
     message.message = object.message ?? "";
@@ -8462,10 +8462,10 @@ export const HealthResponse_DetailsEntry: MessageFns<HealthResponse_DetailsEntry
     }
   },
 
-  create<I extends Exact<DeepPartial<HealthResponse_DetailsEntry>, I>>(base?: I): HealthResponse_DetailsEntry {
-    return HealthResponse_DetailsEntry.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<HealthResponse_DetailsEntry>): HealthResponse_DetailsEntry {
+    return HealthResponse_DetailsEntry.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<HealthResponse_DetailsEntry>, I>>(object: I): HealthResponse_DetailsEntry {
+  fromPartial(object: DeepPartial<HealthResponse_DetailsEntry>): HealthResponse_DetailsEntry {
     const message = createBaseHealthResponse_DetailsEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? "";
@@ -9188,13 +9188,9 @@ type DeepPartial<T> = T extends bigint ? string | number | bigint
   : T extends {} ? { [K in keyof T]?: DeepPartial<T[K]> }
   : Partial<T>;
 
-type KeysOfUnion<T> = T extends T ? keyof T : never;
-type Exact<P, I extends P> = P extends Builtin ? P
-  : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
-
 interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
   decode(input: BinaryReader | Uint8Array, length?: number): T;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
+  create(base?: DeepPartial<T>): T;
+  fromPartial(object: DeepPartial<T>): T;
 }

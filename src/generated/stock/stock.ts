@@ -285,10 +285,10 @@ export const Product: MessageFns<Product> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Product>, I>>(base?: I): Product {
-    return Product.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Product>): Product {
+    return Product.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Product>, I>>(object: I): Product {
+  fromPartial(object: DeepPartial<Product>): Product {
     const message = createBaseProduct();
     message.productId = object.productId ?? "";
     message.name = object.name ?? "";
@@ -346,10 +346,10 @@ export const GetProductRequest: MessageFns<GetProductRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetProductRequest>, I>>(base?: I): GetProductRequest {
-    return GetProductRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<GetProductRequest>): GetProductRequest {
+    return GetProductRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<GetProductRequest>, I>>(object: I): GetProductRequest {
+  fromPartial(object: DeepPartial<GetProductRequest>): GetProductRequest {
     const message = createBaseGetProductRequest();
     message.productId = object.productId ?? "";
     return message;
@@ -418,10 +418,10 @@ export const ListProductsRequest: MessageFns<ListProductsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListProductsRequest>, I>>(base?: I): ListProductsRequest {
-    return ListProductsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListProductsRequest>): ListProductsRequest {
+    return ListProductsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListProductsRequest>, I>>(object: I): ListProductsRequest {
+  fromPartial(object: DeepPartial<ListProductsRequest>): ListProductsRequest {
     const message = createBaseListProductsRequest();
     message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
     message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : 0n;
@@ -488,10 +488,10 @@ export const ListProductsResponse: MessageFns<ListProductsResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListProductsResponse>, I>>(base?: I): ListProductsResponse {
-    return ListProductsResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListProductsResponse>): ListProductsResponse {
+    return ListProductsResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListProductsResponse>, I>>(object: I): ListProductsResponse {
+  fromPartial(object: DeepPartial<ListProductsResponse>): ListProductsResponse {
     const message = createBaseListProductsResponse();
     message.products = object.products?.map((e) => Product.fromPartial(e)) || [];
     message.total = (object.total !== undefined && object.total !== null) ? BigInt(object.total) : 0n;
@@ -583,10 +583,10 @@ export const StockChange: MessageFns<StockChange> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<StockChange>, I>>(base?: I): StockChange {
-    return StockChange.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<StockChange>): StockChange {
+    return StockChange.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<StockChange>, I>>(object: I): StockChange {
+  fromPartial(object: DeepPartial<StockChange>): StockChange {
     const message = createBaseStockChange();
     message.productId = object.productId ?? "";
     message.delta = (object.delta !== undefined && object.delta !== null) ? BigInt(object.delta) : 0n;
@@ -663,10 +663,10 @@ export const ChangeStockRequest: MessageFns<ChangeStockRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ChangeStockRequest>, I>>(base?: I): ChangeStockRequest {
-    return ChangeStockRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ChangeStockRequest>): ChangeStockRequest {
+    return ChangeStockRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ChangeStockRequest>, I>>(object: I): ChangeStockRequest {
+  fromPartial(object: DeepPartial<ChangeStockRequest>): ChangeStockRequest {
     const message = createBaseChangeStockRequest();
     message.change = (object.change !== undefined && object.change !== null)
       ? StockChange.fromPartial(object.change)
@@ -761,10 +761,10 @@ export const ChangeStockResponse: MessageFns<ChangeStockResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ChangeStockResponse>, I>>(base?: I): ChangeStockResponse {
-    return ChangeStockResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ChangeStockResponse>): ChangeStockResponse {
+    return ChangeStockResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ChangeStockResponse>, I>>(object: I): ChangeStockResponse {
+  fromPartial(object: DeepPartial<ChangeStockResponse>): ChangeStockResponse {
     const message = createBaseChangeStockResponse();
     message.available = (object.available !== undefined && object.available !== null) ? BigInt(object.available) : 0n;
     message.version = (object.version !== undefined && object.version !== null) ? BigInt(object.version) : 0n;
@@ -830,10 +830,10 @@ export const ChangeStockBatchRequest: MessageFns<ChangeStockBatchRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ChangeStockBatchRequest>, I>>(base?: I): ChangeStockBatchRequest {
-    return ChangeStockBatchRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ChangeStockBatchRequest>): ChangeStockBatchRequest {
+    return ChangeStockBatchRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ChangeStockBatchRequest>, I>>(object: I): ChangeStockBatchRequest {
+  fromPartial(object: DeepPartial<ChangeStockBatchRequest>): ChangeStockBatchRequest {
     const message = createBaseChangeStockBatchRequest();
     message.changes = object.changes?.map((e) => StockChange.fromPartial(e)) || [];
     message.storeId = object.storeId ?? "";
@@ -886,10 +886,10 @@ export const ItemsResponse: MessageFns<ItemsResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ItemsResponse>, I>>(base?: I): ItemsResponse {
-    return ItemsResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ItemsResponse>): ItemsResponse {
+    return ItemsResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ItemsResponse>, I>>(object: I): ItemsResponse {
+  fromPartial(object: DeepPartial<ItemsResponse>): ItemsResponse {
     const message = createBaseItemsResponse();
     message.items = object.items?.map((e) => Item.fromPartial(e)) || [];
     return message;
@@ -991,10 +991,10 @@ export const Item: MessageFns<Item> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Item>, I>>(base?: I): Item {
-    return Item.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Item>): Item {
+    return Item.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Item>, I>>(object: I): Item {
+  fromPartial(object: DeepPartial<Item>): Item {
     const message = createBaseItem();
     message.productId = object.productId ?? "";
     message.refusal = object.refusal ?? "";
@@ -1086,10 +1086,10 @@ export const NewProduct: MessageFns<NewProduct> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<NewProduct>, I>>(base?: I): NewProduct {
-    return NewProduct.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<NewProduct>): NewProduct {
+    return NewProduct.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<NewProduct>, I>>(object: I): NewProduct {
+  fromPartial(object: DeepPartial<NewProduct>): NewProduct {
     const message = createBaseNewProduct();
     message.productId = object.productId ?? "";
     message.name = object.name ?? "";
@@ -1144,10 +1144,10 @@ export const CreateProductsRequest: MessageFns<CreateProductsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<CreateProductsRequest>, I>>(base?: I): CreateProductsRequest {
-    return CreateProductsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<CreateProductsRequest>): CreateProductsRequest {
+    return CreateProductsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<CreateProductsRequest>, I>>(object: I): CreateProductsRequest {
+  fromPartial(object: DeepPartial<CreateProductsRequest>): CreateProductsRequest {
     const message = createBaseCreateProductsRequest();
     message.products = object.products?.map((e) => NewProduct.fromPartial(e)) || [];
     return message;
@@ -1249,10 +1249,10 @@ export const ProductSettings: MessageFns<ProductSettings> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ProductSettings>, I>>(base?: I): ProductSettings {
-    return ProductSettings.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ProductSettings>): ProductSettings {
+    return ProductSettings.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ProductSettings>, I>>(object: I): ProductSettings {
+  fromPartial(object: DeepPartial<ProductSettings>): ProductSettings {
     const message = createBaseProductSettings();
     message.productId = object.productId ?? "";
     message.name = object.name ?? undefined;
@@ -1310,10 +1310,10 @@ export const SetProductsRequest: MessageFns<SetProductsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<SetProductsRequest>, I>>(base?: I): SetProductsRequest {
-    return SetProductsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<SetProductsRequest>): SetProductsRequest {
+    return SetProductsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<SetProductsRequest>, I>>(object: I): SetProductsRequest {
+  fromPartial(object: DeepPartial<SetProductsRequest>): SetProductsRequest {
     const message = createBaseSetProductsRequest();
     message.products = object.products?.map((e) => ProductSettings.fromPartial(e)) || [];
     return message;
@@ -1401,10 +1401,10 @@ export const Allotment: MessageFns<Allotment> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Allotment>, I>>(base?: I): Allotment {
-    return Allotment.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<Allotment>): Allotment {
+    return Allotment.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<Allotment>, I>>(object: I): Allotment {
+  fromPartial(object: DeepPartial<Allotment>): Allotment {
     const message = createBaseAllotment();
     message.storeId = object.storeId ?? "";
     message.productId = object.productId ?? "";
@@ -1459,10 +1459,10 @@ export const SetAllotmentsRequest: MessageFns<SetAllotmentsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<SetAllotmentsRequest>, I>>(base?: I): SetAllotmentsRequest {
-    return SetAllotmentsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<SetAllotmentsRequest>): SetAllotmentsRequest {
+    return SetAllotmentsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<SetAllotmentsRequest>, I>>(object: I): SetAllotmentsRequest {
+  fromPartial(object: DeepPartial<SetAllotmentsRequest>): SetAllotmentsRequest {
     const message = createBaseSetAllotmentsRequest();
     message.allotments = object.allotments?.map((e) => Allotment.fromPartial(e)) || [];
     return message;
@@ -1514,10 +1514,10 @@ export const ListAllotmentsRequest: MessageFns<ListAllotmentsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListAllotmentsRequest>, I>>(base?: I): ListAllotmentsRequest {
-    return ListAllotmentsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListAllotmentsRequest>): ListAllotmentsRequest {
+    return ListAllotmentsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListAllotmentsRequest>, I>>(object: I): ListAllotmentsRequest {
+  fromPartial(object: DeepPartial<ListAllotmentsRequest>): ListAllotmentsRequest {
     const message = createBaseListAllotmentsRequest();
     message.storeId = object.storeId ?? "";
     return message;
@@ -1569,10 +1569,10 @@ export const ListAllotmentsResponse: MessageFns<ListAllotmentsResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListAllotmentsResponse>, I>>(base?: I): ListAllotmentsResponse {
-    return ListAllotmentsResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<ListAllotmentsResponse>): ListAllotmentsResponse {
+    return ListAllotmentsResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<ListAllotmentsResponse>, I>>(object: I): ListAllotmentsResponse {
+  fromPartial(object: DeepPartial<ListAllotmentsResponse>): ListAllotmentsResponse {
     const message = createBaseListAllotmentsResponse();
     message.allotments = object.allotments?.map((e) => Allotment.fromPartial(e)) || [];
     return message;
@@ -1624,10 +1624,10 @@ export const DeleteProductsRequest: MessageFns<DeleteProductsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<DeleteProductsRequest>, I>>(base?: I): DeleteProductsRequest {
-    return DeleteProductsRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<DeleteProductsRequest>): DeleteProductsRequest {
+    return DeleteProductsRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<DeleteProductsRequest>, I>>(object: I): DeleteProductsRequest {
+  fromPartial(object: DeepPartial<DeleteProductsRequest>): DeleteProductsRequest {
     const message = createBaseDeleteProductsRequest();
     message.productIds = object.productIds?.map((e) => e) || [];
     return message;
@@ -1682,10 +1682,10 @@ export const WatchStockRequest: MessageFns<WatchStockRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<WatchStockRequest>, I>>(base?: I): WatchStockRequest {
-    return WatchStockRequest.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<WatchStockRequest>): WatchStockRequest {
+    return WatchStockRequest.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<WatchStockRequest>, I>>(object: I): WatchStockRequest {
+  fromPartial(object: DeepPartial<WatchStockRequest>): WatchStockRequest {
     const message = createBaseWatchStockRequest();
     message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
     return message;
@@ -1751,10 +1751,10 @@ export const WatchStockResponse: MessageFns<WatchStockResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<WatchStockResponse>, I>>(base?: I): WatchStockResponse {
-    return WatchStockResponse.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<WatchStockResponse>): WatchStockResponse {
+    return WatchStockResponse.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<WatchStockResponse>, I>>(object: I): WatchStockResponse {
+  fromPartial(object: DeepPartial<WatchStockResponse>): WatchStockResponse {
     const message = createBaseWatchStockResponse();
     message.events = object.events?.map((e) => StockEvent.fromPartial(e)) || [];
     message.nextOffset = (object.nextOffset !== undefined && object.nextOffset !== null)
@@ -1856,10 +1856,10 @@ export const StockEvent: MessageFns<StockEvent> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<StockEvent>, I>>(base?: I): StockEvent {
-    return StockEvent.fromPartial(base ?? ({} as any));
+  create(base?: DeepPartial<StockEvent>): StockEvent {
+    return StockEvent.fromPartial(base ?? {});
   },
-  fromPartial<I extends Exact<DeepPartial<StockEvent>, I>>(object: I): StockEvent {
+  fromPartial(object: DeepPartial<StockEvent>): StockEvent {
     const message = createBaseStockEvent();
     message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
     message.kind = object.kind ?? "";
@@ -2176,13 +2176,9 @@ type DeepPartial<T> = T extends bigint ? string | number | bigint
   : T extends {} ? { [K in keyof T]?: DeepPartial<T[K]> }
   : Partial<T>;
 
-type KeysOfUnion<T> = T extends T ? keyof T : never;
-type Exact<P, I extends P> = P extends Builtin ? P
-  : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
-
 interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
   decode(input: BinaryReader | Uint8Array, length?: number): T;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
+  create(base?: DeepPartial<T>): T;
+  fromPartial(object: DeepPartial<T>): T;
 }
