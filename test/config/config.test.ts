@@ -3,14 +3,8 @@ import { loadConfig } from "../../src/config/config.js";
 import { addressAt } from "../../src/config/config-values.js";
 import { fault } from "./config-fault.js";
 
-const ORDERS = {
-  users: undefined,
-  orders: undefined,
-  auditLogs: undefined,
-  sellsStockOnly: false,
-  seller: "",
-  currency: "",
-};
+const NO_PORTS = { users: undefined, orders: undefined, auditLogs: undefined };
+const ORDERS = { ...NO_PORTS, sellsStockOnly: false, seller: "", currency: "" };
 
 t.test("an empty environment gives a single node on loopback with the documented defaults", (t) => {
   t.strictSame(loadConfig({}), {
