@@ -28,6 +28,7 @@ const stateStorePort = "^src/storage/state-store\\.ts$";
 /** What a snapshot looks like on its way: pure. */
 const snapshotFormat = "^src/storage/snapshot-(stream|header|damaged)\\.ts$";
 
+const productFields = "^src/shop/domain/inventory/product-fields\\.ts$";
 const consoleBorrows = "^src/console/(findings|lists)\\.ts$";
 
 /** Where the shop is mounted, and the one file of it that each place may import. */
@@ -185,7 +186,7 @@ module.exports = {
           "^src/(shop/)?api/",
           "^src/(sequence|shop/domain/(inventory|orders))/(?!machine/)",
           "^src/access/",
-          "^src/(number-lists|shop/lists)/",
+          "^src/number-lists/",
           "^src/telemetry/",
           "^src/tls/",
           "^src/(failure|assert|near-name)\\.ts$",
@@ -205,6 +206,7 @@ module.exports = {
       [
         "^src/(number-lists|shop/lists)/",
         "^src/sequence/(?!machine/)",
+        productFields,
         "^node_modules/(csv-parse|fflate|saxen)/",
         builtIns,
       ],
@@ -249,7 +251,7 @@ module.exports = {
     only(
       "console-stands-alone",
       "^src/(shop/)?console/",
-      ["^src/(shop/)?console/", "^src/telemetry/visible-text\\.ts$", "^node_modules/(preact|uplot)/"],
+      ["^src/(shop/)?console/", productFields, "^src/telemetry/visible-text\\.ts$", "^node_modules/(preact|uplot)/"],
       "The console runs in a browser: it knows a cluster by its API alone.",
       consoleBorrows,
     ),
@@ -257,7 +259,7 @@ module.exports = {
       "console-borrows-what-is-pure",
       consoleBorrows,
       [
-        "^src/(console|sequence|number-lists|shop/lists)/",
+        "^src/(console|sequence|number-lists)/",
         "^src/api/wire/setting-names\\.ts$",
         "^src/cli/(audit-pages|diagnosis|handed-out|import-packs|node-look|safety-lines|sequence-forms)\\.ts$",
         "^docs/operations/alerts\\.md$",

@@ -8,7 +8,7 @@ interface FieldProps {
   readonly type?: "text" | "search" | "number" | "date" | "email";
   readonly required?: boolean;
   readonly placeholder?: string;
-  readonly maxLength?: number;
+  readonly maxLength?: number | undefined;
   readonly min?: number;
   readonly max?: number;
   readonly step?: number;

@@ -1,20 +1,7 @@
 import { aboutList } from "../../cli/list-options.js";
 import { listFile } from "../../number-lists/list-file.js";
+import { changeOf, type ShownProduct } from "../domain/inventory/product-fields.js";
 import { type ListedProduct, readProductList } from "../lists/product-list.js";
-
-/** A product as nodes tell it. */
-export interface StockedProduct {
-  readonly product_id: string;
-  readonly name: string;
-  readonly available: number;
-  readonly price: number;
-  readonly updated_at: string;
-  readonly version: number;
-  readonly set_aside: number;
-  readonly location: string;
-  readonly supplier: string;
-  readonly reorder_level: number;
-}
 
 /** @param path for the message, too @throws CommandFailure that names the line, the product and the field */
 export async function readStockFile(
@@ -42,12 +29,10 @@ function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
 }
 
 /** So that the old system could read it. @param nextOffset of the next event */
-export function stockFileOf(products: readonly StockedProduct[], nextOffset: number): string {
+export function stockFileOf(products: readonly ShownProduct[], nextOffset: number): string {
   const byId = products.map((product) => {
-    const { product_id: productId, name, available, version, updated_at: lastUpdated, price } = product;
-    const { set_aside: setAside, location, supplier, reorder_level: reorderLevel } = product;
-    const more = { setAside, location, supplier, reorderLevel };
-    return [productId, { productId, name, available, version, lastUpdated, price, ...more }];
+    const { product_id: id, updated_at: lastUpdated, set_aside: setAside } = product;
+    return [id, { ...changeOf(product), lastUpdated, setAside }];
   });
   const lastUpdated = products.map((product) => product.updated_at).sort();
   const metadata = {
@@ -57,3 +42,5 @@ export function stockFileOf(products: readonly StockedProduct[], nextOffset: num
   };
   return `${JSON.stringify({ products: Object.fromEntries(byId), metadata }, undefined, 2)}\n`;
 }
+
+export type StockedProduct = ShownProduct;

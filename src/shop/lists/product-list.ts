@@ -3,35 +3,21 @@ import { ListFault, placeIn } from "../../number-lists/list-fault.js";
 import { sheetsOf } from "../../number-lists/number-list.js";
 import { numberReading } from "../../number-lists/number-text.js";
 import { type Line, type Row, type Sheet, textsIn } from "../../number-lists/rows.js";
+import { EXPECTED, PRODUCT_FIELDS, type ProductField, type ShownProduct } from "../domain/inventory/product-fields.js";
 
-/** What a list may say of a product: the likeliest names of a column first. */
-const COLUMNS = {
-  product_id: [
-    /^(?:productid|productnumber|sku|itemnumber|itemno)$/,
-    /^(?:variantsku|articleno|articlenumber|artikelnummer|artikelnr|artnr|produktnummer|referencia|reference|codigo|code)$/,
-    /^(?:id|product|article|artikel|item|producto|produit)$/,
-  ],
-  name: [
-    /^(?:name|productname|title|itemname)$/,
-    /^(?:bezeichnung|artikelbezeichnung|nombre|nom|naam|nome|description)$/,
-  ],
-  available: [
-    /^(?:available|quantity|qty|stock|instock|onhand|pieces)$/,
-    /^(?:bestand|lagerbestand|menge|anzahl|stuck|cantidad|existencias|quantite|giacenza|voorraad)$/,
-  ],
-  price: [/^(?:price|unitprice|salesprice)$/, /^(?:preis|vk|verkaufspreis|precio|prix|prezzo|prijs)$/],
-  location: [/^(?:location|shelf|bin|place)$/, /^(?:lagerort|lagerplatz|regal|ubicacion|emplacement)$/],
-  supplier: [/^(?:supplier|vendor|lieferant|proveedor|fournisseur|fornitore|leverancier)$/],
-  reorder_level: [/^(?:reorderlevel|reorderpoint|minimumstock|minstock|meldebestand|mindestbestand|stockminimo)$/],
-  version: [/^version$/],
-  set_aside: [/^setaside$/],
-} as const satisfies Readonly<Record<string, readonly RegExp[]>>;
+type Role = Exclude<keyof ShownProduct, "updated_at">;
+type ListField = Pick<ProductField, "kind" | "columns"> & { readonly name: Role };
+
+/** What a list may say of a product, in the order of an export's columns. */
+export const LIST_FIELDS: readonly ListField[] = [
+  ...PRODUCT_FIELDS,
+  { name: "version", kind: "count", columns: [/^version$/] },
+  { name: "set_aside", kind: "count", columns: [/^setaside$/] },
+];
 
 /** An apostrophe that keeps a spreadsheet from calculating a text, as Folio's own exports have it. */
 const MARKED = /(?<=(?:^|[;\t\r\n])"*)'(?=[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])/g;
 
-type Role = keyof typeof COLUMNS;
-const COUNTS: ReadonlySet<Role> = new Set(["available", "reorder_level", "version", "set_aside"]);
 const TITLE_ROWS_MAX = 30;
 
 /** As the calls take it; what the list does not tell is absent. */
@@ -88,7 +74,7 @@ function columnsOf(sheet: Sheet): Columns | undefined {
 function columnsIn({ cells, line }: Row): Columns | undefined {
   const names = cells.map(plainName);
   const places = new Map<Role, number>();
-  for (const [role, likely] of Object.entries(COLUMNS) as [Role, readonly RegExp[]][]) {
+  for (const { name: role, columns: likely } of LIST_FIELDS) {
     const known = likely.find((pattern) => names.some((name) => pattern.test(name)));
     if (known === undefined) continue;
     const fitting = names.flatMap((name, place) => (known.test(name) ? [place] : []));
@@ -135,11 +121,12 @@ type Reader = (text: string) => string | number | { readonly expected: string };
 
 /** @param texts all of the column @param isExact numbers are written as programs write them */
 function readerOf(role: Role, texts: readonly string[], isExact: boolean): Reader {
-  if (COUNTS.has(role)) {
+  const kind = LIST_FIELDS.find(({ name }) => name === role)?.kind;
+  if (kind === "count") {
     const plain = numberReading(() => false, texts);
-    return (text) => (/^\d{1,15}$/.test(plain(text)) ? Number(plain(text)) : { expected: "a whole number from 0 on" });
+    return (text) => (/^\d{1,15}$/.test(plain(text)) ? Number(plain(text)) : { expected: EXPECTED.count });
   }
-  if (role === "price") return isExact ? exactAmount : writtenAmount;
+  if (kind === "amount") return isExact ? exactAmount : writtenAmount;
   return (text) =>
     role === "product_id" && SHORTENED.test(text)
       ? { expected: "all of its digits, which a spreadsheet has shortened: format the column as text" }

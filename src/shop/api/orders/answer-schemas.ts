@@ -1,5 +1,6 @@
 import { type Static, type TSchema, Type } from "typebox";
 import { MOVEMENT_KINDS } from "../../domain/inventory/history.js";
+import { byName } from "../../domain/inventory/product-fields.js";
 import { timeField } from "../wire/field-schemas.js";
 import type { Dialect } from "./dialects.js";
 
@@ -66,20 +67,12 @@ const login = Type.Object({
   roles: Type.Array(Type.String()),
 });
 
+const TYPES = { text: Type.String, count: Type.Integer, amount: Type.Number };
 const product = Type.Object({
-  product_id: Type.String(),
-  name: Type.String(),
-  available: Type.Integer(),
-  price: Type.Number(),
+  ...byName(({ kind, purpose }) => TYPES[kind]({ description: purpose })),
   updated_at: timeField(),
-});
-const wholeProduct = Type.Object({
-  ...product.properties,
   version: Type.Integer({ description: "Each change adds 1" }),
   set_aside: Type.Integer({ description: "For stores, beside what is available" }),
-  location: Type.String(),
-  supplier: Type.String(),
-  reorder_level: Type.Integer(),
 });
 const productResult = Type.Object({
   product_id: Type.String(),
@@ -188,9 +181,9 @@ export const ANSWERS = {
   login: answers(200, login, [400, 401, 403]),
   audit: answers(200, audit, [400, 404]),
   audits: list(audit),
-  product: answers(200, wholeProduct, [400, 404]),
-  productCreated: answers(201, Type.Omit(product, ["updated_at"]), [400, 409]),
-  products: list(wholeProduct, Type.Object({ ...meta.properties, next_cursor: cursor("next") })),
+  product: answers(200, product, [400, 404]),
+  productCreated: answers(201, Type.Pick(product, ["product_id", "name", "available", "price"]), [400, 409]),
+  products: list(product, Type.Object({ ...meta.properties, next_cursor: cursor("next") })),
   productsPut: answers(200, Type.Array(productResult), [400, 401, 403]),
   stockChanged: answers(200, changedStock, [400, 401, 403, 404, 409, 412]),
   stockChanges: list(stockChange, Type.Object({ page_size: Type.Integer(), next_cursor: cursor("older") })),

@@ -23,10 +23,10 @@ import { sendData } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
 import { described, keyFields, timeText, wholeText } from "../wire/field-schemas.js";
 import { pageQuery, windowOf } from "../wire/paging.js";
-import { stockAuthorOf } from "../wire/route-options.js";
-import { newProduct } from "./product-routes.js";
+import { routesOf, stockAuthorOf } from "../wire/route-options.js";
+import { productFields } from "./product-routes.js";
 
-const { product_id: productId } = newProduct.properties;
+const { product_id: productId } = productFields;
 const whole = { minimum: -Number.MAX_SAFE_INTEGER, maximum: Number.MAX_SAFE_INTEGER };
 const storeId = (description: string) => Type.Optional(described(Type.String({ maxLength: 200 }), description));
 
@@ -71,63 +71,49 @@ const historyQuery = Type.Object({
 export function changeRoutes(app: RestApp, stock: StockPort): void {
   const closing = new AbortController();
   app.addHook("preClose", async () => closing.abort());
-  app.get(
-    "/stock/changes",
-    {
-      config: { access: "reader", isForHeld: true },
-      schema: {
-        operationId: "listStockChanges",
-        tags: ["orders"],
-        summary: "Who changed stock, when and why, newest first",
-        querystring: historyQuery,
-        response: ANSWERS.stockChanges,
-      },
-    },
-    async ({ query }, reply) => {
-      const { cursor, ...page } = query;
-      const { limit } = windowOf(page);
-      const unread = query.after === undefined ? ["wait_seconds"] : ["from", "to", "cursor"];
-      const lost = unread.find((name) => name in query);
-      if (lost !== undefined) throw invalidField(lost, "absent: send either after and wait_seconds, or ask for a page");
-      if (query.after !== undefined) {
-        const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
-        // Until the next request the socket may be silent for that much longer.
-        reply.raw.setTimeout?.(app.server.timeout + waitMs, () => reply.raw.destroy());
-        const signal = AbortSignal.any([closing.signal, untilClosed(reply)]);
-        return sendData(reply, 200, await changesAfter(stock, query, { limit, waitMs, signal }));
-      }
-      const { changes, next } = await stock.history({
-        productId: query.product_id,
-        before: Number(cursor ?? Number.MAX_SAFE_INTEGER),
-        from: query.from === undefined ? 0 : timeOf("from", query.from),
-        to: query.to === undefined ? Number.POSITIVE_INFINITY : timeOf("to", query.to),
-        limit,
-      });
-      const meta = { page_size: limit, ...(next === undefined ? {} : { next_cursor: String(next) }) };
-      return sendData(reply, 200, changes.map(shownChange), meta);
-    },
+  const route = routesOf("orders");
+  const listing = route(
+    "listStockChanges",
+    "Who changed stock, when and why, newest first",
+    { querystring: historyQuery },
+    ANSWERS.stockChanges,
   );
-  app.post(
-    "/stock/changes",
-    {
-      config: { access: "drawer", isForHeld: true },
-      schema: {
-        operationId: "changeStock",
-        tags: ["orders"],
-        summary: "Top up, take out, count or move the pieces of a product",
-        headers: keyFields.headers,
-        body: changeBody,
-        response: ANSWERS.stockChanged,
-      },
-    },
-    async (request, reply) => {
-      const outcome = await changeStock(stock, request);
-      const { quantity: available, version, difference, held, lastUpdated } = outcome;
-      const counted = difference === undefined ? {} : { pieces: difference, held };
-      const product = { product_id: request.body.product_id, available, version, updated_at: timeText(lastUpdated) };
-      return sendData(reply, 200, { ...product, ...counted });
-    },
+  app.get("/stock/changes", listing, async ({ query }, reply) => {
+    const { cursor, ...page } = query;
+    const { limit } = windowOf(page);
+    const unread = query.after === undefined ? ["wait_seconds"] : ["from", "to", "cursor"];
+    const lost = unread.find((name) => name in query);
+    if (lost !== undefined) throw invalidField(lost, "absent: send either after and wait_seconds, or ask for a page");
+    if (query.after !== undefined) {
+      const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
+      // Until the next request the socket may be silent for that much longer.
+      reply.raw.setTimeout?.(app.server.timeout + waitMs, () => reply.raw.destroy());
+      const signal = AbortSignal.any([closing.signal, untilClosed(reply)]);
+      return sendData(reply, 200, await changesAfter(stock, query, { limit, waitMs, signal }));
+    }
+    const { changes, next } = await stock.history({
+      productId: query.product_id,
+      before: Number(cursor ?? Number.MAX_SAFE_INTEGER),
+      from: query.from === undefined ? 0 : timeOf("from", query.from),
+      to: query.to === undefined ? Number.POSITIVE_INFINITY : timeOf("to", query.to),
+      limit,
+    });
+    const meta = { page_size: limit, ...(next === undefined ? {} : { next_cursor: String(next) }) };
+    return sendData(reply, 200, changes.map(shownChange), meta);
+  });
+  const changing = route(
+    "changeStock",
+    "Top up, take out, count or move the pieces of a product",
+    { headers: keyFields.headers, body: changeBody },
+    ANSWERS.stockChanged,
   );
+  app.post("/stock/changes", changing, async (request, reply) => {
+    const outcome = await changeStock(stock, request);
+    const { quantity: available, version, difference, held, lastUpdated } = outcome;
+    const counted = difference === undefined ? {} : { pieces: difference, held };
+    const product = { product_id: request.body.product_id, available, version, updated_at: timeText(lastUpdated) };
+    return sendData(reply, 200, { ...product, ...counted });
+  });
 }
 
 async function changesAfter(

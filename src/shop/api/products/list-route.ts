@@ -4,18 +4,19 @@ import { Problem } from "../../../api/wire/problem.js";
 import { reasonField } from "../../../api/wire/request-fields.js";
 import { lostChanges, withStrays } from "../../../api/wire/stray-fields.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
+import { changeOf } from "../../domain/inventory/product-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import type { StockPort } from "../inventory/port.js";
 import { ANSWERS } from "../orders/answer-schemas.js";
 import { sendData } from "../wire/envelope.js";
 import { described } from "../wire/field-schemas.js";
 import { stockAuthorOf } from "../wire/route-options.js";
-import { asNew, changeOf, newProduct, shownProduct } from "./product-routes.js";
+import { asNew, productFields, shownProduct } from "./product-routes.js";
 
 const ITEMS_MAX = 100;
 const LIST_BYTES_MAX = 1024 * 1024;
 
-const { product_id: ownId, ...fields } = newProduct.properties;
+const { product_id: ownId, ...fields } = productFields;
 const listedProduct = withStrays(
   Type.Object({
     product_id: ownId,
@@ -93,10 +94,7 @@ async function putProducts(
       results.set(item, refusal === "" ? { result } : { result: "refused", message: detail });
     }
   };
-  const created = absent.map(({ set_aside: ofStores = 0, ...product }) => {
-    const { available, ...fields } = asNew(product);
-    return { ...changeOf(product), ...fields, available: available + ofStores };
-  });
+  const created = absent.map((one) => asNew({ ...one, available: (one.available ?? 0) + (one.set_aside ?? 0) }));
   await run(absent, "created", { $case: "create", value: { products: created } });
   if (update) await run(differing, "changed", { $case: "set", value: { products: differing.map(changeOf) } });
   return products.map((product) => ({ product_id: product.product_id, ...results.get(product) }));

@@ -9,8 +9,8 @@ export function routesOf(tag: "users" | "orders" | "audit") {
     summary: string,
     schema: Schema,
     response: object,
+    access: Role = /^(get|list)/.test(operationId) ? "reader" : "drawer",
   ) => {
-    const access: Role = /^(get|list)/.test(operationId) ? "reader" : "drawer";
     const config = { access, isForHeld: true } as const;
     return { config, schema: { operationId, summary, tags: [tag], ...schema, response } };
   };

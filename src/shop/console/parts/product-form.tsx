@@ -1,6 +1,7 @@
 import { Field } from "../../../console/parts/field.js";
 import { FormDialog } from "../../../console/parts/form-dialog.js";
 import { useShared } from "../../../console/state.js";
+import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
 import type { One, Product } from "../shop.js";
 
 interface ProductFormProps {
@@ -15,15 +16,21 @@ interface Saved {
   readonly message?: string;
 }
 
+const INPUTS = { text: {}, count: { type: "number", min: 0 }, amount: { type: "number", min: 0, step: 0.01 } } as const;
+const PRESETS: Partial<Product> = { available: 10 };
+
 /** Puts a new product into stock, or changes what is known of one. */
 export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
   const { connection, tell } = useShared();
   const isNew = product === undefined;
+  // Pieces are topped up or counted instead, so that the history says why.
+  const editable = PRODUCT_FIELDS.filter(({ name }) => isNew || (name !== "product_id" && name !== "available"));
   const save = async (fields: Readonly<Record<string, string>>): Promise<void> => {
-    // What a new one does not have need not be sent.
-    const given = Object.entries(fields).filter(([, text]) => !isNew || text !== "");
-    const numbers = ["available", "price", "reorder_level"];
-    const body = Object.fromEntries(given.map(([name, text]) => [name, numbers.includes(name) ? Number(text) : text]));
+    // Only what was typed: during an upgrade the cluster may not take every field yet.
+    const typed = editable.filter(({ name }) => fields[name] !== String(product?.[name] ?? ""));
+    const body = Object.fromEntries(
+      typed.map(({ name, kind }) => [name, kind === "text" ? fields[name] : Number(fields[name])]),
+    );
     const known = isNew ? {} : { product_id: product.product_id, version: product.version };
     const list = { products: [{ ...body, ...known }], update: !isNew };
     const { data } = await connection.put<One<readonly [Saved]>>("api/v1/products", list);
@@ -40,19 +47,17 @@ export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
       onClose={onClose}
     >
       <div class="columns">
-        {isNew && <Field label="Product's number" name="product_id" required maxLength={200} placeholder="SKU-001" />}
-        <Field label="Name" name="name" required maxLength={200} defaultValue={product?.name} />
-        {isNew && <Field label="Pieces" name="available" type="number" required min={0} defaultValue={10} />}
-        <Field label="Price" name="price" type="number" required min={0.01} step={0.01} defaultValue={product?.price} />
-        <Field label="Location" name="location" maxLength={200} defaultValue={product?.location} />
-        <Field label="Supplier" name="supplier" maxLength={200} defaultValue={product?.supplier} />
-        <Field
-          label="Reorder when no more are left than"
-          name="reorder_level"
-          type="number"
-          min={0}
-          defaultValue={product?.reorder_level}
-        />
+        {editable.map(({ name, label, kind, lengthMax, isDetail }) => (
+          <Field
+            key={name}
+            name={name}
+            label={label}
+            required={!isDetail}
+            maxLength={lengthMax}
+            defaultValue={(product ?? PRESETS)[name]}
+            {...INPUTS[kind]}
+          />
+        ))}
       </div>
     </FormDialog>
   );

@@ -1,10 +1,11 @@
 import { invariant } from "../../../assert.js";
-import type { Change, Command, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
+import type { Command, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
 import { allot } from "./allotments.js";
 import { type AskedChange, applyChange, type Decision, decide, forgoChange } from "./change.js";
 import { causeOf, HISTORY_LEVEL } from "./history.js";
 import { KEYED_REQUEST_LEVEL, keyProblemsIn } from "./keyed-request.js";
 import { refused } from "./outcome.js";
+import { PRODUCT_FIELDS } from "./product-fields.js";
 import { createProduct, deleteProduct, setProduct } from "./products.js";
 import { openStore, settle } from "./settlement.js";
 import type { StockContext, StockState } from "./state.js";
@@ -18,16 +19,13 @@ export const ORDER_STOCK_LEVEL = 5;
 
 /** The cluster's level from which on the command can be given. */
 export function levelOf({ reference, reason, generatedBy, body }: StockCommand): number {
-  const items: readonly object[] =
-    body.$case === "update" ? body.value.changes : "products" in body.value ? body.value.products : [];
-  const isNew = (item: object) => NEW_FIELDS.some((name) => Reflect.get(item, name) !== undefined);
-  return (reference ?? reason ?? generatedBy) !== undefined || items.some(isNew) ? HISTORY_LEVEL : STOCK_LEVEL;
+  const products: readonly ProductChange[] = "products" in body.value ? body.value.products : [];
+  const fields = PRODUCT_FIELDS.filter(({ key }) => products.some((product) => product[key] !== undefined));
+  const changes = body.$case === "update" ? body.value.changes : [];
+  const countsOrMoves = changes.some(({ counted, transfer }) => (counted ?? transfer) !== undefined);
+  const hasCause = (reference ?? reason ?? generatedBy) !== undefined;
+  return Math.max(hasCause || countsOrMoves ? HISTORY_LEVEL : STOCK_LEVEL, ...fields.map(({ level }) => level));
 }
-
-const NEW_FIELDS = ["counted", "transfer", "location", "supplier", "reorderLevel"] as const satisfies readonly (
-  | keyof Change
-  | keyof ProductChange
-)[];
 
 /**
  * The domain's one way to change: one outcome for each item, in their order. It pauses between the items of a list, which stand alone:

@@ -1,6 +1,7 @@
 import type { NewProduct, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
 import { type ProductDetails, recordChange } from "./history.js";
 import { outcomeOf, refused, versionConflict } from "./outcome.js";
+import { EXPECTED, PRODUCT_FIELDS, valueIn } from "./product-fields.js";
 import type { StockContext, StockState } from "./state.js";
 
 /** Each change adds 1: from here on nobody counts to where numbers end. */
@@ -15,7 +16,7 @@ const SET_VERSION_LEVEL = 4;
 
 export function createProduct(state: StockState, created: NewProduct, context: StockContext): Outcome {
   const { productId, name, available, price, version } = created;
-  const problem = problemOf(productId, created);
+  const problem = problemOf(created);
   if (problem !== undefined) return problem;
   if (name === "") return refused("validation_error", "name is missing");
   if (!Number.isSafeInteger(version) || version > INITIAL_VERSION_MAX) {
@@ -35,7 +36,7 @@ export function setProduct(state: StockState, change: ProductChange, context: St
   const { productId } = change;
   const product = state.product(productId);
   if (product === undefined) return refused("not_found", `product not found: ${productId}`);
-  const problem = problemOf(productId, change);
+  const problem = problemOf(change);
   if (problem !== undefined) return problem;
   const { version = product.version } = change;
   if (version !== product.version && context.level >= SET_VERSION_LEVEL) return versionConflict(product, version);
@@ -69,29 +70,20 @@ export function deleteProduct(state: StockState, productId: string, context: Sto
 }
 
 /** Only products that have some carry them. */
-function withDetails(
-  before: ProductDetails | undefined,
-  {
-    location = before?.location ?? "",
-    supplier = before?.supplier ?? "",
-    reorderLevel = before?.reorderLevel ?? 0,
-  }: Pick<ProductChange, keyof ProductDetails>,
-): { readonly details?: ProductDetails } {
-  const hasNone = before === undefined && location === "" && supplier === "" && reorderLevel === 0;
-  return hasNone ? {} : { details: { location, supplier, reorderLevel } };
+function withDetails(before: ProductDetails | undefined, change: ProductChange): { readonly details?: ProductDetails } {
+  const fields = PRODUCT_FIELDS.filter(({ isDetail }) => isDetail);
+  const values = fields.map((field) => [field.key, change[field.key] ?? valueIn(before ?? {}, field)]);
+  const hasNone = before === undefined && values.every(([, value]) => value === "" || value === 0);
+  return hasNone ? {} : { details: Object.fromEntries(values) };
 }
 
-/** Nothing below zero, whatever an edge let through. */
-function problemOf(
-  productId: string,
-  { available = 0, price = 0, reorderLevel = 0 }: Pick<ProductChange, "available" | "price" | "reorderLevel">,
-): Outcome | undefined {
-  if (productId === "") return refused("validation_error", "productId is missing");
-  if (!Number.isSafeInteger(available) || available < 0) {
-    return refused("validation_error", "available is a whole number from 0 on");
+/** Nothing below zero, whatever an edge let through. Counts come first: the refusal is replicated, so the order is fixed. */
+function problemOf(change: ProductChange): Outcome | undefined {
+  if (change.productId === "") return refused("validation_error", "productId is missing");
+  for (const kind of ["count", "amount"] as const) {
+    const isValid = (value: number) => value >= 0 && (kind === "count" ? Number.isSafeInteger : Number.isFinite)(value);
+    const wrong = PRODUCT_FIELDS.find((field) => field.kind === kind && !isValid(Number(valueIn(change, field))));
+    if (wrong !== undefined) return refused("validation_error", `${wrong.key} is ${EXPECTED[kind]}`);
   }
-  if (!Number.isSafeInteger(reorderLevel) || reorderLevel < 0) {
-    return refused("validation_error", "reorderLevel is a whole number from 0 on");
-  }
-  return Number.isFinite(price) && price >= 0 ? undefined : refused("validation_error", "price is a number from 0 on");
+  return undefined;
 }

@@ -1,0 +1,142 @@
+import type { ProductChange, ProductDetails } from "../../../generated/folio/inventory/v1/inventory.js";
+
+interface FieldRule {
+  /** In REST and in exported lists. */
+  readonly name: string;
+  /** Counts are whole numbers. Neither they nor amounts go below 0. */
+  readonly kind: "text" | "count" | "amount";
+  /** Of a text; default 200. */
+  readonly lengthMax?: number;
+  /** For OpenAPI and error messages. */
+  readonly purpose: string;
+  /** In the console. */
+  readonly label: string;
+  /** What imported lists call it, in lower case without punctuation; the likeliest names first. */
+  readonly columns: readonly RegExp[];
+  /** The cluster level from which nodes keep it. Below it a command with the field is refused: older nodes would drop it. */
+  readonly level: number;
+}
+
+/** Every product has these. */
+const BASICS = {
+  productId: {
+    name: "product_id",
+    kind: "text",
+    lengthMax: 200,
+    purpose: "the product's id",
+    label: "Product's number",
+    columns: [
+      /^(?:productid|productnumber|sku|itemnumber|itemno)$/,
+      /^(?:variantsku|articleno|articlenumber|artikelnummer|artikelnr|artnr|produktnummer|referencia|reference|codigo|code)$/,
+      /^(?:id|product|article|artikel|item|producto|produit)$/,
+    ],
+    level: 3,
+  },
+  name: {
+    name: "name",
+    kind: "text",
+    lengthMax: 200,
+    purpose: "what invoices call it",
+    label: "Name",
+    columns: [
+      /^(?:name|productname|title|itemname)$/,
+      /^(?:bezeichnung|artikelbezeichnung|nombre|nom|naam|nome|description)$/,
+    ],
+    level: 3,
+  },
+  available: {
+    name: "available",
+    kind: "count",
+    purpose: "how many pieces can be sold",
+    label: "Pieces",
+    columns: [
+      /^(?:available|quantity|qty|stock|instock|onhand|pieces)$/,
+      /^(?:bestand|lagerbestand|menge|anzahl|stuck|cantidad|existencias|quantite|giacenza|voorraad)$/,
+    ],
+    level: 3,
+  },
+  price: {
+    name: "price",
+    kind: "amount",
+    purpose: "what one piece costs",
+    label: "Price",
+    columns: [/^(?:price|unitprice|salesprice)$/, /^(?:preis|vk|verkaufspreis|precio|prix|prezzo|prijs)$/],
+    level: 3,
+  },
+} as const;
+
+/** These are optional. A new field goes here and into inventory.proto. */
+const DETAILS = {
+  location: {
+    name: "location",
+    kind: "text",
+    lengthMax: 200,
+    purpose: "where its pieces are stored",
+    label: "Location",
+    columns: [/^(?:location|shelf|bin|place)$/, /^(?:lagerort|lagerplatz|regal|ubicacion|emplacement)$/],
+    level: 5,
+  },
+  supplier: {
+    name: "supplier",
+    kind: "text",
+    lengthMax: 200,
+    purpose: "who delivers it",
+    label: "Supplier",
+    columns: [/^(?:supplier|vendor|lieferant|proveedor|fournisseur|fornitore|leverancier)$/],
+    level: 5,
+  },
+  reorderLevel: {
+    name: "reorder_level",
+    kind: "count",
+    purpose: "an event reports when stock falls to it (0 for none)",
+    label: "Reorder when no more are left than",
+    columns: [/^(?:reorderlevel|reorderpoint|minimumstock|minstock|meldebestand|mindestbestand|stockminimo)$/],
+    level: 5,
+  },
+} as const satisfies Record<keyof ProductDetails, FieldRule>;
+
+type Key = Exclude<keyof ProductChange, "version">;
+const RULES = { ...BASICS, ...DETAILS } satisfies Record<Key, FieldRule>;
+
+/** A product's fields by their REST names. */
+export type ProductFields = { readonly [K in Key as (typeof RULES)[K]["name"]]: NonNullable<ProductChange[K]> };
+
+/** A product as REST shows it: with what nodes maintain themselves. */
+export interface ShownProduct extends ProductFields {
+  readonly updated_at: string;
+  readonly version: number;
+  readonly set_aside: number;
+}
+
+export interface ProductField extends FieldRule {
+  readonly name: keyof ProductFields;
+  /** In commands and in the state. */
+  readonly key: Key;
+  readonly isDetail: boolean;
+}
+
+/** What apply checks and keeps, REST, OpenAPI, import, export and the console's form all follow from this list. */
+export const PRODUCT_FIELDS: readonly ProductField[] = (Object.keys(RULES) as Key[]).map((key) => ({
+  ...RULES[key],
+  key,
+  isDetail: key in DETAILS,
+}));
+
+/** Part of replicated refusals: other wording needs a new level. */
+export const EXPECTED = { count: "a whole number from 0 on", amount: "a number from 0 on" } as const;
+
+/** @returns "" or 0 where the product has none */
+export function valueIn(product: Partial<ProductChange>, { key, kind }: ProductField): string | number {
+  return product[key] ?? (kind === "text" ? "" : 0);
+}
+
+/** By the names of commands; what is absent stays undefined. */
+export function changeOf(sent: Partial<ShownProduct> & Pick<ShownProduct, "product_id">): ProductChange {
+  const fields = Object.fromEntries(PRODUCT_FIELDS.map(({ key, name }) => [key, sent[name]]));
+  return { ...fields, productId: sent.product_id, version: sent.version };
+}
+
+/** One value for each field, by its REST name. */
+export function byName<Value>(valueFor: (field: ProductField) => Value): Record<string, Value> {
+  return Object.fromEntries(PRODUCT_FIELDS.map((field) => [field.name, valueFor(field)]));
+}

@@ -1,0 +1,71 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { NEWEST_LEVEL } from "../../src/machine/levels.js";
+import { byName, changeOf, PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
+import { folio } from "../cli/command-line.js";
+import { LoneReplica, startStockEdge, stockOf } from "./api/inventory/stock-edge.js";
+
+/** These tests follow the table, so they cover a new field without a change. */
+
+const PRODUCT = {
+  ...byName(({ kind, name }) => ({ text: `its ${name}`, count: name.length, amount: name.length + 0.25 })[kind]),
+  product_id: "A",
+};
+const headers = { "x-api-key": "admin-demo" };
+
+async function start(t: Test) {
+  const { app } = await startStockEdge(t);
+  const env = {
+    FOLIO_STOCK_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`,
+    FOLIO_API_KEY: "admin-demo",
+  };
+  return {
+    create: (payload: object) => app.inject({ method: "POST", url: "/api/v1/products", headers, payload }),
+    get: async (url: string) => (await app.inject({ url, headers })).json(),
+    stock: (...words: string[]) => folio(["stock", ...words], env),
+  };
+}
+
+t.test("every field survives REST, an export and an import into another cluster", async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), "folio-fields-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const source = await start(t);
+  await source.create(PRODUCT);
+  for (const kind of ["csv", "xlsx", "json"]) {
+    const target = await start(t);
+    await source.stock("export", join(folder, `stock.${kind}`));
+    await target.stock("import", join(folder, `stock.${kind}`));
+    t.hasStrict((await target.get("/api/v1/products/A")).data, PRODUCT, kind);
+  }
+});
+
+t.test("OpenAPI describes every field, and a value beyond its limits is rejected by name", async (t) => {
+  const { create, get } = await start(t);
+  const { requestBody } = (await get("/openapi.json")).paths["/api/v1/products"].post;
+  t.match(
+    requestBody.content["application/json"].schema.properties,
+    byName(({ purpose }) => ({ description: purpose })),
+  );
+  for (const { name, kind, lengthMax = 200 } of PRODUCT_FIELDS) {
+    const answer = await create({ ...PRODUCT, [name]: kind === "text" ? "x".repeat(lengthMax + 1) : -1 });
+    t.match(answer.json().error, { code: "VALIDATION_ERROR", message: `${name}: expected` });
+  }
+});
+
+t.test("a detail is refused below its level, and from there on kept in the history", async (t) => {
+  const lamp = { productId: "A", name: "Lamp", available: 100, price: 1, version: 0 };
+  for (const { key, level } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {
+    const details = { [key]: changeOf(PRODUCT)[key] };
+    const command = {
+      author: undefined,
+      body: { $case: "create" as const, value: { products: [{ ...lamp, ...details }] } },
+    };
+    await t.rejects(stockOf(new LoneReplica(level - 1)).change(command), { code: "NOT_EXECUTED" }, key);
+    const stock = stockOf(new LoneReplica(Math.min(level, NEWEST_LEVEL)));
+    await stock.change(command);
+    const { changes } = await stock.history({ productId: "A", before: 10, from: 0, to: Infinity, limit: 1 });
+    t.hasStrict(changes[0]?.product.details, details, key);
+  }
+});
