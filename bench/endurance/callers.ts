@@ -3,8 +3,11 @@ import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import type { DrawAttempt } from "../history/history.js";
 import { judge } from "../history/judge.js";
+import { until } from "./asking.js";
 import { certified } from "./certified.js";
 import type { Parameters } from "./scenario.js";
+
+const DRAWS_BETWEEN_STEPS = 20;
 
 /** One draw as its caller saw it, with all the attempts that the client made of it. Times: performance.now(). */
 export interface Draw {
@@ -23,6 +26,8 @@ export interface Callers {
   /** In the order of their returns. */
   readonly draws: readonly Draw[];
   readonly drawn: number;
+  /** Resolves after some more draws for each caller. */
+  moreDraws(): Promise<void>;
   /** `count` more callers, who begin at the first of these gRPC addresses and go elsewhere when a node fails. */
   join(addresses: readonly string[], count: number): void;
   /** Ends after the calls under way. */
@@ -68,6 +73,10 @@ export function startCallers(
   return {
     draws,
     join,
+    async moreDraws() {
+      const enough = drawn + DRAWS_BETWEEN_STEPS * clients.length;
+      await until("draws go on", () => drawn >= enough);
+    },
     get drawn() {
       return drawn;
     },

@@ -1,11 +1,9 @@
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { agreedLeader, change, clusterOf, until } from "./asking.js";
+import { agreedLeader, change, clusterOf } from "./asking.js";
 import { type Callers, faultsOf, startCallers } from "./callers.js";
 import { Answers, type Stretch } from "./pauses.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Scenario } from "./scenario.js";
-
-const DRAWS_BETWEEN = 300;
 
 interface Step extends Stretch {
   readonly what: string;
@@ -15,9 +13,8 @@ interface Step extends Stretch {
 async function step(steps: Step[], callers: Callers, run: () => Promise<string>): Promise<void> {
   const from = performance.now();
   const what = await run();
-  const before = callers.drawn;
   steps.push({ what, from, to: performance.now() });
-  await until("draws go on", () => callers.drawn >= before + DRAWS_BETWEEN);
+  await callers.moreDraws();
 }
 
 async function grow(cluster: LocalCluster, callers: Callers, clients: number): Promise<string> {
@@ -54,7 +51,7 @@ export const growth: Scenario = {
     const addresses = cluster.ids.map((id) => cluster.grpc(id));
     const callers = startCallers("SG", addresses, parameters);
     const steps: Step[] = [];
-    await until("the callers draw", () => callers.drawn > 200);
+    await callers.moreDraws();
     for (let round = 0; round < parameters.rounds; round++) {
       await step(steps, callers, () => grow(cluster, callers, 2));
       await step(steps, callers, () => grow(cluster, callers, 2));

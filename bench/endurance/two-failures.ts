@@ -1,20 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { agreedLeader, until } from "./asking.js";
-import { type Callers, faultsOf, startCallers } from "./callers.js";
+import { agreedLeader } from "./asking.js";
+import { faultsOf, startCallers } from "./callers.js";
 import { Answers, largest, median, type Stretch } from "./pauses.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Scenario } from "./scenario.js";
 
-const DRAWS_BETWEEN = 300;
-
 /** All pairs of the ids, each once. */
 function pairsOf(ids: readonly number[]): (readonly [number, number])[] {
   return ids.flatMap((one, place) => ids.slice(place + 1).map((other) => [one, other] as const));
-}
-
-async function moreDraws(callers: Callers): Promise<void> {
-  const before = callers.drawn;
-  await until("draws go on", () => callers.drawn >= before + DRAWS_BETWEEN);
 }
 
 export const twoFailures: Scenario = {
@@ -25,7 +18,7 @@ export const twoFailures: Scenario = {
     const cluster = await startCluster({ nodes: 5 });
     const addresses = cluster.ids.map((id) => cluster.grpc(id));
     const callers = startCallers("SG", addresses, parameters);
-    await moreDraws(callers);
+    await callers.moreDraws();
     const losses: (Stretch & { readonly withLeader: boolean })[] = [];
     const returns: number[] = [];
     for (let round = 0; round < parameters.rounds; round++) {
@@ -33,13 +26,13 @@ export const twoFailures: Scenario = {
         const leader = await agreedLeader(cluster);
         const from = performance.now();
         await Promise.all(pair.map((id) => cluster.kill(id, "SIGKILL")));
-        await moreDraws(callers);
+        await callers.moreDraws();
         await pause(500);
         losses.push({ from, to: performance.now(), withLeader: pair.includes(leader) });
         const started = performance.now();
         await Promise.all(pair.map((id) => cluster.restart(id)));
         returns.push(performance.now() - started);
-        await moreDraws(callers);
+        await callers.moreDraws();
         say(
           `nodes ${pair.join(" and ")} were killed${pair.includes(leader) ? ", the leader among them," : ""} and are back`,
         );

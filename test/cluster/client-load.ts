@@ -15,10 +15,8 @@ export interface ClientLoad {
   stop(): Promise<void>;
 }
 
-const CLIENTS_PER_NODE = 2;
-
 /** @param addresses gRPC, host:port: each has callers of its own that begin there */
-export function startClientLoad(prefix: string, addresses: readonly string[]): ClientLoad {
+export function startClientLoad(prefix: string, addresses: readonly string[], callersPerNode = 2): ClientLoad {
   const attempts: Attempt[] = [];
   const running: Promise<void>[] = [];
   const clients: FolioClient[] = [];
@@ -43,7 +41,7 @@ export function startClientLoad(prefix: string, addresses: readonly string[]): C
     const node = clients.length + 1;
     const client = new FolioClient({ addresses: [address, ...others.filter((other) => other !== address)] });
     clients.push(client);
-    for (let place = 0; place < CLIENTS_PER_NODE; place++) running.push(run(client, node));
+    for (let place = 0; place < callersPerNode; place++) running.push(run(client, node));
   };
   for (const address of addresses) join(address, addresses);
   return {

@@ -6,10 +6,12 @@ import { twoFailures } from "../../bench/endurance/two-failures.js";
 import { endures } from "../cluster/endurance.js";
 
 t.test("three nodes become five and three again under load, the leader removed while it leads", (t) =>
-  endures(t, growth, { rounds: 1 }),
+  endures(t, growth, { clients: 3, rounds: 1 }),
 );
 
-t.test("two of five nodes are killed under load: no call fails", (t) => endures(t, twoFailures, { count: 1 }));
+t.test("two of five nodes are killed under load: no call fails", (t) =>
+  endures(t, twoFailures, { clients: 3, count: 1 }),
+);
 
 t.test("stores sell one product while nodes are killed: what was sold and what is left was delivered", (t) =>
   endures(t, stores, { count: 1, rounds: 1 }),

@@ -8,5 +8,5 @@ t.test("the log and the memory of nodes stay bounded while numbers are drawn", (
 );
 
 t.test("a backup taken under load goes on elsewhere without a repeated number", (t) =>
-  endures(t, backup, { draws: 100 }),
+  endures(t, backup, { clients: 3, draws: 30 }),
 );

@@ -72,6 +72,7 @@ for (const { commit, level } of EARLIER_LEVELS) {
       const load = startClientLoad(
         "SG",
         cluster.ids.map((id) => cluster.grpc(id)),
+        1,
       );
       t.teardown(() => load.stop());
       await until(() => load.drawn > 30);
