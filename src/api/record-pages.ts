@@ -44,7 +44,7 @@ export class RecordExports {
   pages<Written>(
     asked: RecordsAsked,
     options: ProposeOptions,
-    write: (page: RecordPage) => Written,
+    write: (page: RecordPage) => Written | Promise<Written>,
   ): AsyncIterableIterator<Written> {
     return new WrittenPages(this.#backend, asked, { ...options, write, open: this.#open });
   }
@@ -57,7 +57,7 @@ export interface RecordsAsked extends ExportedTimes {
 }
 
 interface Writing<Written> extends ProposeOptions {
-  readonly write: (page: RecordPage) => Written;
+  readonly write: (page: RecordPage) => Written | Promise<Written>;
   /** Those under way. */
   readonly open: Set<object>;
 }
@@ -95,7 +95,7 @@ class WrittenPages<Written> implements AsyncIterableIterator<Written, undefined>
     }
     open.add(this);
     try {
-      return { value: write(await this.#page(this.#next)), done: false };
+      return { value: await write(await this.#page(this.#next)), done: false };
     } catch (error) {
       await this.return();
       throw error;

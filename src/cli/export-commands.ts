@@ -32,22 +32,23 @@ export function exportCommand(): Command {
       period,
     )
     .addOption(
-      new Option("--format <format>", "ndjson, or csv: for a spreadsheet, as with -o csv; default: ndjson").choices([
+      new Option("--format <format>", "ndjson for `folio verify`, csv or xlsx for a spreadsheet; default: by the file's name, else ndjson").choices([
         "ndjson",
         "csv",
+        "xlsx",
       ]),
     )
     .option("--force", "replace an existing file");
   return talksToServer(command, [
     "folio export INV invoices.ndjson",
-    "folio export INV 2026.csv --format csv --period 2026",
+    "folio export INV 2026.xlsx --period 2026",
   ]).action(async (prefix: string, path: string | undefined, options: ExportOptions) => {
     const {
       from,
       to,
       period,
       documentPeriod: document_period,
-      format = options.output === "csv" ? "csv" : "ndjson",
+      format = options.output === "csv" ? "csv" : formatOf(path),
     } = options;
     const begin = () =>
       connect(options).download(`/export/${segment(prefix)}`, { from, to, period, document_period, format });
@@ -66,6 +67,10 @@ export function exportCommand(): Command {
       throw asCommandFailure(error);
     }
   });
+}
+
+function formatOf(path = ""): string {
+  return /\.(csv|xlsx)$/.exec(path.toLowerCase())?.[1] ?? "ndjson";
 }
 
 interface SummaryOptions extends ConnectionOptions {

@@ -148,7 +148,7 @@ export const eventsAfterField = Type.String({
 export const WAIT_SECONDS_MAX = 50;
 export const waitSecondsField = integer(0, WAIT_SECONDS_MAX);
 
-export const exportFormatField = Type.Unsafe<"ndjson" | "csv">({ ...word(["ndjson", "csv"]) });
+export const exportFormatField = Type.Unsafe<"ndjson" | "csv" | "xlsx">({ ...word(["ndjson", "csv", "xlsx"]) });
 export const orderField = Type.Unsafe<"asc" | "desc">({
   ...word(["asc", "desc"]),
   description: "asc (oldest first, the default) or desc (newest first)",

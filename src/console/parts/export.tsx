@@ -5,6 +5,7 @@ import { ChoiceField, Field } from "./field.js";
 
 const FORMATS = [
   ["csv", "a spreadsheet (CSV)"],
+  ["xlsx", "Excel (xlsx)"],
   ["ndjson", "an auditor, who checks it with folio verify"],
 ] as const;
 

@@ -6,7 +6,7 @@ import type { ConnectionOptions } from "../../cli/connection.js";
 import { exitCode } from "../../cli/exit-code.js";
 import { asCommandFailure } from "../../cli/file-failures.js";
 import { writeLine } from "../../cli/output.js";
-import { workbookOf } from "../../cli/workbook-file.js";
+import { workbookOf } from "../../api/wire/workbook-file.js";
 import type { ListedProduct } from "../lists/product-list.js";
 import { allotCommand, allotmentsCommand } from "./allotment-commands.js";
 import { stockChangeCommands } from "./stock-change-commands.js";

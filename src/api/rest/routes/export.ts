@@ -11,11 +11,8 @@ import { closedPeriodField, exportFormatField, instantField } from "../../wire/r
 import { closed } from "../../wire/request-schemas.js";
 import { begun } from "../begun-stream.js";
 import type { RestApp } from "../edge.js";
-import { csvHeader, csvRow } from "../export-csv.js";
+import { EXPORT_TYPES, exportWriter } from "../export-formats.js";
 import { whileWaiting } from "../waiting-caller.js";
-
-const NDJSON = "application/x-ndjson";
-const CSV = "text/csv";
 
 const querystring = Type.Object(
   {
@@ -34,7 +31,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
   const schema = { type: "string" };
   const file = {
     description: "A record a line, oldest first",
-    content: { [NDJSON]: { schema }, [CSV]: { schema } },
+    content: Object.fromEntries(Object.values(EXPORT_TYPES).map((type) => [type, { schema }])),
   };
   app.get(
     "/export/:prefix",
@@ -53,7 +50,6 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
     async (request, reply) => {
       const { prefix } = request.params;
       const { format = "ndjson", period, document_period: documentPeriod, ...times } = request.query;
-      const isTable = format === "csv";
       if (period !== undefined && Object.keys(times).length > 0) {
         throw invalidField("period", "a period, or from and to, but not both");
       }
@@ -65,31 +61,18 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
         documentPeriod === undefined
           ? () => true
           : ofDocuments(await daysChosen(backend, prefix, documentPeriod, "document_period"));
-      const write = isTable ? tableWriter() : textOf;
-      const pages = exports.pages({ prefix, ...filter }, whileWaiting(reply), ({ lines }) =>
-        write(lines.filter(isAsked)),
+      const write = await exportWriter(format);
+      const pages = exports.pages({ prefix, ...filter }, whileWaiting(reply), ({ lines, next }) =>
+        write({ lines: lines.filter(isAsked), next }),
       );
       const chunks = await begun(pages, (error) => {
         logger.error({ request_id: request.id, err: error }, "an export broke off");
       });
       reply
         .header("cache-control", "no-store")
-        .header("content-type", isTable ? `${CSV}; charset=utf-8` : NDJSON)
+        .header("content-type", EXPORT_TYPES[format] + (format === "csv" ? "; charset=utf-8" : ""))
         .header("content-disposition", `attachment; filename="${prefix}.${format}"`);
       return reply.send(Readable.from(chunks ?? [], { objectMode: false }));
     },
   );
-}
-
-function textOf(lines: readonly string[]): string {
-  return lines.map((line) => `${line}\n`).join("");
-}
-
-function tableWriter(): (lines: readonly string[]) => string {
-  let head = csvHeader();
-  return (lines) => {
-    const text = head + lines.map(csvRow).join("");
-    head = "";
-    return text;
-  };
 }

@@ -1,0 +1,111 @@
+import { strToU8, Zip, ZipDeflate } from "fflate";
+
+const MAIN = "http://schemas.openxmlformats.org/spreadsheetml/2006/main";
+const PACKAGE = "http://schemas.openxmlformats.org/package/2006";
+const OFFICE = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+const TYPES = "application/vnd.openxmlformats-officedocument.spreadsheetml";
+const HEAD = '<?xml version="1.0" encoding="UTF-8" standalone="yes"?>\n';
+/** Excel's limits. It rounds numbers of more than 15 digits. */
+const SHEET_ROWS_MAX = 1_048_576;
+const NUMBER_MAX = 1e15 - 1;
+
+type Row = readonly unknown[];
+
+/** An Excel workbook, piece by piece. Texts stay texts: nothing is calculated, and no zero gets lost. */
+export class WorkbookWriter {
+  readonly #names: Row;
+  readonly #rowsMax: number;
+  readonly #written: Uint8Array[] = [];
+  readonly #zip = new Zip((error, bytes) => {
+    if (error !== null) throw error;
+    this.#written.push(bytes);
+  });
+  readonly #sheets: number[] = [];
+  #sheet: ZipDeflate;
+  #rows = 0;
+
+  /** @param names of the columns. A full sheet continues on another one, under the same names. */
+  constructor(names: Row, rowsMax = SHEET_ROWS_MAX) {
+    this.#names = names;
+    this.#rowsMax = rowsMax;
+    this.#sheet = this.#beginSheet();
+  }
+
+  add(row: Row): void {
+    if (this.#rows === this.#rowsMax) {
+      this.#endSheet();
+      this.#sheet = this.#beginSheet();
+    }
+    this.#sheet.push(strToU8(rowOf(row)));
+    this.#rows++;
+  }
+
+  end(): void {
+    this.#endSheet();
+    const each = (write: (id: number) => string) => this.#sheets.map(write).join("");
+    const types = each((id) => `<Override PartName="/xl/sheet${id}.xml" ContentType="${TYPES}.worksheet+xml"/>`);
+    const sheets = each((id) => `<sheet name="Folio${id === 1 ? "" : ` ${id}`}" sheetId="${id}" r:id="r${id}"/>`);
+    const parts = {
+      "[Content_Types].xml": `<Types xmlns="${PACKAGE}/content-types"><Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/><Override PartName="/xl/workbook.xml" ContentType="${TYPES}.sheet.main+xml"/>${types}</Types>`,
+      "_rels/.rels": relations("officeDocument", ["xl/workbook.xml"]),
+      "xl/workbook.xml": `<workbook xmlns="${MAIN}" xmlns:r="${OFFICE}"><sheets>${sheets}</sheets></workbook>`,
+      "xl/_rels/workbook.xml.rels": relations("worksheet", this.#sheets.map((id) => `sheet${id}.xml`)),
+    };
+    for (const [name, xml] of Object.entries(parts)) this.#part(name).push(strToU8(HEAD + xml), true);
+    this.#zip.end();
+  }
+
+  /** The bytes written since the last call. */
+  take(): Uint8Array {
+    return Buffer.concat(this.#written.splice(0));
+  }
+
+  #beginSheet(): ZipDeflate {
+    this.#sheets.push(this.#sheets.length + 1);
+    const sheet = this.#part(`xl/sheet${this.#sheets.length}.xml`);
+    sheet.push(strToU8(`${HEAD}<worksheet xmlns="${MAIN}"><sheetData>${rowOf(this.#names)}`));
+    this.#rows = 1;
+    return sheet;
+  }
+
+  #endSheet(): void {
+    this.#sheet.push(strToU8("</sheetData></worksheet>"), true);
+  }
+
+  #part(name: string): ZipDeflate {
+    const part = new ZipDeflate(name, { level: 1 });
+    this.#zip.add(part);
+    return part;
+  }
+}
+
+/** The first row has the names of the columns. */
+export function workbookOf([names = [], ...rows]: readonly Row[]): Uint8Array {
+  const workbook = new WorkbookWriter(names);
+  for (const row of rows) workbook.add(row);
+  workbook.end();
+  return workbook.take();
+}
+
+function relations(type: string, targets: readonly string[]): string {
+  const all = targets.map((target, place) => `<Relationship Id="r${place + 1}" Type="${OFFICE}/${type}" Target="${target}"/>`);
+  return `<Relationships xmlns="${PACKAGE}/relationships">${all.join("")}</Relationships>`;
+}
+
+function rowOf(values: Row): string {
+  return `<row>${values.map(cellOf).join("")}</row>`;
+}
+
+function cellOf(value: unknown): string {
+  if (value === undefined || value === null) return "<c/>";
+  if (typeof value === "number" && Math.abs(value) <= NUMBER_MAX) return `<c><v>${value}</v></c>`;
+  const text = typeof value === "string" ? value : JSON.stringify(value);
+  return `<c t="inlineStr"><is><t xml:space="preserve">${escaped(text)}</t></is></c>`;
+}
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: XML has no way to write them
+const CONTROLS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/gu;
+
+function escaped(text: string): string {
+  return text.replace(CONTROLS, "?").replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll("\r", "&#13;");
+}
