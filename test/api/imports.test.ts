@@ -143,3 +143,18 @@ t.test("a client takes a list of any length over, and names what is wrong by its
   await t.rejects(client.importNumbers("INV", [], { reason: "old" }), { code: "VALIDATION_ERROR", field: "numbers" });
   await t.rejects(client.importNumbers("INV", numbers, { reason: "" }), { code: "VALIDATION_ERROR", field: "reason" });
 });
+
+t.test("a dry run in several calls doesn't judge an earlier call's last number without its date", async (t) => {
+  const world = new World();
+  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  world.configured("OLD", { template: "{PREFIX}{SEQ}", validUntil: "2025-12-31" });
+  const payload = {
+    numbers: [{ full_number: "OLD2", document_date: "2025-03-01" }],
+    behind: ["OLD1"],
+    dry_run: true,
+    reason: "old",
+  };
+  t.match(await call(app, { method: "POST", url: "/api/v1/import/OLD", headers: ADMIN, payload }), {
+    body: { taken_over: 1 },
+  });
+});

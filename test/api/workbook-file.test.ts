@@ -15,10 +15,24 @@ function tablesOf(file: Uint8Array): (readonly string[])[][] {
 
 t.test("a full sheet continues on the next, and every value stays as it is", async (t) => {
   const workbook = new WorkbookWriter(["a", "b"], 3);
-  const rows = [["007", "=1+1"], [undefined, Number.MAX_SAFE_INTEGER], ["<&]]>", 5]];
+  const rows = [
+    ["007", "=1+1"],
+    [undefined, Number.MAX_SAFE_INTEGER],
+    ["<&]]>", 5],
+  ];
   for (const row of rows) workbook.add(row);
   workbook.end();
-  t.same(tablesOf(workbook.take()), [[["a", "b"], ["007", "=1+1"], ["", "9007199254740991"]], [["a", "b"], ["<&]]>", "5"]]]);
+  t.same(tablesOf(workbook.take()), [
+    [
+      ["a", "b"],
+      ["007", "=1+1"],
+      ["", "9007199254740991"],
+    ],
+    [
+      ["a", "b"],
+      ["<&]]>", "5"],
+    ],
+  ]);
 });
 
 t.test("an export of many pages is one workbook, even if no record is chosen", async (t) => {

@@ -167,11 +167,10 @@ async function rehearse(
   const query = { kind: "takeOverRehearsal", prefix, commands: [...before, ...commands], level } as const;
   const { answer } = await backend.query(query, "linearizable");
   const { results } = answerOf(answer, "takeOverRehearsal", prefix);
-  const nameOf = (place: number, field: string) =>
-    place < before.length ? nameInBehind(place) : nameInNumbers(place - before.length, field);
+  // Earlier calls have judged their numbers. Without their dates and documents, they might be refused here.
   return results
-    .map((result, place) => resultOf(result, "takenOver", (field) => nameOf(place, field)))
-    .slice(before.length);
+    .slice(before.length)
+    .map((result, place) => resultOf(result, "takenOver", (field) => nameInNumbers(place, field)));
 }
 
 function answerTo(prefix: string, taken: readonly Taken[]): Static<typeof answer> {

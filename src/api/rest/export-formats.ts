@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
-import type { RecordPage } from "../record-pages.js";
 import { AUDIT_COLUMNS } from "../audit-columns.js";
+import type { RecordPage } from "../record-pages.js";
 import { BYTE_ORDER_MARK, csvLine } from "../wire/csv-table.js";
 
 /** Only NDJSON can be verified: its lines are what is signed. The others are tables for spreadsheets. */

@@ -49,7 +49,10 @@ export class WorkbookWriter {
       "[Content_Types].xml": `<Types xmlns="${PACKAGE}/content-types"><Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/><Override PartName="/xl/workbook.xml" ContentType="${TYPES}.sheet.main+xml"/>${types}</Types>`,
       "_rels/.rels": relations("officeDocument", ["xl/workbook.xml"]),
       "xl/workbook.xml": `<workbook xmlns="${MAIN}" xmlns:r="${OFFICE}"><sheets>${sheets}</sheets></workbook>`,
-      "xl/_rels/workbook.xml.rels": relations("worksheet", this.#sheets.map((id) => `sheet${id}.xml`)),
+      "xl/_rels/workbook.xml.rels": relations(
+        "worksheet",
+        this.#sheets.map((id) => `sheet${id}.xml`),
+      ),
     };
     for (const [name, xml] of Object.entries(parts)) this.#part(name).push(strToU8(HEAD + xml), true);
     this.#zip.end();
@@ -88,7 +91,9 @@ export function workbookOf([names = [], ...rows]: readonly Row[]): Uint8Array {
 }
 
 function relations(type: string, targets: readonly string[]): string {
-  const all = targets.map((target, place) => `<Relationship Id="r${place + 1}" Type="${OFFICE}/${type}" Target="${target}"/>`);
+  const all = targets.map(
+    (target, place) => `<Relationship Id="r${place + 1}" Type="${OFFICE}/${type}" Target="${target}"/>`,
+  );
   return `<Relationships xmlns="${PACKAGE}/relationships">${all.join("")}</Relationships>`;
 }
 
@@ -107,5 +112,10 @@ function cellOf(value: unknown): string {
 const CONTROLS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/gu;
 
 function escaped(text: string): string {
-  return text.replace(CONTROLS, "?").replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll("\r", "&#13;");
+  return text
+    .replace(CONTROLS, "?")
+    .replaceAll("&", "&amp;")
+    .replaceAll("<", "&lt;")
+    .replaceAll(">", "&gt;")
+    .replaceAll("\r", "&#13;");
 }
