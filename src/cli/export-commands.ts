@@ -32,11 +32,10 @@ export function exportCommand(): Command {
       period,
     )
     .addOption(
-      new Option("--format <format>", "ndjson for `folio verify`, csv or xlsx for a spreadsheet; default: by the file's name, else ndjson").choices([
-        "ndjson",
-        "csv",
-        "xlsx",
-      ]),
+      new Option(
+        "--format <format>",
+        "ndjson for `folio verify`, csv or xlsx for a spreadsheet; default: by the file's name, else ndjson",
+      ).choices(["ndjson", "csv", "xlsx"]),
     )
     .option("--force", "replace an existing file");
   return talksToServer(command, [

@@ -1,4 +1,5 @@
 import { segment } from "../client/path-segment.js";
+import { localDayReader } from "../number-lists/local-day.js";
 import type { Ended, Finding, Issue, Reconciliation } from "../number-lists/reconciliation.js";
 import { daysFromCivil, parseCivilDate } from "../sequence/definition/civil-date.js";
 import { auditRecords, gapsOf, namedEvents, type Reader } from "./audit-pages.js";
@@ -11,16 +12,10 @@ export const FOUND: Readonly<Record<Finding["kind"], string>> = {
   ended: "given up, but in the list",
   twice: "for several documents in the list",
   document: "for another document",
+  void: "void in the list, but not in Folio",
 };
 
-const SHOWN_MAX = 10;
-
-/** Lines or documents of one number, which may be all of the list. */
-export function shownOf(all: readonly (string | number)[]): string {
-  return all.length > SHOWN_MAX ? `${all.slice(0, SHOWN_MAX).join(", ")}, …` : all.join(", ");
-}
-
-async function timeZoneOf(client: Reader, prefix: string): Promise<string> {
+export async function timeZoneOf(client: Reader, prefix: string): Promise<string> {
   const config = await client.call({ method: "GET", path: `/config/${segment(prefix)}`, repeatability: "read" });
   return String(property(config, "time_zone"));
 }
@@ -29,11 +24,11 @@ async function timeZoneOf(client: Reader, prefix: string): Promise<string> {
 type DayOf = (record: object) => number | undefined;
 
 function dayReader(timeZone: string): DayOf {
-  const format = new Intl.DateTimeFormat("en-CA", { timeZone, year: "numeric", month: "2-digit", day: "2-digit" });
+  const localDay = localDayReader(timeZone);
   return (record) => {
     const text = String(property(record, "document_date") ?? "");
     const isOld = property(record, "kind") === "takenOver";
-    const date = parseCivilDate(text || (isOld ? "" : format.format(new Date(String(property(record, "time"))))));
+    const date = parseCivilDate(text || (isOld ? "" : localDay(Date.parse(String(property(record, "time"))))));
     return date && daysFromCivil(date);
   };
 }

@@ -2,12 +2,12 @@ import { FolioError } from "../client/error.js";
 import { segment } from "../client/path-segment.js";
 import type { FolioRestClient } from "../client/rest-client.js";
 import type { ImportPlan, ImportRun } from "../number-lists/import-plan.js";
-import { daysFromCivil } from "../sequence/definition/civil-date.js";
-import { type ClosingMode, daysOfPeriod } from "../sequence/definition/closings.js";
+import { localDayReader } from "../number-lists/local-day.js";
+import { type ClosingMode, daysOfPeriod, dayText } from "../sequence/definition/closings.js";
 import type { Definition } from "../sequence/definition/definition.js";
 import { CommandFailure } from "./command-failure.js";
 import { exitCodeOf } from "./exit-code.js";
-import { type Counts, sendPacks } from "./import-packs.js";
+import { type Counts, sendPacks, sendVoids } from "./import-packs.js";
 import { Progress } from "./progress.js";
 
 export interface Author {
@@ -18,7 +18,7 @@ export interface Author {
 /** @param isDryRun the same calls and the same failures, but nothing is written */
 export async function takeOver(
   client: FolioRestClient,
-  { runs }: ImportPlan,
+  { runs, voids }: ImportPlan,
   { prefix, reason, clientId, isDryRun }: Author & { readonly prefix: string; readonly isDryRun: boolean },
 ): Promise<Counts> {
   const numbersTotal = runs.reduce((sum, { count }) => sum + count, 0);
@@ -37,6 +37,16 @@ export async function takeOver(
       throw new CommandFailure(exitCodeOf(error.code), sentenceOf(error, pack, prefix, isBegun && !isDryRun));
     }
   });
+  await sendVoids(isDryRun ? [] : voids, (fields) => {
+    const body = { ...fields, prefix, reason, client_id: clientId };
+    return client.call({ method: "POST", path: "/void", body, repeatability: "read" });
+  }).catch((error: unknown) => {
+    if (!(error instanceof FolioError)) throw error;
+    throw new CommandFailure(
+      exitCodeOf(error.code),
+      `the numbers are imported, but not all are voided: ${error.message}`,
+    );
+  });
   progress.done({ isResult: false });
   return counts;
 }
@@ -46,22 +56,24 @@ export function isForbidden(error: unknown): boolean {
 }
 
 function sentenceOf(error: FolioError, pack: readonly ImportRun[], prefix: string, isPart: boolean): string {
-  const numbers = `${pack.at(0)?.fullNumber} to ${pack.at(-1)?.fullNumber}`;
-  const sentence = `${numbers}: ${error.message}`;
-  // The same list would be refused again.
-  if (error.code === "CONFLICT") {
-    return `${sentence}. If ${prefix} has drawn numbers for tests only: folio config delete ${prefix} --force --reason tests, define it again, and import the list`;
+  const sentence = `${pack.at(0)?.fullNumber} to ${pack.at(-1)?.fullNumber}: ${error.message}`;
+  if (error.code !== "CONFLICT") {
+    return isPart ? `${sentence}; those before are taken over: import the list again, and it goes on there` : sentence;
   }
-  return isPart ? `${sentence}; those before are taken over: import the list again, and it goes on there` : sentence;
+  // The same list would be refused again.
+  if (error.field.endsWith("document_ref"))
+    return `${sentence}. If the list names documents differently than your draws do, use --no-documents`;
+  if (!error.message.includes("by itself")) return sentence;
+  return `${sentence}. If ${prefix} has drawn numbers for tests only: folio config delete ${prefix} --force --reason tests, define it again, and import the list`;
 }
 
-/** Those of the list that are over. */
-export function pastPeriods(definition: Definition, { series }: ImportPlan): readonly string[] {
-  const now = new Date();
-  const today = daysFromCivil({ year: now.getUTCFullYear(), month: now.getUTCMonth() + 1, day: now.getUTCDate() });
-  return [...new Set(series.map(({ period }) => period))].filter(
-    (period) => (daysOfPeriod(definition, period)?.last ?? today) < today,
-  );
+/** Those of the list that are over in the sequence's time zone. */
+export function pastPeriods(definition: Definition, { series }: ImportPlan, timeZone: string): readonly string[] {
+  const today = localDayReader(timeZone)(Date.now());
+  return [...new Set(series.map(({ period }) => period))].filter((period) => {
+    const days = daysOfPeriod(definition, period);
+    return days !== undefined && dayText(days.last) < today;
+  });
 }
 
 export async function closePeriods(

@@ -1,13 +1,16 @@
 import { Command, Option } from "commander";
 import { type ImportPlan, planImport } from "../number-lists/import-plan.js";
+import { type ListReadingOptions, namesDocuments, namesOf } from "../number-lists/list-files.js";
+import { documentLines, previewLines, skippedLines } from "../number-lists/list-preview.js";
 import { CLOSING_MODES, type ClosingMode } from "../sequence/definition/closings.js";
 import { CommandFailure } from "./command-failure.js";
 import { type ConnectionOptions, connect, talksToServer } from "./connection.js";
 import { exitCode } from "./exit-code.js";
+import { timeZoneOf } from "./handed-out.js";
 import { closePeriods, isForbidden, pastPeriods, takeOver } from "./import-calls.js";
 import type { Counts } from "./import-packs.js";
-import { type Done, jsonOf, linesOf, SERIES } from "./import-report.js";
-import { aboutList, type ListReadingOptions, readList, readsList } from "./list-options.js";
+import { type Done, jsonOf, SERIES } from "./import-report.js";
+import { aboutList, readList, readsList } from "./list-options.js";
 import { writeLine, writeListing } from "./output.js";
 import { sequenceForms } from "./sequence-forms.js";
 
@@ -25,7 +28,6 @@ export function importCommand(): Command {
   const command = new Command("import")
     .description("import the numbers of an old system (administrators); without --write, only preview the import")
     .argument("<prefix>", "the sequence, with the format of the old numbers")
-    .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
     .option("--write", "import the numbers; needs a --reason")
     .option("--reason <text>", "why, for the audit trail")
     .option("--client-id <text>", "who does it, for the audit trail")
@@ -36,10 +38,16 @@ export function importCommand(): Command {
     "folio import INV invoices-2025.csv",
     "FOLIO_API_KEY=admin-demo folio import INV invoices-2025.csv --write --reason 'from the old system'",
     "folio import INV export.xlsx --number-column Belegnummer --sheet 2025",
+    "folio import INV 2025.csv 2026.csv --only Serie=A --void Status=cancelled",
   ]).action(importNumbers);
 }
 
-async function importNumbers(prefix: string, path: string, options: ImportOptions): Promise<void> {
+async function importNumbers(
+  prefix: string,
+  path: string,
+  more: readonly string[],
+  options: ImportOptions,
+): Promise<void> {
   const { write: isWritten = false, reason = "", documents, close, output } = options;
   if (isWritten && reason.trim() === "") {
     throw new CommandFailure(exitCode.usage, "--write needs a --reason, for the journal");
@@ -47,22 +55,33 @@ async function importNumbers(prefix: string, path: string, options: ImportOption
   const client = connect(options);
   const [definition] = await sequenceForms(client, prefix);
   if (definition === undefined) throw new Error("a sequence has a definition");
-  const list = await readList(path, [definition], options);
-  const plan = await aboutList(path, () => planImport(definition, list, { withDocuments: documents }));
-  const isTable = output === "table";
-  if (isTable) for (const line of linesOf(plan, list, documents)) writeLine(line);
+  const timeZone = await timeZoneOf(client, prefix);
+  const list = await readList([path, ...more], { forms: [definition], timeZone }, options);
+  const linking = { withDocuments: documents, areDocumentsNamed: namesDocuments(list, options) };
+  const plan = await aboutList(namesOf(list), () => planImport(definition, list, linking));
+  const report = (done: Done, remarks: readonly string[]) => {
+    const notes = [...list.notes, ...(documents ? documentLines(plan, list) : []), ...remarks];
+    if (output !== "table") writeListing(output, { prefix, ...jsonOf(plan, list, done), notes }, SERIES);
+  };
+  const show = (lines: readonly string[]) => {
+    if (output === "table") for (const line of lines) writeLine(line);
+  };
+  show(previewLines(plan, list, documents));
   const fault = faultOf(plan, options);
+  if (fault !== undefined) {
+    report({ isWritten: false, counts: undefined, closed: [] }, []);
+    throw new CommandFailure(exitCode.usage, `${namesOf(list)}: ${fault}`);
+  }
   const author = { prefix, reason: reason || "dry run", clientId: options.clientId };
-  const counts =
-    fault === undefined
-      ? await (isWritten ? takeOver : rehearse)(client, plan, { ...author, isDryRun: !isWritten })
-      : undefined;
-  const closed = close === undefined || counts === undefined ? [] : pastPeriods(definition, plan);
+  // A list that would be refused halfway is refused before anything is written.
+  const rehearsed = await rehearse(client, plan, { ...author, isDryRun: true });
+  const counts = isWritten ? await takeOver(client, plan, { ...author, isDryRun: false }) : rehearsed;
+  const closed = close === undefined || counts === undefined ? [] : pastPeriods(definition, plan, timeZone);
   if (isWritten && close !== undefined) await closePeriods(client, prefix, closed, { ...author, mode: close });
-  const done = { isWritten: isWritten && fault === undefined, counts, closed };
-  if (!isTable) writeListing(output, { prefix, ...jsonOf(plan, list, done) }, SERIES);
-  else if (fault === undefined) writeLine(sentenceOf(done));
-  if (fault !== undefined) throw new CommandFailure(exitCode.usage, `${path}: ${fault}`);
+  const done = { isWritten, counts, closed };
+  const skipped = isWritten ? [] : skippedLines(plan, definition, counts?.missing);
+  report(done, skipped);
+  show([...skipped, sentenceOf(done, plan.voids.length)]);
 }
 
 /** undefined: only administrators may ask what would come of it. */
@@ -70,7 +89,7 @@ function rehearse(...asked: Parameters<typeof takeOver>): Promise<Counts | undef
   return takeOver(...asked).catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
 }
 
-function sentenceOf({ isWritten, counts, closed }: Done): string {
+function sentenceOf({ isWritten, counts, closed }: Done, voids: number): string {
   if (counts === undefined) {
     return "Nothing was written: --write takes the numbers over. With an administrator's key in FOLIO_API_KEY this command also checks whether the sequence takes them.";
   }
@@ -78,10 +97,10 @@ function sentenceOf({ isWritten, counts, closed }: Done): string {
   if (!isWritten) {
     const before = repeated === 0 ? "" : `; ${repeated} are there already`;
     const closes = closed.length === 0 ? "" : `, and closes ${closed.join(", ")}`;
-    return `Nothing was written: --write takes ${takenOver} numbers over${before}${closes}.`;
+    return `Nothing was written: --write takes ${takenOver} numbers over${voids === 0 ? "" : ` and voids ${voids}`}${before}${closes}.`;
   }
-  const before = repeated === 0 ? "" : `; ${repeated} had been before`;
-  return `${takenOver} numbers were taken over${before}.${closed.length === 0 ? "" : ` Closed: ${closed.join(", ")}.`}`;
+  const before = repeated === 0 ? "" : `; ${repeated} were there already`;
+  return `${takenOver} numbers were taken over${before}.${voids === 0 ? "" : ` Void: ${voids}.`}${closed.length === 0 ? "" : ` Closed: ${closed.join(", ")}.`}`;
 }
 
 /** Why the list is not taken over as it is. */

@@ -1,32 +1,20 @@
 import { type Command, Option } from "commander";
 import { COLUMN_ROLES } from "../number-lists/column-names.js";
 import { ListFault } from "../number-lists/list-fault.js";
-import { listFile } from "../number-lists/list-file.js";
-import { listQuestion } from "../number-lists/list-question.js";
-import { type NumberList, readNumberList } from "../number-lists/number-list.js";
-import { DATE_ORDERS, type DateOrder } from "../number-lists/written-date.js";
-import type { Definition } from "../sequence/definition/definition.js";
+import { LIST_BYTES_MAX, listFile } from "../number-lists/list-file.js";
+import {
+  type JoinedList,
+  type ListedSequence,
+  type ListFile,
+  type ListReadingOptions,
+  readListFiles,
+} from "../number-lists/list-files.js";
+import { DATE_ORDERS } from "../number-lists/written-date.js";
 import { CommandFailure } from "./command-failure.js";
 import { exitCode } from "./exit-code.js";
 
-/** How a file with a list of numbers is to be read, where the file does not tell it. */
-export interface ListReadingOptions {
-  readonly numberColumn?: string;
-  readonly lastColumn?: string;
-  readonly counterColumn?: string;
-  readonly dateColumn?: string;
-  readonly documentColumn?: string;
-  readonly siteColumn?: string;
-  readonly partitionColumn?: string;
-  readonly typeColumn?: string;
-  readonly dateOrder?: DateOrder;
-  readonly encoding?: string;
-  readonly separator?: string;
-  readonly sheet?: readonly string[];
-}
-
 const MEANINGS = {
-  number: "the full numbers",
+  number: "the full numbers; give it twice for a number in two columns",
   last: "where each row has several numbers, the last of them",
   counter: "counters, where there are no full numbers",
   date: "the date of each counter",
@@ -36,40 +24,57 @@ const MEANINGS = {
   type: "the type of document of each counter",
 } as const;
 
+function collect(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, value];
+}
+
+/** Adds the files of a list, and the options that say how to read them. */
 export function readsList(command: Command): Command {
   for (const role of COLUMN_ROLES) {
-    command.option(`--${role}-column <column>`, `${MEANINGS[role]}: the column's name, or its place (3, or C)`);
+    const option = new Option(
+      `--${role}-column <column>`,
+      `${MEANINGS[role]}: the column's name, or its place (3, or C)`,
+    );
+    command.addOption(role === "number" ? option.argParser(collect) : option);
   }
   return command
+    .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
+    .argument("[files...]", "more files, read as one list")
+    .option("--only <column=value>", "only read these rows, such as Serie=A; repeatable", collect)
+    .option("--skip <column=value>", "leave these rows out, such as Type=quote; repeatable", collect)
+    .option(
+      "--void <column=value>",
+      "the numbers of these rows are void, such as Status=cancelled; repeatable",
+      collect,
+    )
     .addOption(new Option("--date-order <order>", "what 01/02/2025 means").choices(DATE_ORDERS))
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
     .option("--separator <character>", "the column separator of a text file; `tab` for a tab")
-    .option(
-      "--sheet <name>",
-      "of a workbook; give it once for each; all that have the list if absent",
-      (name: string, before: readonly string[] = []) => [...before, name],
-    );
+    .option("--sheet <name>", "of a workbook; give it once for each; all that have the list if absent", collect);
 }
 
-/** @param forms the sequence's definitions, newest first @throws CommandFailure that names the file */
+/** @throws CommandFailure that names the file */
 export async function readList(
-  path: string,
-  forms: readonly Definition[],
+  paths: readonly string[],
+  sequence: ListedSequence,
   options: ListReadingOptions,
-): Promise<NumberList> {
-  const named = COLUMN_ROLES.map((role) => [role, options[`${role}Column`]]).filter(([, name]) => name !== undefined);
-  const { dateOrder, encoding, separator, sheet: sheets } = options;
-  const file = await aboutList(path, () => listFile(path));
-  return aboutList(path, () =>
-    readNumberList(file, {
-      ...listQuestion(forms),
-      named: Object.fromEntries(named),
-      dateOrder,
-      encoding,
-      separator,
-      sheets,
-    }),
-  );
+): Promise<JoinedList> {
+  const files: ListFile[] = [];
+  let length = 0;
+  for (const path of paths) {
+    const bytes = await aboutList(path, () => listFile(path));
+    length += bytes.length;
+    if (length > LIST_BYTES_MAX)
+      throw new CommandFailure(exitCode.usage, "the files have more than 256 MB together: use fewer at a time");
+    files.push({ name: nameOf(path), bytes });
+  }
+  return readListFiles(files, sequence, options).catch((error: unknown) => {
+    throw error instanceof ListFault ? new CommandFailure(exitCode.usage, error.message) : error;
+  });
+}
+
+function nameOf(path: string): string {
+  return path === "-" ? "standard input" : path;
 }
 
 /** What is wrong with a list, with the name of its file. */
@@ -78,6 +83,6 @@ export async function aboutList<Result>(path: string, read: () => Result | Promi
     return await read();
   } catch (error) {
     if (!(error instanceof ListFault)) throw error;
-    throw new CommandFailure(exitCode.usage, `${path === "-" ? "standard input" : path}: ${error.message}`);
+    throw new CommandFailure(exitCode.usage, `${nameOf(path)}: ${error.message}`);
   }
 }

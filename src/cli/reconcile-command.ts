@@ -1,15 +1,17 @@
 import { Command } from "commander";
+import { type ListReadingOptions, namesDocuments, namesOf } from "../number-lists/list-files.js";
+import { sourceLines } from "../number-lists/list-preview.js";
 import type { NumberList } from "../number-lists/number-list.js";
 import { type Finding, Reconciliation } from "../number-lists/reconciliation.js";
+import { shownOf } from "../number-lists/rows.js";
 import { type Days, daysOfPeriod } from "../sequence/definition/closings.js";
 import type { Definition } from "../sequence/definition/definition.js";
 import { CommandFailure } from "./command-failure.js";
 import { type ConnectionOptions, connect, talksToServer } from "./connection.js";
 import { period } from "./dates.js";
 import { exitCode } from "./exit-code.js";
-import { addIssuedNumbers, FOUND, shownOf } from "./handed-out.js";
-import { sourceLines } from "./import-report.js";
-import { aboutList, type ListReadingOptions, readList, readsList } from "./list-options.js";
+import { addIssuedNumbers, FOUND, timeZoneOf } from "./handed-out.js";
+import { aboutList, readList, readsList } from "./list-options.js";
 import { type Listing, writeLine, writeListing } from "./output.js";
 import { sequenceForms } from "./sequence-forms.js";
 import { writeRows } from "./tables.js";
@@ -26,7 +28,6 @@ export function reconcileCommand(): Command {
   const command = new Command("reconcile")
     .description("compare a list, for example from your ERP, with the issued numbers")
     .argument("<prefix>", "the sequence")
-    .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
     .option("--as-of <time>", "when the list was made, RFC 3339; later numbers may be missing")
     .option(
       "--period <period>",
@@ -42,20 +43,25 @@ export function reconcileCommand(): Command {
   ]).action(reconcile);
 }
 
-async function reconcile(prefix: string, path: string, options: ReconcileOptions): Promise<void> {
+async function reconcile(
+  prefix: string,
+  path: string,
+  more: readonly string[],
+  options: ReconcileOptions,
+): Promise<void> {
   const client = connect(options);
   const forms = await sequenceForms(client, prefix);
-  const numbers = await readList(path, forms, options);
+  const numbers = await readList([path, ...more], { forms, timeZone: await timeZoneOf(client, prefix) }, options);
   const days = options.period === undefined ? undefined : daysNamed(forms, options.period);
-  const documents = options.documents ? (isNamed(options, numbers) ? "always" : undefined) : "never";
+  const documents = options.documents ? (namesDocuments(numbers, options) ? "always" : undefined) : "never";
   const asked = { days, skipsOthers: options.skipOthers === true, documents } as const;
-  const reconciliation = await aboutList(path, () => new Reconciliation(forms, numbers, asked));
+  const reconciliation = await aboutList(namesOf(numbers), () => new Reconciliation(forms, numbers, asked));
   await addIssuedNumbers(client, prefix, reconciliation, { asOf: options.asOf, needsDays: days !== undefined });
   const findings = reconciliation.findings();
   const { numbersListed, numbersIssued, othersLeftOut } = reconciliation;
   const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
-  const { columns, examples } = numbers;
-  const report = { prefix, ...counts, columns, examples, findings: findings.map(jsonOf) };
+  const { columns, examples, notes } = numbers;
+  const report = { prefix, ...counts, columns, examples, notes, findings: findings.map(jsonOf) };
   writeListing(options.output, report, FINDINGS, () => {
     for (const line of sourceLines(numbers)) writeLine(line);
     if (findings.length > 0) writeRows(findings.map(rowOf), COLUMNS);
@@ -64,11 +70,6 @@ async function reconcile(prefix: string, path: string, options: ReconcileOptions
   });
   // As diff does, so that scripts can tell.
   if (findings.length > 0) process.exitCode = exitCode.conflict;
-}
-
-/** The column surely has documents' ids. */
-function isNamed({ documentColumn }: ReconcileOptions, { columns }: NumberList): boolean {
-  return documentColumn !== undefined || columns.document === "document_ref";
 }
 
 function daysNamed([definition]: readonly Definition[], name: string): Days {

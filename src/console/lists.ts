@@ -1,12 +1,12 @@
 import type { Reader } from "../cli/audit-pages.js";
-import { addIssuedNumbers, FOUND, shownOf } from "../cli/handed-out.js";
-import { type Counts, sendPacks } from "../cli/import-packs.js";
+import { addIssuedNumbers, FOUND, timeZoneOf } from "../cli/handed-out.js";
+import { type Counts, sendPacks, sendVoids } from "../cli/import-packs.js";
 import { definitionOf, sequenceForms } from "../cli/sequence-forms.js";
-import { type ImportPlan, planImport, summaryOf } from "../number-lists/import-plan.js";
-import { ListFault } from "../number-lists/list-fault.js";
-import { listQuestion } from "../number-lists/list-question.js";
-import { type NumberList, readNumberList } from "../number-lists/number-list.js";
+import { type ImportPlan, planImport } from "../number-lists/import-plan.js";
+import { type JoinedList, type ListReadingOptions, namesDocuments, readListFiles } from "../number-lists/list-files.js";
+import { previewLines, skippedLines, sourceLines } from "../number-lists/list-preview.js";
 import { type Finding, Reconciliation } from "../number-lists/reconciliation.js";
+import { shownOf } from "../number-lists/rows.js";
 import type { Definition } from "../sequence/definition/definition.js";
 import { numberRenderer } from "../sequence/format/number-renderer.js";
 import type { Connection } from "./connection.js";
@@ -33,55 +33,59 @@ export function numberWriter({
   return numberRenderer(definitionOf(config.prefix, config), today, { site, partition, documentType });
 }
 
-interface Dropped {
+/** The files that the user chose, and how to read them. */
+export interface ChosenList {
+  readonly files: readonly File[];
+  readonly options: ListReadingOptions;
+  readonly withDocuments: boolean;
+}
+
+interface Dropped extends ChosenList {
   readonly connection: Connection;
   readonly prefix: string;
-  readonly file: File;
 }
 
 export interface OldNumbers {
-  /** What the list comes to, a sentence each. */
+  /** The preview, as the command line shows it. */
   readonly lines: readonly string[];
-  /** Why its documents cannot be linked to their numbers; "" where they can. */
-  readonly documentFault: string;
-  readonly numbers: number;
-  /** The same calls and refusals with a dry run, which changes nothing. */
-  readonly takeOver: (reason: string, isDryRun: boolean) => Promise<Counts>;
+  readonly write: (reason: string) => Promise<Counts>;
 }
 
 /** @throws Error that names the file, where it has no list that can be read */
-export async function oldNumbersIn(dropped: Dropped, withDocuments: boolean): Promise<OldNumbers> {
-  const { connection, prefix } = dropped;
+export async function oldNumbersIn(dropped: Dropped): Promise<OldNumbers> {
+  const { connection, prefix, options, withDocuments } = dropped;
   const [definition] = await sequenceForms(readerOf(connection), prefix);
   if (definition === undefined) throw new Error("a sequence has a definition");
   const list = await listIn(dropped, [definition]);
-  const plan = await aboutFile(dropped, () => planImport(definition, list, { withDocuments }));
+  const plan = planImport(definition, list, { withDocuments, areDocumentsNamed: namesDocuments(list, options) });
+  const documentFault = documentFaultOf(plan);
+  if (documentFault !== "") {
+    const unlinked = await oldNumbersIn({ ...dropped, withDocuments: false });
+    return { ...unlinked, lines: [...unlinked.lines, `documents are left out: ${documentFault}`] };
+  }
+  const { runs, voids, misfits } = plan;
   const path = `api/v1/import/${encodeURIComponent(prefix)}`;
   return {
-    lines: linesOf(plan, list),
-    documentFault: documentFaultOf(plan),
-    numbers: plan.runs.reduce((sum, { count }) => sum + count, 0),
-    takeOver: (reason, isDryRun) =>
-      sendPacks(plan.runs, isDryRun, (fields) => connection.post(path, { body: { ...fields, reason } })),
+    lines: [
+      ...previewLines(plan, list, withDocuments),
+      ...(misfits.length === 0 ? [] : [`rows that don't fit are left out: ${misfits.length}`]),
+      ...(voids.length === 0 ? [] : [`to be voided: ${shownOf(voids)}`]),
+      ...skippedLines(plan, definition, undefined),
+    ],
+    write: async (reason) => {
+      if (runs.length === 0) throw new Error(`The list has no numbers of ${prefix}.`);
+      const send = (fields: object) => connection.post(path, { body: { ...fields, reason } });
+      // A list that would be refused halfway is refused before anything is written.
+      await sendPacks(runs, true, send);
+      const counts = await sendPacks(runs, false, send);
+      await sendVoids(voids, (fields) => connection.post("api/v1/void", { body: { ...fields, prefix, reason } }));
+      return counts;
+    },
   };
 }
 
 /** A browser keeps all of it in memory, several times. */
-const FILE_BYTES_MAX = 64 * 1024 ** 2;
-const SHOWN_MAX = 5;
-
-function linesOf({ series, misfits }: ImportPlan, { columns, examples }: NumberList): readonly string[] {
-  const role = columns.number === undefined ? "counter" : "number";
-  const found = series.map((one) => {
-    return `${summaryOf(one)}: ${one.numbers[0]?.fullNumber} to ${one.numbers.at(-1)?.fullNumber}`;
-  });
-  const others = misfits.slice(0, SHOWN_MAX).map(({ line, text, reason }) => `Line ${line}: ${text}: ${reason}`);
-  return [
-    `Column ${columns[role]} has the numbers (${examples[role]?.join(", ")})`,
-    ...found,
-    ...(misfits.length === 0 ? [] : [`${misfits.length} rows are left out:`, ...others]),
-  ];
-}
+const LIST_BYTES_MAX = 64 * 1024 ** 2;
 
 function documentFaultOf({ series, scattered }: ImportPlan): string {
   const disputed = series.flatMap((one) => one.disputed)[0];
@@ -92,6 +96,8 @@ function documentFaultOf({ series, scattered }: ImportPlan): string {
 }
 
 export interface Comparison {
+  /** How the list was read. */
+  readonly lines: readonly string[];
   readonly listed: number;
   readonly issued: number;
   readonly findings: readonly (Finding & { readonly what: string; readonly shownLines: string })[];
@@ -103,29 +109,31 @@ export async function compare(dropped: Dropped): Promise<Comparison> {
   const reader = readerOf(connection);
   const forms = await sequenceForms(reader, prefix);
   const list = await listIn(dropped, forms);
-  const reconciliation = await aboutFile(dropped, () => new Reconciliation(forms, list));
+  const named = namesDocuments(list, dropped.options) ? "always" : undefined;
+  const reconciliation = new Reconciliation(forms, list, { documents: dropped.withDocuments ? named : "never" });
   await addIssuedNumbers(reader, prefix, reconciliation);
   const findings = reconciliation.findings().map((finding) => {
     return { ...finding, what: FOUND[finding.kind], shownLines: shownOf(finding.lines) };
   });
-  return { listed: reconciliation.numbersListed, issued: reconciliation.numbersIssued, findings };
+  return {
+    lines: sourceLines(list),
+    listed: reconciliation.numbersListed,
+    issued: reconciliation.numbersIssued,
+    findings,
+  };
 }
 
-async function listIn(dropped: Dropped, forms: readonly Definition[]): Promise<NumberList> {
-  if (dropped.file.size > FILE_BYTES_MAX) {
-    throw new Error(`${dropped.file.name} has more than 64 MiB: the command folio import takes larger lists`);
+async function listIn(
+  { connection, prefix, files, options }: Dropped,
+  forms: readonly Definition[],
+): Promise<JoinedList> {
+  if (files.reduce((sum, { size }) => sum + size, 0) > LIST_BYTES_MAX) {
+    throw new Error("The list has more than 64 MiB: the command line takes larger ones");
   }
-  const file = Buffer.from(await dropped.file.arrayBuffer());
-  return aboutFile(dropped, () => readNumberList(file, { ...listQuestion(forms), named: {} }));
-}
-
-async function aboutFile<Result>({ file }: Dropped, read: () => Result | Promise<Result>): Promise<Result> {
-  try {
-    return await read();
-  } catch (error) {
-    if (!(error instanceof ListFault)) throw error;
-    throw new Error(`${file.name}: ${error.message}`);
-  }
+  const read = await Promise.all(
+    files.map(async (file) => ({ name: file.name, bytes: Buffer.from(await file.arrayBuffer()) })),
+  );
+  return readListFiles(read, { forms, timeZone: await timeZoneOf(readerOf(connection), prefix) }, options);
 }
 
 function readerOf(connection: Connection): Reader {

@@ -17,6 +17,7 @@ const DAYS_FROM_1900_TO_1904 = 1462;
 const FIRST_RIGHT_DAY = 60;
 /** Times are kept as fractions, which miss midnight by a little. */
 const MOMENT = 1e-8;
+const DAY_MS = 86_400_000;
 
 /**
  * @param code as the workbook tells it; undefined: built in
@@ -42,5 +43,8 @@ function dayShown(value: number, countsFrom1904: boolean): string | undefined {
   const counted = Math.floor(value + MOMENT);
   const days = countsFrom1904 ? counted + DAYS_FROM_1900_TO_1904 : counted < FIRST_RIGHT_DAY ? counted + 1 : counted;
   const date = civilFromDays(days - DAYS_BEFORE_1970);
-  return date.year >= 1900 && date.year <= 9999 ? formatCivilDate(date) : undefined;
+  if (!(date.year >= 1900 && date.year <= 9999)) return undefined;
+  // In a column in UTC, the time decides the local day.
+  const time = new Date((value + MOMENT - counted) * DAY_MS).toISOString().slice(11, 16);
+  return time === "00:00" ? formatCivilDate(date) : `${formatCivilDate(date)} ${time}`;
 }

@@ -18,7 +18,7 @@ const NAMES: Readonly<Record<Exclude<ColumnRole, "last">, readonly RegExp[]>> = 
     new RegExp(`^(?:fullnumber|${PAPER})$`),
     new RegExp(`^${PAPER}${LINK}${NUMBER}$`),
     new RegExp(`^${NUMBER}${LINK}${PAPER}$`),
-    /^(?:发票号码?|發票號碼|請求書番号|伝票番号)$/,
+    /^(?:发票号码?|發票號碼|請求書番号|伝票番号|belegfeld1)$/,
   ],
   counter: [
     /^(?:counter|sequence|seq|sequencenumber|lfdnr|lfd|laufendenummer|laufnummer|zahler|compteur|contador|contatore|teller)$/,
@@ -27,7 +27,7 @@ const NAMES: Readonly<Record<Exclude<ColumnRole, "last">, readonly RegExp[]>> = 
     /^(?:date|datum|fecha|data|dato|paivays|paivamaara|tarih|日期|日付|day|tag)$/,
     new RegExp(`^${PAPER}${LINK}(?:date|datum|dato|data|tarihi)$`),
     new RegExp(`^(?:date|fecha|data|datum)${LINK}${PAPER}$`),
-    /^(?:dateofissue|issuedate|issued|issuedon|postingdate|ausstellungsdatum|buchungsdatum|dateemission|datewystawienia|datawystawienia)$/,
+    /^(?:invoicebilldate|transactiondate|dateofissue|issuedate|issued|issuedon|postingdate|ausstellungsdatum|buchungsdatum|dateemission|datewystawienia|datawystawienia)$/,
   ],
   document: [
     /^(?:documentref(?:erence)?|reference|referenz|ref|referencia|riferimento|externalref(?:erence)?)$/,
@@ -43,15 +43,25 @@ const NAMES: Readonly<Record<Exclude<ColumnRole, "last">, readonly RegExp[]>> = 
 const OTHERS =
   /^(?:.*(?:amount|total|sum|price|balance|tax|vat|betrag|summe|preis|saldo|steuer|montant|prix|solde|importe|precio|importo|prezzo|bedrag|prijs|kwota|cena|castka|belopp|belob).*|net|gross|debit|credit|paid|open|qty|quantity|count|items?|pos|position|line|row|netto|brutto|soll|haben|mwst|ust|menge|anzahl|zeile|quantite|qte|tva|ht|ttc|cantidad|iva|year|month|period|jahr|monat|periode|zip|postcode|plz|phone|tel|telefon|fax|(?:customer|client|account|supplier|vendor|kunden?|konto|debitor|kreditor|lieferanten?|compte)(?:number|no|nr|num|nummer|id)?)$/;
 
+/** "VAT invoice no" is not an amount of tax. */
+const TAX_WORD = /vat|tax|steuer/;
+const TAX_PAPER = new RegExp(`^${NUMBER}?(?:${PAPER}|inv)${NUMBER}?$`);
+const IN_UTC = /[\s_([]+(?:UTC|GMT)[)\]]?$/i;
+
+/** "Date (UTC)" */
+export function namesUtc(name: string): boolean {
+  return IN_UTC.test(name);
+}
+
 /** What a column of that name holds; undefined: nothing that is known by its name. */
 export function roleOfName(name: string): ColumnRole | undefined {
-  const plain = plainName(name);
+  const plain = plainName(name.replace(IN_UTC, ""));
   return COLUMN_ROLES.find((role) => role !== "last" && NAMES[role].some((pattern) => pattern.test(plain)));
 }
 
 const SURE = [
   new RegExp(`^(?:(?:first)?fullnumber|${PAPER}${LINK}${NUMBER_WORD}|${NUMBER_WORD}${LINK}${PAPER})$`),
-  /^(?:发票号码?|發票號碼|請求書番号|伝票番号)$/,
+  /^(?:发票号码?|發票號碼|請求書番号|伝票番号|belegfeld1)$/,
 ];
 const GENERAL = new RegExp(`^${NUMBER}$`);
 
@@ -65,6 +75,7 @@ export function rankOfName(name: string): number {
   const role = roleOfName(name);
   if (role === "number") return GENERAL.test(plain) ? 1 : 2;
   if (role === "document") return 1;
+  if (TAX_PAPER.test(plain.replace(TAX_WORD, ""))) return 0;
   return role === undefined && !OTHERS.test(plain) ? 0 : -1;
 }
 

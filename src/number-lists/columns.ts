@@ -1,7 +1,7 @@
 import { type ColumnRole, plainName, rangeIn, rankOfName, roleOfName } from "./column-names.js";
 import { ListFault } from "./list-fault.js";
 import { type ColumnQuestion, examplesOf, numberColumn } from "./number-column.js";
-import { numberReading } from "./number-text.js";
+import { joinedReading, numberReading } from "./number-text.js";
 import { type Row, type Rows, textsIn } from "./rows.js";
 import { readWrittenDate } from "./written-date.js";
 
@@ -20,6 +20,11 @@ export interface FoundColumns {
   readonly examples: Readonly<Partial<Record<ColumnRole, readonly string[]>>>;
   /** Of a number as it stands there, the number. */
   readonly read: (text: string) => string;
+  /** The columns of the number or counter; mostly one. */
+  readonly parts: readonly number[];
+  readonly numberIn: (cells: readonly string[]) => string;
+  /** Lines above the names that have a number of the sequence in its column. */
+  readonly linesAbove: readonly number[];
 }
 
 /** No column holds numbers: another sheet may. */
@@ -37,7 +42,10 @@ export function findColumns(rows: Rows, question: ColumnQuestion, above: readonl
   const hasNumbers = sample.some(({ cells }) => cells.some(question.fits));
   const names = rows.columnNames ?? top?.cells ?? (hasNumbers ? above : []);
   const namesLine = top?.line ?? 0;
-  const below = sample.filter(({ line }) => line > namesLine);
+  const below = firstSection(
+    sample.filter(({ line }) => line > namesLine),
+    top?.cells ?? [],
+  );
   const places = placesIn(names, below, question);
   const main = places.number ?? places.counter;
   if (main === undefined) {
@@ -47,9 +55,24 @@ export function findColumns(rows: Rows, question: ColumnQuestion, above: readonl
   }
   const fits = places.number === undefined ? () => false : question.fits;
   const read = numberReading(fits, textsIn(below, main));
+  const parts = [main, ...(question.numberParts ?? []).map((name) => requirePlace(name, names, below))];
+  const join = joinedReading(fits, parts.length);
+  const numberIn = (cells: readonly string[]) =>
+    parts.length === 1 ? read(cells[main] ?? "") : join(parts.map((place) => cells[place] ?? ""));
   const examples = Object.entries(places).map(([role, place]) => [role, examplesOf(textsIn(below, place))]);
+  if (parts.length > 1) examples.push(["number", examplesOf(below.map(({ cells }) => numberIn(cells)))]);
   const rank = rankOfName(names[main] ?? "");
-  return { places, names, namesLine, rank, examples: Object.fromEntries(examples), read };
+  const linesAbove = sample
+    .filter(({ line, cells }) => line < namesLine && fits(cells[main] ?? ""))
+    .map(({ line }) => line);
+  return { places, names, namesLine, rank, examples: Object.fromEntries(examples), read, parts, numberIn, linesAbove };
+}
+
+/** The rows up to a header that has the columns in other places. */
+function firstSection(below: readonly Row[], names: readonly string[]): readonly Row[] {
+  const isMoved = (text: string, place: number) => text !== "" && text !== names[place] && names.includes(text);
+  const end = below.findIndex(({ cells }) => cells.some(isMoved) && !cells.some((text) => /\d/.test(text)));
+  return end > 0 ? below.slice(0, end) : below;
 }
 
 type Places = { [Role in ColumnRole]?: number };
@@ -73,11 +96,16 @@ function placesIn(names: readonly string[], below: readonly Row[], question: Col
 function namedPlaces(named: ColumnQuestion["named"], names: readonly string[], below: readonly Row[]): Places {
   const places: Places = {};
   for (const [role, name] of Object.entries(named)) {
-    const place = placeNamed(name, names, below);
-    if (place === undefined) throw new NoNumbers(`there is no column ${name}; ${listOf(names)}`);
-    places[role as ColumnRole] = place;
+    places[role as ColumnRole] = requirePlace(name, names, below);
   }
   return places;
+}
+
+/** @throws NoNumbers that lists the columns */
+export function requirePlace(name: string, names: readonly string[], below: readonly Row[]): number {
+  const place = placeNamed(name, names, below);
+  if (place === undefined) throw new NoNumbers(`there is no column ${name}; ${listOf(names)}`);
+  return place;
 }
 
 /** The row that names most columns, and has no number itself; where none is known by name, the last one above the numbers. */
@@ -93,10 +121,29 @@ function namesRow(sample: readonly Row[], { fits, named }: ColumnQuestion): Row 
     const isAbove = first === -1 || place < first || width > widthAbove;
     widthAbove = Math.max(widthAbove, width);
     if (!isAbove || row.cells.some(isNumber)) continue;
+    if (first > 0 && place > first && isSecondHeader(row, best?.row ?? sample[first - 1], sample[first], isNumber))
+      break;
     const known = row.cells.filter((text) => wanted.has(plainName(text)) || rankOfName(text) !== 0).length;
     if (known > (best?.known ?? 0)) best = { row, known };
   }
   return best?.row ?? (first === -1 ? undefined : sample.slice(0, Math.min(first, TITLE_ROWS_MAX)).at(-1));
+}
+
+/** Whether the row heads more of a list that has begun: an earlier row has the same kind of name above a number. */
+function isSecondHeader(
+  row: Row,
+  earlier: Row | undefined,
+  numbers: Row | undefined,
+  isNumber: (text: string) => boolean,
+): boolean {
+  if (earlier === undefined || numbers === undefined || earlier.line > numbers.line) return false;
+  // A single word above a number may be a title above a year.
+  if (earlier.cells.filter((name) => name !== "").length === 1 && /^(?:19|20)\d\d$/.test(numbers.cells.join("")))
+    return false;
+  return earlier.cells.some((name, place) => {
+    if (name === "" || (rankOfName(name) < 0 && roleOfName(name) !== "counter")) return false;
+    return isNumber(numbers.cells[place] ?? "") && (roleOfName(name) === "number" || row.cells.includes(name));
+  });
 }
 
 function placeNamed(name: string, names: readonly string[], below: readonly Row[]): number | undefined {

@@ -1,7 +1,8 @@
-import { type CivilDate, formatCivilDate, isSameDay } from "../sequence/definition/civil-date.js";
+import { type CivilDate, daysFromCivil, formatCivilDate, isSameDay } from "../sequence/definition/civil-date.js";
 import { ListFault } from "./list-fault.js";
+import { localDayReader } from "./local-day.js";
 import type { Line } from "./rows.js";
-import { DATE_ORDERS, type DateOrder, readWrittenDate, type WrittenDate } from "./written-date.js";
+import { DATE_ORDERS, type DateOrder, readWrittenDate, readWrittenTime, type WrittenDate } from "./written-date.js";
 
 const ORDER_NAMES: Readonly<Record<DateOrder, string>> = {
   dmy: "day, month, year",
@@ -10,6 +11,7 @@ const ORDER_NAMES: Readonly<Record<DateOrder, string>> = {
 };
 /** The days that a spreadsheet counts from 1900 on: 1954 to 2119. */
 const COUNTED_DAYS = /^[2-7]\d{4}(?:[.,]0*)?$/;
+const MINUTES_PER_DAY = 1440;
 
 interface Found {
   readonly date: WrittenDate;
@@ -39,18 +41,25 @@ export class DateColumn {
 
   /**
    * @param asked how days are written, where the user said it
+   * @param timeZone the sequence's: a time that names its zone is of the day that it was there
    * @returns each text's day as YYYY-MM-DD
    * @throws ListFault where the dates contradict each other, or may mean two things
    */
-  days(asked?: DateOrder): ReadonlyMap<string, string> {
+  days(asked: DateOrder | undefined, timeZone: string): ReadonlyMap<string, string> {
     const [other] = this.#others;
     if (this.#found.size === 0 && other !== undefined) throw new ListFault(notADate(other[0]), other[1]);
     const order = asked ?? this.#order();
+    const localDay = localDayReader(timeZone);
+    // Many programs write a plain date as midnight in UTC.
+    const hasTimes = [...this.#found.keys()].some((text) => (readWrittenTime(text)?.minutes ?? 0) > 0);
     const days = new Map([["", ""]]);
     for (const [text, { date, line }] of this.#found) {
       const day = date[order];
       if (day === undefined) throw new ListFault(`${shown(text)} is no date written as ${ORDER_NAMES[order]}`, line);
-      days.set(text, formatCivilDate(day));
+      const time = hasTimes ? readWrittenTime(text) : undefined;
+      if (time?.offsetMinutes === undefined) days.set(text, formatCivilDate(day));
+      else
+        days.set(text, localDay((daysFromCivil(day) * MINUTES_PER_DAY + time.minutes - time.offsetMinutes) * 60_000));
     }
     return days;
   }

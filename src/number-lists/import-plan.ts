@@ -11,6 +11,10 @@ export interface ImportPlan {
   readonly series: readonly SeriesList[];
   /** Ascending in each series. */
   readonly runs: readonly ImportRun[];
+  /** Full numbers to void once they are imported. */
+  readonly voids: readonly string[];
+  /** A document of several rows' numbers. If there is one, all documents are left out. */
+  readonly shared: ScatteredDocument | undefined;
   /** Rows whose number the sequence would never write. */
   readonly misfits: readonly Misfit[];
   /** Documents whose numbers do not follow each other, which no draw would give them. */
@@ -38,25 +42,54 @@ export interface ScatteredDocument {
 interface PlanOptions {
   /** false: numbers are taken over without what they were used for. */
   readonly withDocuments: boolean;
+  /** They are surely ids, so one of them may have several numbers. */
+  readonly areDocumentsNamed: boolean;
 }
 
 /** @throws ListFault */
 export function planImport(
   definition: Definition,
   list: Pick<NumberList, "each" | "hasCounters">,
-  { withDocuments }: PlanOptions,
+  { withDocuments, areDocumentsNamed }: PlanOptions,
 ): ImportPlan {
   const numbers: PlacedNumber[] = [];
   const misfits: Misfit[] = [];
   const emptyLines: Line[] = [];
   placeNumbers(definition, list, {
-    placed: (number) => numbers.push(withDocuments ? number : { ...number, documentRef: "" }),
+    placed: (number) => numbers.push(number),
     misfit: (misfit) => misfits.push(misfit),
     empty: (line) => emptyLines.push(line),
   });
-  const series = seriesLists(numbers, definition.step);
+  const shared = withDocuments && !areDocumentsNamed ? sharedDocument(numbers) : undefined;
+  const isLinked = withDocuments && shared === undefined;
+  const series = seriesLists(isLinked ? numbers : numbers.map((one) => ({ ...one, documentRef: "" })), definition.step);
   const runs = series.flatMap((one) => runsOf(one, definition.step));
-  return { series, runs, misfits, scattered: scattered(runs), emptyLines, similarScopes: similarScopes(series) };
+  const voids = series.flatMap((one) => one.numbers.filter(({ isVoid }) => isVoid).map(({ fullNumber }) => fullNumber));
+  return {
+    series,
+    runs,
+    voids,
+    shared,
+    misfits,
+    scattered: scattered(runs),
+    emptyLines,
+    similarScopes: similarScopes(series),
+  };
+}
+
+function sharedDocument(numbers: readonly PlacedNumber[]): ScatteredDocument | undefined {
+  const firsts = new Map<string, PlacedNumber>();
+  let line: Line | undefined;
+  for (const number of numbers) {
+    const { documentRef, fullNumber } = number;
+    // A row with a range counts by its first number.
+    if (documentRef === "" || number.line === line) continue;
+    line = number.line;
+    const first = firsts.get(documentRef) ?? number;
+    if (first.fullNumber !== fullNumber) return { documentRef, fullNumbers: [first.fullNumber, fullNumber] };
+    firsts.set(documentRef, first);
+  }
+  return undefined;
 }
 
 function runsOf({ numbers }: SeriesList, step: number): readonly ImportRun[] {

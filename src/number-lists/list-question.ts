@@ -11,12 +11,14 @@ import type { ListOptions } from "./number-list.js";
  */
 export function listQuestion(
   forms: readonly Definition[],
-): Pick<ListOptions, "fits" | "example" | "countersNeedDates" | "isChronological"> {
+): Pick<ListOptions, "fits" | "example" | "countersNeedDates" | "isChronological" | "prefix" | "showsType"> {
   const [definition] = forms;
   if (definition === undefined) throw new Error("a sequence has a definition");
   const readers = forms.map(placeReader);
   return {
     fits: (text) => readers.some((read) => isLikely(read(text))),
+    prefix: definition.prefix,
+    showsType: [...templateOf(definition).scopeFields].includes("documentType"),
     example: exampleOf(definition),
     countersNeedDates: templateOf(definition).dateTokens.size > 0,
     isChronological: definition.chronological,

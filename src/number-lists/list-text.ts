@@ -36,7 +36,11 @@ export function textOf(file: Buffer, named?: string): ListText {
   return { bytes: inUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
 }
 
-/** Valid multi-byte characters don't occur by chance, so one broken character doesn't mean another encoding. */
+export function encodingHint(assumed: string): string {
+  return `Read as ${assumed}: name the --encoding if letters look wrong.`;
+}
+
+/** Characters of several bytes do not come about by chance: a broken one among them is no reason to take all others for something else. */
 function requireNoUtf8(file: Buffer): void {
   const text = file.toString("utf8");
   const broken = text.indexOf(REPLACEMENT);
@@ -71,7 +75,8 @@ function inUtf8(file: Buffer, encoding: string): Buffer {
 function decoderOf(encoding: string): (bytes: Uint8Array) => string {
   try {
     const decoder = new TextDecoder(encoding, { fatal: true });
-    return (bytes) => decoder.decode(bytes);
+    // Without `stream`, Node 20.18.3 and later read windows-1252 as Latin-1, which has no € or ’.
+    return (bytes) => decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
     throw new ListFault(
       `${encoding} is no encoding; expected one such as utf-8, windows-1252, iso-8859-2 or shift_jis`,

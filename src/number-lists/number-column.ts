@@ -10,6 +10,8 @@ export interface ColumnQuestion {
   readonly example: string;
   /** What the user said: a column's name, or its place: 3, or C. */
   readonly named: Readonly<Partial<Record<ColumnRole, string>>>;
+  /** The other columns of a number that stands in several, in order. */
+  readonly numberParts?: readonly string[] | undefined;
 }
 
 interface Candidate {
@@ -22,6 +24,7 @@ interface Candidate {
 }
 
 const EXAMPLES = 3;
+const COLUMNS_SHOWN = 6;
 /** A column that refers to other documents, such as "cancels", has fewer numbers than the one with their own. */
 const CLEARLY = 2;
 
@@ -47,11 +50,19 @@ export function numberColumn(
   }
   const rank = Math.max(...likely.map((one) => one.rank));
   const best = likely.filter((one) => one.rank === rank);
-  if (best.length > 1) throw doubt(names, best);
+  const possible = hasDigitsOnly && rank === 1 ? all.filter((one) => best.includes(one) || isRival(one)) : best;
+  if (possible.length > 1) throw doubt(names, possible);
   return best[0]?.place;
 }
 
-/** The fallback if no column has valid numbers, so that each row's error can be reported. */
+/** Order, ID and No. say too little to win against such a column: an unknown name may mean "invoice". */
+function isRival({ rank, role, fitting, texts }: Candidate): boolean {
+  if (rank > 1) return texts.some((text) => /\d/.test(text));
+  const bare = Math.max(fitting, texts.filter((text) => /^\d+$/.test(text)).length);
+  return (rank === 0 || role === "counter") && bare > 0 && bare * CLEARLY >= texts.length;
+}
+
+/** Where nothing there is a number as it should be: the list then says of each what is wrong. */
 function named(all: readonly Candidate[]): number | undefined {
   const likely = all.filter(({ role, texts }) => role === "number" && texts.some((text) => /\d/.test(text)));
   const [best, other] = likely.sort((one, two) => two.rank - one.rank || one.place - two.place);
@@ -73,7 +84,7 @@ function candidatesOf(names: readonly string[], below: readonly Row[], { fits }:
 
 function doubt(names: readonly string[], candidates: readonly Candidate[]): ListFault {
   const phrases = candidates
-    .slice(0, EXAMPLES)
+    .slice(0, COLUMNS_SHOWN)
     .map(({ place, texts }) => `${names[place] || `column ${place + 1}`} (${examplesOf(texts).join(", ")})`);
   return new ListFault(
     `several columns may hold the numbers: ${phrases.join(" and ")}. Name the right one by --number-column; where they are the first and the last of several numbers, name the last by --last-column`,

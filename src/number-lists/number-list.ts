@@ -1,16 +1,22 @@
-import { COLUMN_ROLES, type ColumnRole } from "./column-names.js";
+import { COLUMN_ROLES, type ColumnRole, namesUtc } from "./column-names.js";
+import type { FoundColumns } from "./columns.js";
 import { csvRows, SEPARATORS } from "./csv-rows.js";
 import { DateColumn } from "./date-column.js";
+import { withoutDatevHeader } from "./datev.js";
 import { jsonRows } from "./json-rows.js";
+import { withOneHeader } from "./later-headers.js";
 import { ListFault, placeIn } from "./list-fault.js";
 import { type ListSheet, listsIn } from "./list-sheets.js";
-import { textOf } from "./list-text.js";
+import { encodingHint, textOf } from "./list-text.js";
 import type { ColumnQuestion } from "./number-column.js";
 import { countReader, type OwnRow, ownRowReader } from "./own-export.js";
-import type { Line, Sheet } from "./rows.js";
-import type { DateOrder } from "./written-date.js";
+import { type ChosenRows, chooseRows, type RowQuestion } from "./row-choice.js";
+import { type Line, type Sheet, shownOf } from "./rows.js";
+import { type DateOrder, readWrittenTime } from "./written-date.js";
 
-export interface ListOptions extends ColumnQuestion {
+export interface ListOptions extends ColumnQuestion, RowQuestion {
+  /** The sequence's; default: UTC. */
+  readonly timeZone?: string;
   /** Whether counters need a date to tell which number they are; full numbers tell it themselves. */
   readonly countersNeedDates: boolean;
   /** Whether full numbers need them, too, since documents are numbered in the order of their dates. */
@@ -40,6 +46,8 @@ export interface ListedNumber {
   readonly count?: number;
   /** Of a row that Folio has exported. */
   readonly own?: OwnRow;
+  /** The user has declared the row void. */
+  readonly isVoid?: boolean;
 }
 
 export interface NumberList {
@@ -56,7 +64,11 @@ export interface NumberList {
   readonly assumedEncoding: string | undefined;
   /** Why dates were left out, which full numbers do without. */
   readonly dateFault: string | undefined;
+  /** Rows that are left out, and what else the user should check. */
+  readonly notes: readonly string[];
 }
+
+interface ChosenSheet extends ListSheet, ChosenRows {}
 
 const PACKED = [0x50, 0x4b, 0x03, 0x04];
 /** What else people call a spreadsheet or a list, by its first bytes. */
@@ -72,13 +84,15 @@ const OTHER_FILES = [
  */
 export async function readNumberList(file: Buffer, options: ListOptions): Promise<NumberList> {
   const { sheets, assumedEncoding } = await sheetsOf(file, options);
-  const lists = listsIn(sheets, options);
-  const [{ found }] = lists as [ListSheet];
+  const lists = chosenSheets(sheets, options, assumedEncoding);
+  const [{ found }] = lists as [ChosenSheet];
   const hasCounters = found.places.number === undefined;
   const { days, fault: dateFault } = daysIn(lists, { ...options, hasCounters });
   const descriptions = COLUMN_ROLES.flatMap((role) => {
     const place = found.places[role];
-    return place === undefined ? [] : [[role, found.names[place] || String(place + 1)]];
+    if (place === undefined) return [];
+    const places = role === "number" ? found.parts : [place];
+    return [[role, places.map((one) => found.names[one] || String(one + 1)).join(" and ")]];
   });
   return {
     each: (visit) => {
@@ -92,11 +106,30 @@ export async function readNumberList(file: Buffer, options: ListOptions): Promis
         ? []
         : sheets.map((sheet) => {
             const { name, isHidden } = sheet;
-            return { name, isHidden, isRead: lists.some((list) => list.sheet === sheet) };
+            return { name, isHidden, isRead: lists.some((list) => list.sheet.name === name) };
           }),
     assumedEncoding,
     dateFault,
+    notes: lists.flatMap(({ sheet, found: { linesAbove }, notes }) => {
+      const above =
+        linesAbove.length === 0 ? [] : [`numbers above the column names are left out: lines ${shownOf(linesAbove)}`];
+      return [...above, ...notes].map((note) => (lists.length > 1 ? `${sheet.name}: ${note}` : note));
+    }),
   };
+}
+
+function chosenSheets(
+  sheets: readonly Sheet[],
+  options: ListOptions,
+  assumedEncoding: string | undefined,
+): readonly ChosenSheet[] {
+  try {
+    const lists = listsIn(sheets.map(withoutDatevHeader), options).map((list) => withOneHeader(list, options));
+    return lists.map((list) => ({ ...list, ...chooseRows(list, options) }));
+  } catch (error) {
+    if (assumedEncoding === undefined || !(error instanceof ListFault)) throw error;
+    throw new ListFault(`${error.message}. ${encodingHint(assumedEncoding)}`);
+  }
 }
 
 /** What any list stands in, whatever it is of. @throws ListFault */
@@ -142,7 +175,7 @@ interface Days {
 }
 
 /** @throws ListFault where numbers need their dates, and they cannot be determined */
-function daysIn(lists: readonly ListSheet[], options: ListOptions & { readonly hasCounters: boolean }): Days {
+function daysIn(lists: readonly ChosenSheet[], options: ListOptions & { readonly hasCounters: boolean }): Days {
   const { hasCounters, countersNeedDates, isChronological = false, dateOrder } = options;
   const isNeeded = hasCounters && countersNeedDates;
   if (isNeeded && lists.some(({ found }) => found.places.date === undefined)) {
@@ -151,47 +184,60 @@ function daysIn(lists: readonly ListSheet[], options: ListOptions & { readonly h
     );
   }
   const dates = new DateColumn();
-  for (const { sheet, found } of lists) {
+  for (const { sheet, found, isKept } of lists) {
     const { date, number, counter = 0 } = found.places;
     if (date === undefined) continue;
+    const dateIn = dateReader(found);
     sheet.each((cells, line) => {
       // A sum below the list, or a remark, has no number.
       if (line <= found.namesLine || (cells[number ?? counter] ?? "") === "") return;
-      const [text = "", place] = [cells[date], lists.length > 1 ? placeIn(sheet.name, line) : line];
-      if (isNeeded) dates.add(text, place);
+      const [text, place] = [dateIn(cells), lists.length > 1 ? placeIn(sheet.name, line) : line];
+      // Rows that are left out still show the order of day and month.
+      if (isNeeded && isKept(cells)) dates.add(text, place);
       else dates.addIfDate(text, place);
     });
   }
   try {
-    return { days: dates.days(dateOrder) };
+    return { days: dates.days(dateOrder, options.timeZone ?? "UTC") };
   } catch (error) {
     if (isNeeded || isChronological || !(error instanceof ListFault)) throw error;
     return { fault: error.message };
   }
 }
 
+/** A row's date as written, with the zone that its column's name gives it. */
+function dateReader({ places: { date = -1 }, names }: FoundColumns): (cells: readonly string[]) => string {
+  const isUtc = namesUtc(names[date] ?? "");
+  return (cells) => {
+    const text = cells[date] ?? "";
+    const time = isUtc ? readWrittenTime(text) : undefined;
+    return time !== undefined && time.offsetMinutes === undefined ? `${text} UTC` : text;
+  };
+}
+
 function eachNumber(
-  { sheet, found }: ListSheet,
+  { sheet, found, isKept, isVoid }: ChosenSheet,
   isOneOfSeveral: boolean,
   days: ReadonlyMap<string, string> | undefined,
   visit: (number: ListedNumber) => void,
 ): void {
   const { places, namesLine, read } = found;
-  const main = places.number ?? places.counter ?? 0;
+  const dateIn = dateReader(found);
   const [own, count] = [ownRowReader(found.names), countReader(found.names)];
   const cell = (cells: readonly string[], place: number | undefined) =>
     place === undefined ? "" : (cells[place] ?? "");
   sheet.each((cells, line) => {
-    if (line <= namesLine) return;
+    if (line <= namesLine || !isKept(cells)) return;
     visit({
       line: isOneOfSeveral ? placeIn(sheet.name, line) : line,
-      text: read(cell(cells, main)),
+      text: found.numberIn(cells),
       last: read(cell(cells, places.last)),
-      date: days?.get(cell(cells, places.date)) ?? "",
+      date: days?.get(dateIn(cells)) ?? "",
       documentRef: cell(cells, places.document),
       site: cell(cells, places.site),
       partition: cell(cells, places.partition),
       documentType: cell(cells, places.type),
+      isVoid: isVoid(cells),
       ...(count && { count: count(cells) }),
       ...(own && { own: own(cells) }),
     });

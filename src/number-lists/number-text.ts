@@ -23,6 +23,36 @@ export function numberReading(fits: (text: string) => boolean, sample: readonly 
   };
 }
 
+const JOINERS = ["-", "/", " ", ".", "_", ""];
+
+/**
+ * Reads a number that stands in several cells, such as a series and a counter. The sequence's format decides what goes between
+ * them, and how many zeros one of them has lost.
+ */
+export function joinedReading(fits: (text: string) => boolean, count: number): (parts: readonly string[]) => string {
+  const plain = numberReading(() => false, []);
+  const ways = Array.from({ length: ZEROS_MAX + 1 }, (_, width) =>
+    JOINERS.flatMap((joiner) =>
+      Array.from({ length: count }, (_, place) => ({ width, joiner, padded: count - 1 - place })),
+    ),
+  )
+    .flat()
+    // The counter mostly comes last, and zeros before a year could fit by accident.
+    .sort((one, other) => other.padded - one.padded);
+  let last: (typeof ways)[number] | undefined;
+  return (cells) => {
+    const parts = cells.map(plain);
+    const join = ({ width, joiner, padded }: (typeof ways)[number]) =>
+      parts
+        .map((part, place) => (place === padded ? part.replace(/^0+(?=\d)/, "").padStart(width, "0") : part))
+        .join(joiner);
+    if (parts.includes("")) return parts.at(-1) === "" ? "" : parts.join(" ").trim();
+    const way = last !== undefined && fits(join(last)) ? last : ways.find((one) => fits(join(one)));
+    last = way ?? last;
+    return way === undefined ? parts.join(" ") : join(way);
+  };
+}
+
 /** One thousand, or one with three decimals. */
 export function isDoubtful(text: string): boolean {
   return /^\d{1,3}[.,]000$/.test(text);

@@ -19,6 +19,7 @@ export interface PlacedNumber extends PlacedCounter {
   readonly documentRef: string;
   /** YYYY-MM-DD, as the list has it; "" where it has none, or none that the number can be of. */
   readonly documentDate: string;
+  readonly isVoid: boolean;
 }
 
 /** One that it does not. */
@@ -51,16 +52,17 @@ export function placeNumbers(
   const place = placerOf(definition, list.hasCounters);
   let count = 0;
   list.each((listed) => {
-    const { line, text } = listed;
+    const { line, text, isVoid = false } = listed;
     const found = namesNumber(listed) ? place(listed) : undefined;
     if (found === undefined) return to.empty(line);
     if (typeof found === "string") return to.misfit({ line, text, reason: found });
     count += found.length;
     if (count > ROWS_MAX) throw new ListFault(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
-    const documentRef = equalText(listed.documentRef);
+    // The document of a cancelled invoice often has another one.
+    const documentRef = isVoid ? "" : equalText(listed.documentRef);
     const [first] = found;
     const documentDate = first !== undefined && isDayOf(definition, first, listed.date) ? listed.date : "";
-    for (const one of found) to.placed({ ...one, line, documentRef, documentDate });
+    for (const one of found) to.placed({ ...one, line, documentRef, documentDate, isVoid });
   });
 }
 

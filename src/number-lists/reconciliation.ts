@@ -33,10 +33,10 @@ export interface Ended {
   readonly time: string;
 }
 
-export const FINDING_KINDS = ["absent", "unknown", "ended", "twice", "document"] as const;
+export const FINDING_KINDS = ["absent", "unknown", "ended", "twice", "document", "void"] as const;
 
 export interface Finding {
-  /** Absent in the list, unknown to Folio, there although its number was given up, there for several documents, or for another one. */
+  /** Absent in the list, unknown to Folio, there although its number was given up, there for several documents, for another one, or void only there. */
   readonly kind: (typeof FINDING_KINDS)[number];
   readonly firstFullNumber: string;
   readonly lastFullNumber: string;
@@ -67,6 +67,8 @@ interface Listed {
   readonly dates: Set<string>;
   readonly reason: string;
   isIssued: boolean;
+  /** In all of its rows. */
+  isVoid: boolean;
   ended: Ended | undefined;
   /** Where none of its documents is the one that it was handed out for. */
   other: Pick<Issue, "documentRef" | "time"> | undefined;
@@ -204,7 +206,12 @@ export class Reconciliation {
     return [
       ...absent,
       ...this.#listed.filter(({ isIssued }) => !isIssued).map((one) => findingOf("unknown", one)),
-      ...this.#listed.filter(({ ended }) => ended !== undefined).map((one) => findingOf("ended", one)),
+      ...this.#listed
+        .filter(({ ended, isVoid }) => ended !== undefined && !isVoid)
+        .map((one) => findingOf("ended", one)),
+      ...this.#listed
+        .filter(({ isVoid, isIssued, ended }) => isVoid && isIssued && ended === undefined)
+        .map((one) => findingOf("void", one)),
       ...this.#listed.filter(isTwice).map((one) => findingOf("twice", one)),
       ...this.#listed
         .filter(({ other }) => hasDocuments && other !== undefined)
@@ -232,7 +239,7 @@ export class Reconciliation {
     });
   }
 
-  #enter({ line, documentRef, date }: ListedNumber, reason: string, texts: readonly string[]): void {
+  #enter({ line, documentRef, date, isVoid = false }: ListedNumber, reason: string, texts: readonly string[]): void {
     const [fullNumber = ""] = texts;
     let listed = this.#byNumber.get(fullNumber);
     if (listed === undefined) {
@@ -240,11 +247,12 @@ export class Reconciliation {
         throw new ListFault(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
       }
       const empty = { lines: [], documents: new Set<string>(), dates: new Set<string>() };
-      listed = { fullNumber, ...empty, reason, isIssued: false, ended: undefined, other: undefined };
+      listed = { fullNumber, ...empty, reason, isVoid, isIssued: false, ended: undefined, other: undefined };
       this.#listed.push(listed);
       for (const text of texts) this.#byNumber.set(text, listed);
     }
     listed.lines.push(line);
+    listed.isVoid &&= isVoid;
     if (documentRef !== "") listed.documents.add(equalText(documentRef));
     if (date === "") return;
     listed.dates.add(date);

@@ -58,7 +58,9 @@ function seriesList(listed: readonly PlacedNumber[], step: number): SeriesList {
     }
     missing += Math.max(0, Math.ceil((first.counter - before) / step) - 1);
     const [documentRef = ""] = documents;
-    numbers.push(first.documentRef === documentRef ? first : { ...first, documentRef });
+    // A cancelled row beside a valid one leaves the number in use.
+    const valid = rows.find(({ isVoid }) => !isVoid) ?? first;
+    numbers.push(valid.documentRef === documentRef ? valid : { ...valid, documentRef });
   }
   const { period = "", scopeKey = "" } = numbers[0]?.place ?? {};
   return { period, scopeKey, numbers, twice, disputed, missing, missingCounters };

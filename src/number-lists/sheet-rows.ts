@@ -89,7 +89,7 @@ function shownIn({ type, value, formula, format }: OpenCell, texts: readonly str
   if (value === "" && formula !== "") return shownByFormula(`=${formula}`);
   if (type === "s") return texts[Number(value)] ?? "";
   // A day as ISO 8601 has it, without a zone: it is the one that the sheet shows.
-  if (type === "d") return value.slice(0, "YYYY-MM-DD".length);
+  if (type === "d") return value.slice(0, "YYYY-MM-DDThh:mm".length).replace("T00:00", "");
   if (type !== "n" || value.trim() === "") return value;
   const number = Number(value);
   if (!Number.isFinite(number)) return value;

@@ -8,7 +8,7 @@ export type DateOrder = (typeof DATE_ORDERS)[number];
 export type WrittenDate = Readonly<Partial<Record<DateOrder, CivilDate>>>;
 
 const TIME =
-  /[T\s,]+\d{1,2}[:.]\d{2}(?:[:.]\d{2}(?:[.,]\d+)?)?\s*(?:[AaPp]\.?[Mm]\.?)?\s*(?:Z|UTC|GMT|[+-]\d{2}:?\d{2})?$/;
+  /[T\s,]+(\d{1,2})[:.](\d{2})(?:[:.]\d{2}(?:[.,]\d+)?)?\s*(?:([AaPp])\.?[Mm]\.?)?\s*(Z|UTC|GMT)?(?:([+-])(\d{1,2})(?::?(\d{2}))?)?$/;
 const YEAR_FIRST = /^(\d{4})\s*[-/.年]\s*(\d{1,2})\s*[-/.月]\s*(\d{1,2})\s*日?\.?$/;
 const COMPACT = /^((?:19|20)\d{2})(\d{2})(\d{2})$/;
 const YEAR_LAST = /^(\d{1,2})\s*([-/.])\s*(\d{1,2})\s*\2\s*(\d{4}|\d{2})$/;
@@ -29,6 +29,22 @@ export function readWrittenDate(text: string): WrittenDate {
   if (mark === ".") return dated({ dmy });
   const mdy = civil(three, one, two);
   return dated(mark === "-" && three?.length === 2 ? { dmy, mdy, ymd: civil(one, two, three) } : { dmy, mdy });
+}
+
+export interface WrittenTime {
+  /** Since midnight. */
+  readonly minutes: number;
+  /** Ahead of UTC; undefined if the text names no zone. */
+  readonly offsetMinutes: number | undefined;
+}
+
+/** The time after a date. */
+export function readWrittenTime(text: string): WrittenTime | undefined {
+  const [, hour, minute, half, utc, sign, offsetHour = "0", offsetMinute = "0"] = TIME.exec(text.trim()) ?? [];
+  if (hour === undefined) return undefined;
+  const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + (half.toLowerCase() === "p" ? 12 : 0);
+  const offset = (Number(offsetHour) * 60 + Number(offsetMinute)) * (sign === "-" ? -1 : 1);
+  return { minutes: hours * 60 + Number(minute), offsetMinutes: (utc ?? sign) === undefined ? undefined : offset };
 }
 
 function inAnyOrder(date: CivilDate | undefined): WrittenDate {

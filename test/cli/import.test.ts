@@ -63,13 +63,14 @@ t.test("a list is shown first, then taken over, and each period counts on", asyn
 
 t.test("a list that cannot be taken over as it is says why, and nothing is written", async (t) => {
   const { app, takeOver } = await oldSystem(t);
-  const refused = async (rows: readonly string[], reason: RegExp) => {
-    t.match(await takeOver(rows, ...WRITE), { code: 2, stderr: reason }, String(reason));
+  const refused = async (rows: readonly string[], reason: RegExp, ...options: string[]) => {
+    t.match(await takeOver(rows, ...WRITE, ...options), { code: 2, stderr: reason }, String(reason));
   };
   await refused(["INV2025-0001;A", "INV2025-0001;B"], /several documents.*--no-documents/);
   await refused(
     ["INV2025-0001;A", "INV2025-0002;B", "INV2025-0003;A"],
     /A has several numbers.*INV2025-0001, INV2025-0003/,
+    "--document-column=Order",
   );
   await refused(["INV2025-0001;A", "CN2025-0001;B"], /1 number is none of the sequence's.*--skip-others/);
   t.match(await takeOver(["INV2025-0001;A"], "--write"), { code: 2, stderr: /--reason/ });

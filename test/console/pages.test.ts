@@ -101,11 +101,32 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
       });
     await open(page, "Import a list");
     await reach(page, page.getByLabel(/^Drop a list here/));
-    await choose("Invoice;Order\nINV2019-0001;Zürich-1\nINV2019-0002;Zürich-2\nINV2019-0004;Zürich-4\n");
+    const files = [
+      "INV2019-0001;Zürich-1;paid\nINV2019-0002;Zürich-2;paid",
+      "INV2019-0004;Zürich-4;paid\nINV2017-4713;;void",
+    ];
+    await page.getByLabel(/^Drop a list here/).setInputFiles(
+      files.map((rows, place) => ({
+        name: `${place}.csv`,
+        mimeType: "text/csv",
+        buffer: Buffer.from(`Invoice;Order no.;Status\n${rows}`),
+      })),
+    );
+    for (const line of [
+      "documents: column Order no. (Zürich-1",
+      "missing: 3",
+      "to 4712 would count as skipped",
+      "“Void” Status=void",
+    ]) {
+      await page.getByText(line).waitFor();
+    }
+    await page.getByText("Columns and rows").press("Enter");
+    await write(page, "Void", "Status=void");
+    await page.getByText("to be voided: INV2017-4713").waitFor();
     await page.getByText("3 numbers of 2019, 1 missing: INV2019-0001 to INV2019-0004").waitFor();
     await write(page, "Reason", "from the old system");
-    await close(page, "Take them over");
-    await page.getByText("3 numbers taken over").waitFor();
+    await close(page, "Import");
+    await page.getByText("4 numbers imported").waitFor();
     await open(page, "Compare a list");
     await choose("Invoice\nINV2019-0001\nINV2019-0002\nINV2019-0003\n");
     const rows = page.getByRole("table", { name: "Differences" }).getByRole("row");
@@ -113,6 +134,8 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await rows.filter({ hasText: "INV2019-0004" }).getByText("Zürich-4").waitFor();
     t.equal(await rows.count(), 3);
     await requireAccessible(t, page, "a comparison");
+    await choose("Invoice\nINV2017-4713\n");
+    await rows.getByText("Given up, but in the list").waitFor();
     const many = Array.from({ length: 3000 }, (_, place) => `INV2018-${String(place + 1).padStart(4, "0")}`);
     await choose(`Invoice\n${many.join("\n")}\n`);
     await page.getByText(/^There are more\. folio reconcile INV FILE lists them all\.$/).waitFor();

@@ -1,11 +1,10 @@
 import { useState } from "preact/hooks";
-import type { Comparison } from "../lists.js";
+import type { ChosenList, Comparison } from "../lists.js";
 import { loadLists } from "../load-lists.js";
 import { useShared } from "../state.js";
 import { capitalised, countOf, instant } from "../words.js";
 import { Dialog } from "./dialog.js";
-import { Failure } from "./feedback.js";
-import { ListFile } from "./list-file.js";
+import { ListReader } from "./list-reader.js";
 import { type Column, Table } from "./table.js";
 
 type Found = Comparison["findings"][number];
@@ -39,21 +38,9 @@ export function CompareList({ prefix }: { readonly prefix: string }) {
   const { connection, withKey } = useShared();
   const [isOpen, setOpen] = useState(false);
   const [result, setResult] = useState<Comparison>();
-  const [error, setError] = useState<Error>();
-  const compare = async (file: File): Promise<void> => {
-    setResult(undefined);
-    setError(undefined);
-    try {
-      const { compare: compareList } = await loadLists();
-      setResult(await withKey(() => compareList({ connection, prefix, file })));
-    } catch (failure) {
-      setError(failure as Error);
-    }
-  };
-  const close = (): void => {
-    setOpen(false);
-    setResult(undefined);
-  };
+  const read = (chosen: ChosenList) =>
+    withKey(async () => (await loadLists()).compare({ connection, prefix, ...chosen }));
+  const close = (): void => setOpen(false);
   return (
     <>
       <button type="button" onClick={() => setOpen(true)}>
@@ -64,8 +51,7 @@ export function CompareList({ prefix }: { readonly prefix: string }) {
           <p>
             See which numbers your accounting has and Folio never issued, or the other way round. Nothing is changed.
           </p>
-          <ListFile onFile={(file) => void compare(file)} />
-          <Failure error={error} />
+          <ListReader read={read} result={result} onResult={setResult} />
           {result !== undefined && (
             <p role="status">
               {countOf(result.listed, "number")} in the list, {result.issued} issued:{" "}

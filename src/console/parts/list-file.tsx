@@ -1,15 +1,14 @@
 import { useState } from "preact/hooks";
 
 interface ListFileProps {
-  readonly onFile: (file: File) => void;
+  readonly onFiles: (files: readonly File[]) => void;
 }
 
-/** Takes a file that is dropped, or chosen. */
-export function ListFile({ onFile }: ListFileProps) {
+/** Takes files that are dropped or chosen. */
+export function ListFile({ onFiles }: ListFileProps) {
   const [isOver, setOver] = useState(false);
   const take = (files: FileList | null | undefined): void => {
-    const file = files?.[0];
-    if (file !== undefined) onFile(file);
+    if (files && files.length > 0) onFiles([...files]);
   };
   const drop = (event: DragEvent): void => {
     event.preventDefault();
@@ -23,9 +22,10 @@ export function ListFile({ onFile }: ListFileProps) {
   };
   return (
     <label class={`drop ${isOver ? "over" : ""}`} onDragOver={over} onDragLeave={() => setOver(false)} onDrop={drop}>
-      Drop a list here, or choose a file (CSV, Excel)
+      Drop a list here, or choose its files (CSV, Excel)
       <input
         type="file"
+        multiple
         accept=".csv,.txt,.tsv,.xlsx,.ndjson,.json"
         onChange={(event) => take(event.currentTarget.files)}
       />

@@ -1,12 +1,12 @@
 import { Command } from "commander";
 import { BYTE_ORDER_MARK, csvLine } from "../../api/wire/csv-table.js";
+import { workbookOf } from "../../api/wire/workbook-file.js";
 import { BackupTarget } from "../../cli/backup-target.js";
 import { CommandFailure } from "../../cli/command-failure.js";
 import type { ConnectionOptions } from "../../cli/connection.js";
 import { exitCode } from "../../cli/exit-code.js";
 import { asCommandFailure } from "../../cli/file-failures.js";
 import { writeLine } from "../../cli/output.js";
-import { workbookOf } from "../../api/wire/workbook-file.js";
 import type { ListedProduct } from "../lists/product-list.js";
 import { allotCommand, allotmentsCommand } from "./allotment-commands.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
