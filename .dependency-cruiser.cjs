@@ -332,7 +332,8 @@ module.exports = {
         pathNot: [
           "^src/(config|shop/settings)/",
           "^src/near-name\\.ts$",
-          "^src/access/(caller-name|tokens|own-tokens)\\.ts$",
+          "^src/access/(caller-name|tokens)\\.ts$",
+          "^src/shop/api/orders/own-tokens\\.ts$",
         ],
       },
     },

@@ -56,16 +56,8 @@ export class StockBackend implements StockPort {
   }
 
   /** What this node has by itself, whether the cluster can be reached or not. */
-  get local(): Pick<InventoryQueries, "product" | "products" | "meant"> & {
-    readonly tables: InventoryMachine["tables"];
-  } {
-    const { queries, machine } = this.#options;
-    return {
-      product: (productId) => queries.product(productId),
-      products: (page) => queries.products(page),
-      meant: (productId) => queries.meant(productId),
-      tables: machine.tables,
-    };
+  get local(): Pick<StockBackendOptions, "queries" | "machine"> {
+    return this.#options;
   }
 
   /** @param deadlineMs for whoever waits less long than others */

@@ -88,8 +88,8 @@ export class StoreBackend implements StorePort {
     await this.#options.journal.close();
   }
 
-  get #tables(): StockBackend["local"]["tables"] {
-    return this.#options.stock.local.tables;
+  get #tables(): StockBackend["local"]["machine"]["tables"] {
+    return this.#options.stock.local.machine.tables;
   }
 
   get #knowledge(): StoreKnowledge {
@@ -134,7 +134,7 @@ export class StoreBackend implements StorePort {
   }
 
   async products(page: { readonly offset: number; readonly limit: number }): Promise<ProductPage> {
-    const { products, total } = await this.#options.stock.local.products(page);
+    const { products, total } = await this.#options.stock.local.queries.products(page);
     return { products: products.map((product) => this.#shown(product)), total };
   }
 

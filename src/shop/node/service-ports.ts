@@ -1,4 +1,4 @@
-import type { OwnTokens } from "../../access/own-tokens.js";
+import type { OwnTokens } from "../api/orders/own-tokens.js";
 import type { GuestPort, Host } from "../../node/guest.js";
 import { systemClock } from "../../system-ports.js";
 import { buildServiceApp } from "../api/orders/app.js";
@@ -41,5 +41,5 @@ export async function userDirectoryOf(settings: OrdersConfig): Promise<UserDirec
 
 async function tokensOf({ login }: OrdersConfig): Promise<OwnTokens | undefined> {
   // Few log in, and each start would load what only they need.
-  return login && new (await import("../../access/own-tokens.js")).OwnTokens(login, systemClock.wall);
+  return login && new (await import("../api/orders/own-tokens.js")).OwnTokens(login, systemClock.wall);
 }

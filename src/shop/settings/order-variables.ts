@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import type { LoginSettings } from "../../access/own-tokens.js";
+import type { LoginSettings } from "../api/orders/own-tokens.js";
 import { ConfigError } from "../../config/config-values.js";
 import { described, flag, integer, optionalPort } from "../../config/variable-schemas.js";
 

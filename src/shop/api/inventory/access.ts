@@ -4,7 +4,7 @@ import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import { Problem } from "../../../api/wire/problem.js";
 
 /** What callers of the old system send where nobody has chosen keys. */
-const PRESET_KEY = "demo";
+export const PRESET_KEY = "demo";
 const ADMINISTRATORS_BEGIN_WITH = "admin-";
 
 /**

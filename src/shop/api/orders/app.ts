@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { ApiKeys } from "../../../access/api-keys.js";
-import type { OwnTokens } from "../../../access/own-tokens.js";
+import type { OwnTokens } from "./own-tokens.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import { type Door, describe, openTo, portApp } from "../../../api/port-app.js";
 import type { RefusalLog } from "../../../api/refusal-log.js";

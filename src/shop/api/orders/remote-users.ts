@@ -1,6 +1,6 @@
 import CircuitBreaker from "opossum";
 import { type Static, Type } from "typebox";
-import type { OwnTokens } from "../../../access/own-tokens.js";
+import type { OwnTokens } from "./own-tokens.js";
 import { fieldCheck } from "../../../api/wire/field-check.js";
 import type { Found, UserDirectory } from "./user-directory.js";
 

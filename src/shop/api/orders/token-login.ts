@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import type { OwnTokens } from "../../../access/own-tokens.js";
+import type { OwnTokens } from "./own-tokens.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { Problem } from "../../../api/wire/problem.js";

@@ -1,10 +1,10 @@
+import { PRESET_KEY, type KnownCallers, recognise } from "../inventory/access.js";
 import type { FastifyReply } from "fastify";
 import { type Door, describe, openTo } from "../../../api/port-app.js";
 import { collectMethods } from "../../../api/rest/allowed-methods.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
 import type { Problem } from "../../../api/wire/problem.js";
-import { type KnownCallers, recognise } from "../inventory/access.js";
 import { plainApp, refuseOtherMethods } from "../inventory/plain-app.js";
 import { sendJson, shownProblem } from "../inventory/replies.js";
 import { answerErrors, type Reporting } from "../wire/errors.js";
@@ -24,8 +24,6 @@ export interface StoreEdgeOptions extends Door, Reporting, KnownCallers {
 
 const DRAIN_MS = 5000;
 const PAGE_CALLS = "/api";
-/** No secret: what the old system's page was built with, and good where nobody has chosen keys. */
-const PAGE_KEY = "demo";
 
 /** A store for its old callers. Binds no port; call `listenAt` on what it returns, and `close` to end it. */
 export async function buildStoreApp(options: StoreEdgeOptions): Promise<RestApp> {
@@ -46,7 +44,7 @@ export async function buildStoreApp(options: StoreEdgeOptions): Promise<RestApp>
   for (const prefix of hasPage ? ["/v1/store", PAGE_CALLS] : ["/v1/store"]) {
     await app.register(
       (api: RestApp, _options, done) => {
-        admit(api, options, prefix === PAGE_CALLS ? PAGE_KEY : undefined);
+        admit(api, options, prefix === PAGE_CALLS ? PRESET_KEY : undefined);
         storeRoutes(api, store);
         done();
       },
