@@ -19,7 +19,7 @@ interface Judged extends Part, Judgement {
 /**
  * Applies the parts of one command, each by a machine of its own: all of them act, or none. Machines change their rows in place and
  * have no way back, so all parts are judged before the first is applied. As each machine has one part at most, none depends on
- * rows that another one is about to change; what a part tells reaches those behind it in words.
+ * rows that another one is about to change; a part's output reaches the later ones as text.
  *
  * Where a part repeats an earlier command, or else refuses, it alone is applied, for its result and its record.
  * @param context of the first part; the others have the ordinals that follow
@@ -29,8 +29,8 @@ export function applyJointly(parts: readonly Part[], context: CommandContext): r
   invariant(new Set(parts.map(({ machine }) => machine)).size === parts.length, "a machine has one part of a command");
   const judged: Judged[] = [];
   for (const { machine, payload } of parts) {
-    const told = judged.flatMap(({ verdict, tells }) => (verdict === "acts" ? tells : []));
-    const own = { ...context, ordinal: context.ordinal + judged.length, told };
+    const earlierOutputs = judged.flatMap(({ verdict, output }) => (verdict === "acts" ? output : []));
+    const own = { ...context, ordinal: context.ordinal + judged.length, earlierOutputs };
     const judgement = machine.judge?.(payload, own);
     invariant(judgement !== undefined, () => `machine ${machine.name} takes part in commands of several parts`);
     judged.push({ ...judgement, machine, payload, context: own });
@@ -40,6 +40,6 @@ export function applyJointly(parts: readonly Part[], context: CommandContext): r
   return judged.map((part) => {
     const { machine, payload, context: own } = part;
     if (decisive === undefined || decisive === part) return machine.apply(payload, own);
-    return decisive.verdict === "refuses" ? machine.forgo?.(payload, own, decisive.tells) : undefined;
+    return decisive.verdict === "refuses" ? machine.forgo?.(payload, own, decisive.output) : undefined;
   });
 }

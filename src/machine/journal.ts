@@ -43,7 +43,7 @@ export function journalKey(index: LogIndex): string {
 }
 
 /**
- * How far somebody is who reads all rows in their order, 0 to 1: by the journal, which is most of them and comes first.
+ * The progress of a scan of all rows, 0 to 1: by the journal, which is most of them and comes first.
  * @param newest the last entry that the rows reflect
  */
 export function shareRead(key: string, newest: LogIndex): number {

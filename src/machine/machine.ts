@@ -18,8 +18,8 @@ export interface CommandContext extends CommandPlace {
   readonly steadyTime: number;
   /** What the leader's clock said: less than `time` while the cluster's time is ahead of it. */
   readonly stamp: number;
-  /** What the parts before this one told (Judgement), in their order; absent: the command has one part. */
-  readonly told?: readonly string[];
+  /** The outputs of the parts before this one (Judgement), in their order; absent: the command has one part. */
+  readonly earlierOutputs?: readonly string[];
 }
 
 export interface Applied {
@@ -42,7 +42,7 @@ export interface Judgement {
   /** A repeat of an earlier command comes to what that one came to, whatever the other parts say. */
   readonly verdict: "acts" | "refuses" | "repeats";
   /** For the machines of the other parts, who know no more of it: what it hands out (`SG000001`), or why it refuses. */
-  readonly tells: string;
+  readonly output: string;
 }
 
 /** Who sent a command, as far as it matters whether it is carried out. */
@@ -95,7 +95,7 @@ export interface Machine {
   /** The store's content was replaced (a snapshot was installed): drops everything that was read from it. */
   reload(): void;
   /**
-   * The very result that `apply` returned, told again from what the journal keeps of the command; at
+   * The very result that `apply` returned, rebuilt from what the journal keeps of the command; at
    * any later time, whatever was applied since.
    * @param record of that command, as `apply` returned it
    * @param place of that command

@@ -54,7 +54,7 @@ interface Header {
 export type Recollection =
   /** It acted: with the very result that its apply returned. */
   | { readonly kind: "acted"; readonly result: unknown }
-  /** Below the mark: whether it acted is no longer told apart; it never acts (again). */
+  /** Below the mark: whether it acted is no longer known; it never acts (again). */
   | { readonly kind: "finished" }
   /** It did not act, and still may. */
   | { readonly kind: "open" }
@@ -75,7 +75,7 @@ export class ReplicatedState {
   #header: Header;
   /** The block read last by `recall`: one block answers for many commands. */
   #recalled: JournalEntry | undefined;
-  /** Own requests that acted in the entry that is being applied, with their results: told once all of it is. */
+  /** Own requests that acted in the entry that is being applied, with their results: reported once the whole entry is applied. */
   #settled: [request: number, result: unknown][] = [];
 
   /**
@@ -120,7 +120,7 @@ export class ReplicatedState {
     return this.#header.level;
   }
 
-  /** Whoever went on without knowing the level would decide otherwise than the other nodes. */
+  /** A node that continued without knowing the level would diverge from the others. */
   #requireKnown(level: number): void {
     invariant(
       level <= this.#newestLevel,
@@ -192,7 +192,7 @@ export class ReplicatedState {
 
   /**
    * As `apply`, a command with each step, or a part of a long one. Until the last one the state is in the middle of an entry: its rows are there, and
-   * its block of the journal is not. Nobody may write, compare or replace it meanwhile, or apply another entry.
+   * its block of the journal is not. The caller must not write, compare or replace it meanwhile, or apply another entry.
    */
   *applying(entry: Entry, own: OwnOutcomes): Steps<number> {
     const { applied } = this.#header;
@@ -206,7 +206,7 @@ export class ReplicatedState {
     return commands;
   }
 
-  /** Whoever left the cluster, or came back under its id with another store, acts no more under an old session. */
+  /** A node that left the cluster, or came back under its id with another store, acts no more under an old session. */
   #applyConfiguration(index: LogIndex, configuration: Configuration): void {
     this.#header.configuration = configuration;
     this.#header.configurationIndex = index;
@@ -301,7 +301,7 @@ export class ReplicatedState {
 
   #register(index: LogIndex, registration: RegisterSession, own: OwnOutcomes): Uint8Array {
     const { configuration } = this.#header;
-    // Before the first configuration nobody can be told from a stranger; no cluster has registrations there.
+    // Before the first configuration there are no members to check against; no cluster has registrations there.
     if (configuration !== undefined && !isMemberStore(configuration.members, registration)) return NOTHING;
     const session = this.#sessions.register({ index, ...registration });
     if (registration.nonce === own.nonce) own.registered(session);

@@ -1,4 +1,4 @@
-/** Long work: whoever does it may turn to something else after each step. */
+/** Long work: the caller may yield after each step. */
 export type Steps<Result> = Generator<void, Result, void>;
 
 export function atOnce<Result>(steps: Steps<Result>): Result {

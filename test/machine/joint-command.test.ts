@@ -117,7 +117,7 @@ t.test("both parts act, and the later one is told the number that the earlier on
   const node = begun();
   const settled = node.apply([groupOf(2, [[shelfPart({ pieces: 2, key: "" })], [drawPart(), shelfPart(WITHOUT_KEY)]])]);
   t.match(drawResult(settled.get(3)), { kind: "drawn", ranges: [{ first: 1, last: 1 }], messageId: "4-1" });
-  t.same(shelfResult(settled.get(3)), { left: 1, told: ["DN000001"], why: "" });
+  t.same(shelfResult(settled.get(3)), { left: 1, earlierOutputs: ["DN000001"], why: "" });
 });
 
 t.test("where one is refused neither acts, whichever comes first", async (t) => {

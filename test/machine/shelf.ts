@@ -10,8 +10,8 @@ export interface ShelfMove {
 export interface ShelfResult {
   /** On the shelf after it; null: it was refused. */
   readonly left: number | null;
-  /** What the parts before it told. */
-  readonly told: readonly string[];
+  /** The outputs of the parts before it. */
+  readonly earlierOutputs: readonly string[];
   /** Why it was refused; "": it was not. */
   readonly why: string;
 }
@@ -37,24 +37,24 @@ export class ShelfMachine implements Machine {
     return this.#left;
   }
 
-  apply(payload: Uint8Array, { told = [] }: CommandContext): Applied {
+  apply(payload: Uint8Array, { earlierOutputs = [] }: CommandContext): Applied {
     const { pieces, key } = read<ShelfMove>(payload);
     const kept = this.#kept(key);
     if (kept !== undefined) return applied(kept);
-    if (this.#left + pieces < 0) return this.#keep(key, { left: null, told: [], why: EMPTY_SHELF });
+    if (this.#left + pieces < 0) return this.#keep(key, { left: null, earlierOutputs: [], why: EMPTY_SHELF });
     this.#left += pieces;
-    return this.#keep(key, { left: this.#left, told, why: "" });
+    return this.#keep(key, { left: this.#left, earlierOutputs, why: "" });
   }
 
   judge(payload: Uint8Array): Judgement {
     const { pieces, key } = read<ShelfMove>(payload);
-    if (this.#kept(key) !== undefined) return { verdict: "repeats", tells: "" };
-    if (this.#left + pieces < 0) return { verdict: "refuses", tells: EMPTY_SHELF };
-    return { verdict: "acts", tells: `${this.#left + pieces} left` };
+    if (this.#kept(key) !== undefined) return { verdict: "repeats", output: "" };
+    if (this.#left + pieces < 0) return { verdict: "refuses", output: EMPTY_SHELF };
+    return { verdict: "acts", output: `${this.#left + pieces} left` };
   }
 
   forgo(payload: Uint8Array, _context: CommandContext, why: string): Applied {
-    return this.#keep(read<ShelfMove>(payload).key, { left: null, told: [], why });
+    return this.#keep(read<ShelfMove>(payload).key, { left: null, earlierOutputs: [], why });
   }
 
   flush(): void {

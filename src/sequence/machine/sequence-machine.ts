@@ -114,13 +114,13 @@ export class SequenceMachine implements Machine {
   judge(payload: Uint8Array, context: CommandContext): Judgement {
     this.tables.flush();
     const result = applyCommand(new SequenceTables(scratchOver(this.#state)), decodeCommand(payload), context);
-    if (result.kind === "refused") return { verdict: "refuses", tells: result.detail };
-    if (result.kind !== "drawn") return { verdict: "acts", tells: "" };
+    if (result.kind === "refused") return { verdict: "refuses", output: result.detail };
+    if (result.kind !== "drawn") return { verdict: "acts", output: "" };
     const { definition, date, scope, ranges, replayed } = result;
     const first = ranges[0]?.first;
     invariant(first !== undefined, "a draw has numbers");
-    const tells = this.history.renderers.renderer(definition, date, scope)(first);
-    return { verdict: replayed ? "repeats" : "acts", tells };
+    const output = this.history.renderers.renderer(definition, date, scope)(first);
+    return { verdict: replayed ? "repeats" : "acts", output };
   }
 
   endEntry(): void {

@@ -35,8 +35,8 @@ function register(app: RestApp, options: OrdersAtRest & Reporting): void {
     const why = `the key of ${principal} is held to sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;
     throw new Problem("FORBIDDEN", why);
   });
-  // Keys say who may call here, so nobody logs in.
-  // Users of another service have ids of its own: nobody is to be mistaken for one of them.
+  // Keys say who may call here, so there is no login.
+  // Users of another service have that service's ids, which local users would collide with.
   if (options.directory === undefined) userRoutes(app, options.orders, PLAIN);
   orderRoutes(app, { ...options, dialect: PLAIN });
   auditRoutes(app, options.orders);

@@ -4,11 +4,11 @@ const ASKED_EVERY_MS = 500;
 const ANSWER_MS = 1000;
 /** A node that has just started takes longer to find the others. */
 const FIRST_ANSWER_MS = 5000;
-/** An election takes less, and whoever waits for one is not cut off. */
+/** An election takes less, and a store that waits for one is not cut off. */
 const SILENCE_MS = 2000;
 
 interface ContactOptions {
-  /** Resolves when this node has everything that was committed before the call. @throws when nobody answers in time */
+  /** Resolves when this node has everything that was committed before the call. @throws when no leader answers in time */
   readonly catchUp: (deadlineMs: number) => Promise<void>;
   readonly clock: Clock;
   /** Called after each answer, and waited for. Must not throw. */

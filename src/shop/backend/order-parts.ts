@@ -95,7 +95,7 @@ export class OrderParts {
     return this.#stockPart(pieces, -1, author);
   }
 
-  /** They come back, save for those of products that were deleted: nobody counts them. */
+  /** They come back, save for those of products that were deleted: those have no stock. */
   returned(pieces: readonly Pieces[], author: Author, reason: string): CommandPart | undefined {
     const counted = pieces.filter(({ productId }) => this.#options.products.product(productId) !== undefined);
     return this.#stockPart(counted, 1, author, reason);
@@ -112,11 +112,11 @@ export class OrderParts {
       return { productId, delta, ...unseen, idempotencyKey: randomUUID() };
     });
     const update = { changes, keyRetentionMs: STOCK_KEY_RETENTION_MS };
-    const isTold = this.#options.replica.level >= ORDER_STOCK_LEVEL;
+    const namesOrder = this.#options.replica.level >= ORDER_STOCK_LEVEL;
     const command: StockCommand = {
-      author: isTold ? { ...author, storeId: "" } : undefined,
-      reason: isTold ? reason : undefined,
-      body: { $case: "update", value: isTold ? { ...update, ofOrder: true } : update },
+      author: namesOrder ? { ...author, storeId: "" } : undefined,
+      reason: namesOrder ? reason : undefined,
+      body: { $case: "update", value: namesOrder ? { ...update, ofOrder: true } : update },
     };
     return { machine: INVENTORY_MACHINE_ID, payload: encodeStockCommand(command) };
   }

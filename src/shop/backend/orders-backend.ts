@@ -29,7 +29,7 @@ interface OrdersBackendOptions extends OrderPartsOptions {
   readonly queries: OrdersQueries;
   readonly trail: AuditTrail;
   readonly requestDeadlineMs: number;
-  /** On invoices; undefined: nobody is named. */
+  /** On invoices; undefined: no seller is named. */
   readonly seller?: string | undefined;
   /** Of the prices in stock; "": they apply in any currency. */
   readonly currency: string;
@@ -37,7 +37,7 @@ interface OrdersBackendOptions extends OrderPartsOptions {
   readonly steadyNow?: (() => number) | undefined;
 }
 
-/** Somebody else may be faster so often before the caller is told to try again. */
+/** After losing this many races to concurrent changes, the caller is asked to retry. */
 const ATTEMPTS_MAX = 20;
 /** From this level on a user is changed, and anything deleted, only if it is as the caller saw it. */
 const CONDITIONS_LEVEL = 4;
@@ -258,7 +258,7 @@ export class OrdersBackend implements OrdersPort {
       const { id, revision } = held;
       const change = { id, status: CANCELLED, revision, movesStock: true, userChecked: false, productId: "" };
       const order = orderPart({ $case: "changeOrder", value: { ...change, endsHold: true, cancellation } }, author);
-      // Refused, somebody else was faster, or the next round does it.
+      // If it is refused, another node was faster or the next round retries.
       await this.#jointly([order, this.#parts.returned(piecesOf(held), author, cancellation.reason)]);
     }
   }

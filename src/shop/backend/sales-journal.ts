@@ -71,7 +71,7 @@ export class SalesJournal implements KnownSales {
     return length - Math.min(length, Math.max(0, known));
   }
 
-  /** The oldest that were not forgotten and outlive a crash: only these may be told to anybody. */
+  /** The oldest that were not forgotten and outlive a crash: only these may be reported to the cluster. */
   oldest(atMost: number): readonly Sale[] {
     return this.#sales.slice(0, Math.min(atMost, this.#durable));
   }
@@ -120,7 +120,7 @@ export class SalesJournal implements KnownSales {
   #write(operations: readonly DiskOperation[]): Promise<void> {
     const written = this.#writing.then(() => write(this.#disk, operations));
     this.#writing = written;
-    // Whoever waits hears of it; the next one, too.
+    // The failure reaches the waiting caller, and the next one too.
     written.catch(() => undefined);
     return written;
   }

@@ -24,7 +24,7 @@ import { Lane } from "./lane.js";
 
 /** Applied in less time than a heartbeat allows. */
 const ITEMS_PER_ENTRY = 100;
-/** Of all long lists, so many parts are on their way at once: whoever draws meanwhile waits behind no more. */
+/** Of all long lists, this many parts are in flight at once, so a draw never waits behind more. */
 const PARTS_UNDER_WAY = 2;
 /** A long list may take so many times as long as a single change. Connections may be silent for longer. */
 const LIST_DEADLINES = 2;
@@ -60,7 +60,7 @@ export class StockBackend implements StockPort {
     return this.#options;
   }
 
-  /** @param deadlineMs for whoever waits less long than others */
+  /** @param deadlineMs for callers with a shorter deadline */
   async change(
     command: StockCommand,
     numberFrom?: string,
@@ -102,7 +102,7 @@ export class StockBackend implements StockPort {
     return isKnown ? keyProblemsIn(body.value.changes) : [];
   }
 
-  /** One after the other: the leader would pack them into one entry again. What is done when one fails stays done, and is told. */
+  /** One after the other: the leader would pack them into one entry again. What is done when one fails stays done, and is reported. */
   async #changeInParts(
     command: StockCommand,
     parts: readonly StockCommand[],

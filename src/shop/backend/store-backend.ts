@@ -32,7 +32,7 @@ const SETTLED_AT_ONCE = 500;
 /** The cluster was not reached, or its answer was lost. */
 const UNANSWERED: ReadonlySet<string> = new Set(["server_error", "internal_error", "timeout"]);
 
-const NOBODY_KNOWS = refused("timeout", "nobody knows yet: repeat it with the same key");
+const OUTCOME_UNKNOWN = refused("timeout", "the outcome is not known yet: retry with the same key");
 
 interface StoreBackendOptions {
   readonly storeId: string;
@@ -50,9 +50,9 @@ export class StoreBackend implements StorePort {
   readonly #contact: ClusterContact;
   readonly #startedAt: number;
   #settling: Promise<void> | undefined;
-  /** Told once. */
+  /** Logged once. */
   #isTaken = false;
-  /** Updates of which nobody knows yet what the cluster made of them, by their keys, the oldest first. */
+  /** Updates whose outcome in the cluster is still unknown, by their keys, the oldest first. */
   readonly #doubted = new Map<string, KeyedRequest>();
 
   constructor(options: StoreBackendOptions) {
@@ -156,7 +156,7 @@ export class StoreBackend implements StorePort {
       const { idempotencyKey: key } = update;
       return { ...update, idempotencyKey: key === "" ? "" : keyAtStore(storeId, key) };
     });
-    // Whoever has just started is not cut off.
+    // A store that has just started is not cut off.
     await this.#contact.tried;
     const outcomes = await this.#throughCluster(changes, by);
     const problems = keyProblemsIn(changes);
@@ -173,7 +173,7 @@ export class StoreBackend implements StorePort {
     );
   }
 
-  /** @returns none where the cluster was not reached, or nobody knows whether it was */
+  /** @returns none where the cluster was not reached, or may not have been */
   async #throughCluster(
     changes: readonly StoreUpdate[],
     { principal, requestId, keyId, numberFrom }: SaleAuthor,
@@ -194,14 +194,14 @@ export class StoreBackend implements StorePort {
     }
   }
 
-  /** @param otherwise what the cluster said, or did not: it stands where nothing is sold here, unless nobody was asked */
+  /** @param otherwise what the cluster said, or did not: it stands where nothing is sold here, unless the cluster was not asked */
   async #fromShare(change: StoreUpdate, otherwise: Outcome, { numberFrom }: SaleAuthor): Promise<Outcome> {
     const { journal, clock } = this.#options;
     const { idempotencyKey: key } = change;
     const request = keyedRequest({ ...change, numberSequence: numberFrom }, this.#options.storeId, clock.wall());
     const doubted = this.#doubted.get(key);
     // The cluster may have either of them.
-    if (keyProblem(doubted, request) !== undefined) return NOBODY_KNOWS;
+    if (keyProblem(doubted, request) !== undefined) return OUTCOME_UNKNOWN;
     if (otherwise.refusal === "timeout" && doubted === undefined) this.#doubt(key, request);
     // Only the cluster draws numbers.
     const sale = numberFrom === undefined ? sellFromShare(this.#knowledge, change, clock.wall()) : undefined;
@@ -210,7 +210,7 @@ export class StoreBackend implements StorePort {
     else if (journal.under(key) !== undefined) await journal.written();
     if (sale?.outcome.refusal === "") return sale.outcome;
     // No refusal may say that nothing was sold: its sender would buy again under another key.
-    if (this.#doubted.has(key)) return NOBODY_KNOWS;
+    if (this.#doubted.has(key)) return OUTCOME_UNKNOWN;
     return sale !== undefined && otherwise.refusal === "server_error" ? sale.outcome : otherwise;
   }
 
@@ -262,7 +262,7 @@ export class StoreBackend implements StorePort {
       if (sales.length === 0) return;
       const value = { storeId, journal: journal.id, sales: [...sales], keyRetentionMs: KEY_RETENTION_MS };
       const outcomes = await this.#tell({ $case: "settle", value });
-      // Told again at once they would come to the same: the next contact tries again.
+      // Sent again at once they would get the same result: the next contact tries again.
       if (this.#settled <= settled) return;
       logger.info({ sales: sales.length }, "what this store sold while it was cut off is settled");
       for (const [place, { detail }] of outcomes.entries()) {

@@ -7,7 +7,7 @@ import type { FolioRestClient, RestCall } from "../../client/rest-client.js";
 import { ITS_PORT } from "./stock-calls.js";
 
 const SERVER = "FOLIO_STOCK_SERVER";
-/** What a port for stock takes where nobody has chosen keys. */
+/** What a port for stock takes while no keys are configured. */
 const PRESET_KEY = "demo";
 
 /** Stock is served by nodes' own ports, and by their ports for stock. */

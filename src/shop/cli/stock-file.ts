@@ -23,7 +23,7 @@ function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
     const { products } = JSON.parse(file.toString()) as { readonly products?: unknown };
     return typeof products === "object" && products !== null ? Object.values(products) : undefined;
   } catch {
-    // An object a line is a list, too; whoever reads it says what is wrong.
+    // It may be JSON Lines; if not, the list reader says what is wrong.
     return undefined;
   }
 }

@@ -1,7 +1,7 @@
-import type { OwnTokens } from "../api/orders/own-tokens.js";
 import type { GuestPort, Host } from "../../node/guest.js";
 import { systemClock } from "../../system-ports.js";
 import { buildServiceApp } from "../api/orders/app.js";
+import type { OwnTokens } from "../api/orders/own-tokens.js";
 import type { OrdersPort } from "../api/orders/port.js";
 import { RemoteUsers } from "../api/orders/remote-users.js";
 import { TokenBuckets } from "../api/orders/token-buckets.js";

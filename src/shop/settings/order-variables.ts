@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
-import type { LoginSettings } from "../api/orders/own-tokens.js";
 import { ConfigError } from "../../config/config-values.js";
 import { described, flag, integer, optionalPort } from "../../config/variable-schemas.js";
+import type { LoginSettings } from "../api/orders/own-tokens.js";
 
 const name = (preset: string) =>
   described(Type.String({ default: preset, minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
@@ -65,13 +65,13 @@ export interface OrdersConfig {
   /** On invoices: name, address and tax number. */
   readonly seller: string;
   readonly currency: string;
-  /** Of callers at these ports; undefined: nobody logs in. */
+  /** Of callers at these ports; undefined: callers don't log in. */
   readonly login: LoginSettings | undefined;
   /** Users live elsewhere; undefined: here. */
   readonly userService:
     | {
         readonly url: string;
-        /** Of its circuit breaker: how long calls are counted, and how long nobody is asked once too many failed. */
+        /** Of its circuit breaker: how long calls are counted, and how long the service is not called once too many failed. */
         readonly intervalMs: number;
         readonly openMs: number;
         /** How often it must then answer in a row before all ask it again. */
@@ -80,7 +80,7 @@ export interface OrdersConfig {
     | undefined;
 }
 
-/** undefined: nobody logs in. @throws ConfigError */
+/** undefined: callers don't log in. @throws ConfigError */
 function loginOf(variables: Static<typeof together>): LoginSettings | undefined {
   const { AUTH_JWT_SECRET: secret, AUTH_CLIENT_SECRET: clientSecret } = variables;
   if (secret === "" && clientSecret === "") return undefined;

@@ -28,12 +28,12 @@ const EVENTS_PER_RESPONSE = 100;
 /** An empty response tells the caller that the node lives. */
 const QUIET_MS = 10_000;
 
-// Stock is no sequence: whoever is held to some reads it, and changes it as `requireFree` says.
+// Stock is no sequence: a key restricted to some sequences reads it, and changes it as `requireFree` says.
 const readers = { access: "reader", isForHeld: true } as const;
 const drawers = { access: "drawer", isForHeld: true } as const;
 const operators = { access: "operator", isForHeld: true } as const;
 
-/** @throws Problem FORBIDDEN to whoever is held to some sequences: stock is none of them */
+/** @throws Problem FORBIDDEN for a key restricted to some sequences: stock is none of them */
 function requireFree({ principal, isHeld }: CallContext["caller"]): void {
   if (isHeld !== true) return;
   const why = `the key of ${principal} is held to sequences or sites: it changes stock together with a number of theirs only`;

@@ -3,7 +3,7 @@ import { ApiKeys, type KeySettings } from "../../../access/api-keys.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import { Problem } from "../../../api/wire/problem.js";
 
-/** What callers of the old system send where nobody has chosen keys. */
+/** What callers of the old system send while no keys are configured. */
 export const PRESET_KEY = "demo";
 const ADMINISTRATORS_BEGIN_WITH = "admin-";
 
@@ -12,14 +12,14 @@ const ADMINISTRATORS_BEGIN_WITH = "admin-";
  * administrators'.
  */
 export class StockAccess {
-  /** Of the settings; undefined: nobody has chosen any. */
+  /** Of the settings; undefined: none are configured. */
   readonly #chosen: ApiKeys | undefined;
   readonly #preset = keysOf([PRESET_KEY]);
   readonly #isClosed: () => boolean;
   /** undefined: there are none. */
   readonly #administrators: ApiKeys | undefined;
 
-  /** @param isClosed whether the cluster holds keys, so that nobody calls without one any more */
+  /** @param isClosed whether the cluster holds keys, which makes them mandatory */
   constructor({ clients, admins }: KeySettings, isClosed: () => boolean = () => false) {
     this.#isClosed = isClosed;
     this.#chosen = clients.length === 0 ? undefined : keysOf(clients);
@@ -37,7 +37,7 @@ export class StockAccess {
     throw new Problem("UNAUTHENTICATED", authorisation.refusal.detail);
   }
 
-  /** Administrators read what they set. @returns the name of whoever reads @throws Problem */
+  /** Administrators read what they set. @returns the reader's name @throws Problem */
   reader(key: string | undefined): string {
     const administrator = key === undefined ? undefined : this.#administrators?.authorise(key, "drawer");
     return administrator?.ok === true ? administrator.principal : this.caller(key);
@@ -54,12 +54,12 @@ export class StockAccess {
 
 export interface KnownCallers {
   readonly access: StockAccess;
-  /** Whom the cluster knows besides; undefined: nobody. */
+  /** The cluster's own keys and tokens; undefined: they don't count here. */
   readonly callers?: ClusterCallers | undefined;
 }
 
 /**
- * Says of a request who makes it: whoever the cluster knows, or a caller by the settings.
+ * Identifies the caller, by the cluster's keys and tokens or else by the settings.
  * @param otherwise the key of callers that send none
  * @throws Problem
  */

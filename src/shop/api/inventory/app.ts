@@ -21,14 +21,14 @@ import { updateRoutes } from "./update-routes.js";
 
 export interface StockEdgeOptions extends Door, Reporting, KnownCallers {
   readonly stock: StockPort;
-  /** Whose pages may change something, besides this port's own; default: nobody's. */
+  /** Whose pages may change something, besides this port's own; default: none. */
   readonly allowedOrigins?: readonly string[];
   /** undefined: calls are not limited. */
   readonly limit: CallLimit | undefined;
   /** How long an update's key is remembered. */
   readonly keyRetentionMs: number;
   readonly version: string;
-  /** Where refused changes are told; undefined: nowhere. */
+  /** Where refused changes are logged; undefined: nowhere. */
   readonly refusals?: RefusalLog | undefined;
   readonly metrics?: Pick<StockMetrics, "answered">;
 }
@@ -113,7 +113,7 @@ function measure(api: RestApp, { metrics, proxies }: StockEdgeOptions): void {
   });
 }
 
-/** Whoever guesses keys has a count of its own: the right ones go on. */
+/** Calls with a wrong key are counted separately, so guessing doesn't lock out valid keys. */
 function admit(api: RestApp, options: StockEdgeOptions): void {
   const { limit, proxies } = options;
   api.decorateRequest("principal", "");

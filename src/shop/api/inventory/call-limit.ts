@@ -25,7 +25,7 @@ const ADDRESSES_MAX = 100_000;
 const ORDINARY = "o ";
 const ADMINISTRATORS = "a ";
 const UNKNOWN = "u ";
-const EVERYBODY = "";
+const ALL_CALLERS = "";
 const OTHERS = "others";
 
 export interface LimitedCall {
@@ -52,7 +52,7 @@ export class CallLimit {
   spend({ address, isAdministration, isUnknown }: LimitedCall, reply: FastifyReply): void {
     const { type, calls, administratorCalls, now } = this.#options;
     const most = isAdministration ? administratorCalls : calls;
-    const places = { ip: [address], global: [EVERYBODY], both: [EVERYBODY, address] }[type];
+    const places = { ip: [address], global: [ALL_CALLERS], both: [ALL_CALLERS, address] }[type];
     const kind = isUnknown ? UNKNOWN : isAdministration ? ADMINISTRATORS : ORDINARY;
     const windows = places.map((place) => this.#windowOf(kind, place));
     for (const window of windows) window.count++;
@@ -95,9 +95,9 @@ export class CallLimit {
   status(): object {
     const { type, calls, administratorCalls, windowMinutes, now } = this.#options;
     this.#forgetEnded(now());
-    const everybody = this.#windows.get(ORDINARY + EVERYBODY);
+    const overall = this.#windows.get(ORDINARY + ALL_CALLERS);
     const places = new Set([...this.#windows.keys()].map((key) => key.slice(ORDINARY.length)));
-    places.delete(EVERYBODY);
+    places.delete(ALL_CALLERS);
     return {
       enabled: true,
       type,
@@ -107,7 +107,7 @@ export class CallLimit {
       active_ip_limits: places.size,
       ...(type === "ip"
         ? {}
-        : { global_count: everybody?.count ?? 0, global_reset_time: timeText(everybody?.end ?? now()) }),
+        : { global_count: overall?.count ?? 0, global_reset_time: timeText(overall?.end ?? now()) }),
     };
   }
 

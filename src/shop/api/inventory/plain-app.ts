@@ -57,7 +57,7 @@ function withoutNulls(value: unknown): unknown {
 
 type Methods = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** `updates` is a product's id to whoever asks for it. */
+/** A GET of this path reads the product with the id `updates`. */
 const READ_AS_PRODUCT = "/v1/inventory/updates";
 
 /** 405 with nothing in it, and neither limits nor keys. */

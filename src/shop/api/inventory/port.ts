@@ -20,10 +20,10 @@ export interface EventPage {
   readonly end: number;
 }
 
-/** Asked for instead of an offset, it is the next one that there will be: whoever copies all products follows them from there. */
+/** This offset asks for that of the next event: a client that copies all products follows them from there. */
 export const END_OF_EVENTS = 999_999_999_999_999;
 
-/** @returns why nobody can go on from that offset; undefined: somebody can */
+/** @returns why a client can't continue from that offset; undefined: it can */
 export function offsetProblem(offset: number, end: number): string | undefined {
   if (offset <= end) return undefined;
   return (

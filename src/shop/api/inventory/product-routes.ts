@@ -67,7 +67,7 @@ export function productRoutes(app: RestApp, stock: StockPort, closing: AbortSign
       return sendJson(reply, 200, {
         events: isEmpty ? null : events,
         nextOffset: isEmpty ? page.end : offset + events.length,
-        // Also at the last event: whoever goes on asks once more, and waits.
+        // Also at the last event: the client asks once more, and waits.
         hasMore: !isEmpty,
         count: events.length,
       });

@@ -48,7 +48,7 @@ export function changeOf({ productId = "", delta = 0, version = 0, idempotencyKe
 
 function sendSingle(reply: FastifyReply, { productId = "", version = 0 }: UpdateBody, outcome: Outcome | undefined) {
   if (outcome === undefined) throw new Error("an update has an outcome");
-  // As callers of the old system know it: what is wrong is told by errorType, not by the status.
+  // As callers of the old system know it: errorType says what is wrong, not the status.
   const refusedStatus = version < 0 ? 400 : 409;
   return sendJson(reply, outcome.refusal === "" ? 200 : refusedStatus, shownUpdate(productId, outcome));
 }

@@ -1,6 +1,5 @@
 import { randomUUID } from "node:crypto";
 import type { ApiKeys } from "../../../access/api-keys.js";
-import type { OwnTokens } from "./own-tokens.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import { type Door, describe, openTo, portApp } from "../../../api/port-app.js";
 import type { RefusalLog } from "../../../api/refusal-log.js";
@@ -14,6 +13,7 @@ import { logRefusals, type Reporting } from "../wire/errors.js";
 import { auditRoutes } from "./audit-routes.js";
 import { PLAIN, WITH_TOKENS } from "./dialects.js";
 import { orderRoutes } from "./order-routes.js";
+import type { OwnTokens } from "./own-tokens.js";
 import type { OrdersPort } from "./port.js";
 import { countCalls } from "./service-metrics.js";
 import type { TokenBuckets } from "./token-buckets.js";
@@ -30,15 +30,15 @@ export interface ServiceOptions extends Door, Reporting {
   readonly orders: OrdersPort;
   /** Undefined: users live here. */
   readonly directory?: UserDirectory | undefined;
-  /** Undefined: nobody logs in, and records have the fields of that time. */
+  /** Undefined: callers don't log in, and records have the fields of that time. */
   readonly tokens?: OwnTokens | undefined;
-  /** Who may come with tokens of the node's other ports where callers log in; undefined: nobody. */
+  /** Who may come with tokens of the node's other ports where callers log in; undefined: no caller. */
   readonly callers?: ClusterCallers | undefined;
-  /** Where refused changes are told; undefined: nowhere. */
+  /** Where refused changes are logged; undefined: nowhere. */
   readonly refusals?: RefusalLog | undefined;
   /** undefined: calls are not limited. */
   readonly limit: TokenBuckets | undefined;
-  /** Who may read metrics; undefined: everybody. */
+  /** Who may read metrics; undefined: any caller. */
   readonly monitors?: ApiKeys | undefined;
   readonly version: string;
 }

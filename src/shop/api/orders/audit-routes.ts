@@ -22,7 +22,7 @@ const listQuery = Type.Object({
   status: Type.Optional(described(Type.Enum(["active", "deleted"]), "one of active, deleted")),
 });
 
-/** Who changed which user or order: from the journal, which nobody can change. */
+/** Who changed which user or order: from the journal, which is append-only. */
 export function auditRoutes(app: RestApp, orders: OrdersPort): void {
   const route = routesOf("audit");
   app.get(

@@ -3,7 +3,7 @@ import { withStrays } from "../../../api/wire/stray-fields.js";
 import { type AskedCart, LINES_MAX } from "../../domain/orders/cart.js";
 import { counted, described, keyFields } from "../wire/field-schemas.js";
 
-/** Far more than anybody orders, and few enough that quantities of all lines are counted exactly. */
+/** Far more than a customer orders, and few enough that quantities of all lines are counted exactly. */
 const QUANTITY_MAX = 1_000_000_000;
 const HOLD_SECONDS_MAX = 366 * 86_400;
 
@@ -56,7 +56,7 @@ export const newCart = () =>
 
 type CartBody = Static<ReturnType<typeof newCart>>;
 
-/** Whoever repeats a call sends all of it again: what it says must be read alike then. */
+/** A client that retries sends the whole request again, so it must always be read the same way. */
 export function askedCart(body: CartBody): AskedCart {
   const { currency, taxes_included: taxesIncluded = false, billing_address: billingAddress = "" } = body;
   const lines = body.lines.map((one) => {

@@ -36,7 +36,7 @@ export interface Dialect {
 const orderStatus = () => described(Type.Enum([...ORDER_STATUSES]), `one of ${ORDER_STATUSES.join(", ")}`);
 const word = (...words: string[]) => Type.Optional(described(Type.Enum(words), `one of ${words.join(", ")}`));
 
-/** Of 2026-01: nobody logs in. */
+/** Of 2026-01: callers don't log in. */
 export const PLAIN: Dialect = {
   hasTokens: false,
   fields: {

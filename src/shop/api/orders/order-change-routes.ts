@@ -29,7 +29,7 @@ export function orderChangeRoutes(
   const changedOrder = withStrays(Type.Object(fields), strayRules("order", dialect).changed);
   const changing = route(
     "changeOrder",
-    "Change an order's status: whoever cancels it declares its number void and puts its pieces back",
+    "Change an order's status: cancelling voids its number and puts its pieces back",
     { ...one, body: changedOrder },
     orderAnswers(dialect).one,
   );

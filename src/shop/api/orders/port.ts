@@ -23,9 +23,9 @@ interface Ordering {
   readonly reference: string;
   /** Users live elsewhere. */
   readonly foreignUser: boolean;
-  /** And nobody could be asked whether there is this one. */
+  /** The user service could not be reached to check this one. */
   readonly uncheckedUser: boolean;
-  /** Of a foreign user, for its invoice; undefined: nobody could be asked. */
+  /** Of a foreign user, for its invoice; undefined: the user service was unreachable. */
   readonly customer?: Customer | undefined;
 }
 
@@ -54,7 +54,7 @@ export interface Credit {
 
 export interface StatusChange {
   readonly status: OrderStatus;
-  /** Why it is cancelled; undefined: nobody says. */
+  /** Why it is cancelled; undefined: no reason was given. */
   readonly reason?: string | undefined;
   /** Only if it is still this one; undefined: whichever there is. */
   readonly revision?: number | undefined;
@@ -67,7 +67,7 @@ export interface OrdersPort {
   change(command: PlainCommand, author: Author): Promise<Outcome>;
   /** The order, its invoice's number and what it takes from stock: all or none. */
   place(order: NewOrder | NewCart, author: Author): Promise<Outcome>;
-  /** Whoever cancels an order declares its number void and puts its pieces back, in the same step. */
+  /** Cancelling an order voids its number and puts its pieces back, in the same step. */
   setStatus(id: number, change: StatusChange, author: Author): Promise<Outcome>;
   /** A credit note with a number of its own, over some of what was invoiced; the last one of the order that comes back. */
   credit(id: number, credit: Credit, author: Author): Promise<Outcome>;
@@ -77,10 +77,10 @@ export interface OrdersPort {
   releaseHeld(author: Author): Promise<void>;
   /** Orders whose user could not be asked for yet. */
   ordersToCheck(): Promise<readonly Order[]>;
-  /** Whoever keeps the users has answered: without its user an order is cancelled. */
+  /** The user service has answered: without its user an order is cancelled. */
   userChecked(order: Order, user: Customer | undefined, author: Author): Promise<Outcome>;
   user(id: number): Promise<User | undefined>;
-  /** As this node has it by now: for whoever was just answered something that is newer than the user. */
+  /** From this node's state, without asking the leader: enough right after reading or placing one of the user's orders. */
   knownUser(id: number): User | undefined;
   order(id: number): Promise<Order | undefined>;
   /** Deleted ones, too. */

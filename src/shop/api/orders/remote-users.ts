@@ -1,13 +1,13 @@
 import CircuitBreaker from "opossum";
 import { type Static, Type } from "typebox";
-import type { OwnTokens } from "./own-tokens.js";
 import { fieldCheck } from "../../../api/wire/field-check.js";
+import type { OwnTokens } from "./own-tokens.js";
 import type { Found, UserDirectory } from "./user-directory.js";
 
 export interface CircuitSettings {
   /** Calls are counted for so long, ms. */
   readonly intervalMs: number;
-  /** How long nobody is asked once it is open, ms. */
+  /** How long the service is not called once it is open, ms. */
   readonly openMs: number;
   /** How often the service must then answer in a row before all ask it again; default 1. */
   readonly trials?: number;

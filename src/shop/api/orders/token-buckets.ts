@@ -41,7 +41,7 @@ export class TokenBuckets {
     return bucket;
   }
 
-  /** Whoever has not called for two seconds has a full bucket again. */
+  /** An address that has not called for two seconds has a full bucket again. */
   #forgetFull(now: number): void {
     for (const [address, { filledAt }] of this.#buckets) if (now - filledAt >= 2000) this.#buckets.delete(address);
   }

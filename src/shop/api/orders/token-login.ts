@@ -1,5 +1,4 @@
 import { Type } from "typebox";
-import type { OwnTokens } from "./own-tokens.js";
 import type { ClusterCallers } from "../../../api/cluster-callers.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { Problem } from "../../../api/wire/problem.js";
@@ -7,6 +6,7 @@ import { withStrays } from "../../../api/wire/stray-fields.js";
 import { sendData } from "../wire/envelope.js";
 import { described, timeText } from "../wire/field-schemas.js";
 import { ANSWERS } from "./answer-schemas.js";
+import type { OwnTokens } from "./own-tokens.js";
 
 /** Who may make which call, by the roles of his token. */
 const ROLES_OF: Readonly<Record<string, readonly string[]>> = {
@@ -63,7 +63,8 @@ export function loginRoute(app: RestApp, tokens: OwnTokens): void {
         const data = { access_token: token, token_type: "Bearer", expires_at: timeText(expiresAt), roles: granted };
         return sendData(reply.header("cache-control", "no-store"), 200, data);
       }
-      if (outcome.refusal === "role") throw new Problem("FORBIDDEN", `nobody has the role ${outcome.role} here`);
+      if (outcome.refusal === "role")
+        throw new Problem("FORBIDDEN", `this client may not have the role ${outcome.role}`);
       throw new Problem("UNAUTHENTICATED", "client_id or client_secret is wrong");
     },
   );
@@ -71,7 +72,7 @@ export function loginRoute(app: RestApp, tokens: OwnTokens): void {
 
 /**
  * From now on the routes of this scope need a token with a role that may make the call.
- * @param callers who may come with another token than one of theirs; undefined: nobody
+ * @param callers who may come with a token that was not issued here; undefined: no caller
  */
 export function requireTokens(app: RestApp, tokens: OwnTokens, callers: ClusterCallers | undefined): void {
   app.decorateRequest("principal", "");

@@ -9,7 +9,7 @@ const INTERVAL_MS = 10_000;
 
 interface Asking {
   readonly orders: OrdersPort;
-  /** Undefined: users live here, and nobody has to be asked. */
+  /** Undefined: users live here. */
   readonly directory?: UserDirectory | undefined;
   readonly logger: Pick<Logger, "error">;
 }
@@ -45,7 +45,7 @@ function keepDoing(app: RestApp, { work, failure, logger }: Chore): void {
     isWorking = true;
     work()
       .catch((error: unknown) => {
-        // Without a leader nobody can be told: the next round tries again.
+        // Without a leader nothing can be proposed: the next round tries again.
         if (!(error instanceof OperatingFailure)) logger.error({ err: error }, failure);
       })
       .finally(() => {
@@ -56,7 +56,7 @@ function keepDoing(app: RestApp, { work, failure, logger }: Chore): void {
 }
 
 /**
- * Asks for the users of orders that were taken while nobody could be asked. Several nodes may do it at once: an order changes only
+ * Asks for the users of orders that were taken while the user service was unreachable. Several nodes may do it at once: an order changes only
  * as it was seen.
  */
 export async function checkUsers(orders: OrdersPort, users: UserDirectory): Promise<void> {

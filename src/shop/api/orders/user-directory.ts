@@ -6,7 +6,7 @@ export type ShownUser = Pick<User, "id" | "email" | "name" | "age" | "active">;
 export type Found =
   | { readonly kind: "known"; readonly user: ShownUser }
   | { readonly kind: "unknown" }
-  /** Nobody could be asked, or whoever was asked gave no answer that makes sense. */
+  /** The user service was unreachable, or its answer was invalid. */
   | { readonly kind: "unreachable" };
 
 /** Users that live in a service elsewhere. */

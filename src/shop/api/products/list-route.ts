@@ -76,7 +76,7 @@ async function putProducts(
   { products, update = false, reason }: Static<typeof productList>,
   author: ReturnType<typeof stockAuthorOf>,
 ): Promise<readonly object[]> {
-  const told = { author, ...(reason === undefined ? {} : { reason }) };
+  const cause = { author, ...(reason === undefined ? {} : { reason }) };
   const known = await Promise.all(products.map(({ product_id: id }) => stock.product(id)));
   // A line that says what is there already is no conflict, whatever its version.
   const differing = products.filter((product, place) => {
@@ -87,7 +87,7 @@ async function putProducts(
   const results = new Map<ListedProduct, object>(products.map((product) => [product, { result: "kept" }]));
   const run = async (items: readonly ListedProduct[], result: string, body: StockCommand["body"]) => {
     if (items.length === 0) return;
-    const outcomes = await stock.change({ ...told, body });
+    const outcomes = await stock.change({ ...cause, body });
     if (outcomes[0]?.refusal === "unauthenticated") throw new Problem("UNAUTHENTICATED", outcomes[0].detail);
     for (const [place, item] of items.entries()) {
       const { refusal = "", detail = "" } = outcomes[place] ?? {};

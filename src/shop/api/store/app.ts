@@ -1,10 +1,10 @@
-import { PRESET_KEY, type KnownCallers, recognise } from "../inventory/access.js";
 import type { FastifyReply } from "fastify";
 import { type Door, describe, openTo } from "../../../api/port-app.js";
 import { collectMethods } from "../../../api/rest/allowed-methods.js";
 import type { RestApp } from "../../../api/rest/edge.js";
 import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
 import type { Problem } from "../../../api/wire/problem.js";
+import { type KnownCallers, PRESET_KEY, recognise } from "../inventory/access.js";
 import { plainApp, refuseOtherMethods } from "../inventory/plain-app.js";
 import { sendJson, shownProblem } from "../inventory/replies.js";
 import { answerErrors, type Reporting } from "../wire/errors.js";
@@ -15,7 +15,7 @@ import { storeRoutes } from "./routes.js";
 
 export interface StoreEdgeOptions extends Door, Reporting, KnownCallers {
   readonly store: StorePort;
-  /** Whose pages may change something, besides the store's own; default: nobody's. */
+  /** Whose pages may change something, besides the store's own; default: none. */
   readonly allowedOrigins?: readonly string[];
   readonly version: string;
   /** With the store's page, whose calls are below /api. */

@@ -19,7 +19,7 @@ export const pageQuery = {
 const OLDER = "before";
 const NEWER = "after";
 
-/** Of lists that grow while somebody reads them. */
+/** Of lists that grow while a client reads them. */
 export const cursorQuery = {
   ...pageQuery,
   cursor: Type.Optional(

@@ -73,7 +73,7 @@ export function decide(state: StockState, asked: AskedChange, context: StockCont
   };
   const outcome = {
     ...outcomeOf(after),
-    documentNumber: context.told?.[0] ?? "",
+    documentNumber: context.earlierOutputs?.[0] ?? "",
     ...(counted === undefined ? {} : { difference: after.available - product.available, held: held?.pieces }),
   };
   return { verdict: "acts", isKeyTaken: false, outcome, effect: { before: product, after, moves } };
@@ -159,7 +159,7 @@ function kindOf({ counted, transfer }: Change): "changed" | "counted" | "transfe
   return counted === undefined ? "changed" : "counted";
 }
 
-/** Remembers a refusal that somebody else decided. */
+/** Remembers a refusal that another machine decided. */
 export function forgoChange(state: StockState, asked: AskedChange, why: string, context: StockContext): Outcome {
   const known = context.level < KEYED_REQUEST_LEVEL ? undefined : knownUnderKey(state, asked, context);
   if (known !== undefined) return known.outcome;
@@ -184,6 +184,6 @@ function keep(state: StockState, asked: AskedChange, outcome: Outcome, context: 
 function knownMs({ change, keyRetentionMs }: AskedChange, { refusal }: Outcome, level: number): number {
   if (level < KEYED_REQUEST_LEVEL) return keyRetentionMs;
   if (refusal !== "") return Math.min(keyRetentionMs, REFUSAL_KNOWN_MS);
-  // Whoever has seen no version sees to it in another way that nothing happens twice.
+  // A sender that names no version prevents duplicates in another way.
   return change.anyVersion === true ? keyRetentionMs : Math.max(keyRetentionMs, CHANGE_KNOWN_MS);
 }

@@ -14,7 +14,7 @@ export type StockCommand = Omit<Command, "body"> & { readonly body: NonNullable<
 
 /** The cluster's level from which on there is stock. */
 export const STOCK_LEVEL = 3;
-/** From this one on an order takes several products, and stock is told whose pieces they are. */
+/** From this one on an order takes several products, and stock records which order took them. */
 export const ORDER_STOCK_LEVEL = 5;
 
 /** The cluster's level from which on the command can be given. */
@@ -74,7 +74,7 @@ function* oneByOne<Item>(
   return outcomes;
 }
 
-/** Nothing of it is carried out, because of who sent it. Nothing is remembered: the same keys may come again from somebody else. */
+/** Nothing of it is carried out, because of who sent it. Nothing is remembered: the same keys may come again from another caller. */
 export function refuseCommand({ body }: StockCommand, why: string): Outcome[] {
   return Array.from({ length: itemCountOf(body) }, () => refused("unauthenticated", why));
 }
@@ -118,11 +118,11 @@ function applyTogether(state: StockState, command: StockCommand, context: StockC
   return changes.map((asked) => applyChange(state, asked, contextOf(command, context)));
 }
 
-/** What is told to an order's part ends with the order. */
+/** For an order's part, the last of the earlier outputs names the order. */
 function contextOf({ body }: StockCommand, context: StockContext): StockContext {
   if (body.$case !== "update" || body.value.ofOrder !== true) return context;
-  const { told = [] } = context;
-  return { ...context, told: told.slice(0, -1), order: told.at(-1) };
+  const { earlierOutputs = [] } = context;
+  return { ...context, earlierOutputs: earlierOutputs.slice(0, -1), order: earlierOutputs.at(-1) };
 }
 
 /** Another part of the command was refused: the key of this one, which is that of the whole, remembers it. */

@@ -6,7 +6,7 @@ export type { KeyedRequest };
 
 /** The cluster's level from which on a key belongs to one request, and is remembered for a day. */
 export const KEYED_REQUEST_LEVEL = 4;
-/** Whoever was cut off may repeat a change as late as that. */
+/** A client that was cut off may retry a change this much later. */
 export const CHANGE_KNOWN_MS = 24 * 3_600_000;
 /** Nothing happened, so that its sender may soon try the same again. */
 export const REFUSAL_KNOWN_MS = 120_000;

@@ -6,7 +6,7 @@ function spellingOf(productId: string): string {
   return productId.normalize("NFC").replace(PASSED_OVER, "").toLowerCase();
 }
 
-/** Ids of products by how they are spelled: some 20 MB for 100 000. Ids stay in it for good: whoever looks asks what became of each. */
+/** Ids of products by how they are spelled: some 20 MB for 100 000. Ids stay in it for good: a lookup checks whether each product still exists. */
 export class ProductSpellings {
   readonly #ids = new Map<string, readonly string[]>();
 

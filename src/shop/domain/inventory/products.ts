@@ -4,10 +4,10 @@ import { outcomeOf, refused, versionConflict } from "./outcome.js";
 import { EXPECTED, PRODUCT_FIELDS, valueIn } from "./product-fields.js";
 import type { StockContext, StockState } from "./state.js";
 
-/** Each change adds 1: from here on nobody counts to where numbers end. */
+/** Each change adds 1: from here a version never outgrows safe integers. */
 export const INITIAL_VERSION_MAX = 2 ** 52;
 
-/** From this level on a deleted product is told from one that never was. */
+/** From this level on a deleted product is distinguished from one that never existed. */
 const DELETIONS_LEVEL = 4;
 /** The cluster's level from which on a version that is sent with new fields is checked. */
 const SET_VERSION_LEVEL = 4;

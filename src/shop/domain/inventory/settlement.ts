@@ -25,7 +25,7 @@ export function openStore(state: StockState, { storeId, journal, closes }: OpenS
 }
 
 /**
- * Each sale counts once, however often it is told, for ever; also those of a journal that another one has followed. Its sender
+ * Each sale counts once, however often it is reported, for ever; also those of a journal that another one has followed. Its sender
  * begins with the oldest that it has: numbers that are missing were settled in another cluster.
  */
 export function settle(state: StockState, settlement: Settle, context: StockContext): Outcome[] {
@@ -78,6 +78,6 @@ function settleSale(
   recordChange(state, { kind: "settled", before: product, after: changed }, context);
   const outcome = outcomeOf(changed);
   state.keepOutcome(idempotencyKey, { outcome, expires: steadyTime + keyRetentionMs, request }, steadyTime);
-  // The goods have left the store: whoever repeats the sale hears that it was made.
+  // The goods have left the store: a client that retries the sale hears that it was made.
   return missing === 0 ? outcome : { ...outcome, detail: `${missing} of ${quantity} sold were not in stock` };
 }

@@ -47,7 +47,7 @@ export interface KeptOutcome {
 
 /** A store as the cluster knows it. */
 export interface KnownStore {
-  /** Of the node that sells its shares; "": nobody does. */
+  /** Of the node that sells its shares; "": no node does. */
   readonly journal: string;
   /** What is set aside for it, of all products. */
   readonly setAside: number;
@@ -86,8 +86,8 @@ export interface StockContext {
   readonly steadyTime: number;
   /** What the cluster goes by (src/machine/levels.ts). */
   readonly level: number;
-  /** What parts of the same command for other machines told: the number that was drawn. */
-  readonly told?: readonly string[];
+  /** The outputs of the command's earlier parts: the number that was drawn. */
+  readonly earlierOutputs?: readonly string[];
   /** Whose pieces they are: "order 7"; absent: no order's. */
   readonly order?: string | undefined;
   /** Who asked for it and why; of a command that is applied. */

@@ -2,7 +2,7 @@
 export interface AuditEntry {
   /** From 1 on, in the order in which it happened. */
   readonly id: number;
-  /** Who asked for it; "": nobody had to say. */
+  /** Who asked for it; "": an anonymous caller. */
   readonly actor: string;
   /** user.create */
   readonly action: string;

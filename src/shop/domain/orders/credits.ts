@@ -21,8 +21,16 @@ export function orderCredited(state: OrdersState, credit: CreditOrder, context: 
   if (order.revision !== revision) return changedMeanwhile(id);
   const problem = creditProblem(order, lines);
   if (problem !== undefined) return refuses("conflict", problem);
-  const { time, by, told } = context;
-  const note = { number: told?.[0] ?? "", createdAt: time, createdBy: by, reason, reference, lines, restocks };
+  const { time, by, earlierOutputs } = context;
+  const note = {
+    number: earlierOutputs?.[0] ?? "",
+    createdAt: time,
+    createdBy: by,
+    reason,
+    reference,
+    lines,
+    restocks,
+  };
   const creditNotes = [...order.creditNotes, note];
   return acts({ order: { ...order, creditNotes, updatedAt: time, updatedBy: by, revision: revision + 1 } });
 }

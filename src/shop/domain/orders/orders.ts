@@ -12,7 +12,7 @@ export const INVOICES_LEVEL = 5;
 /** From this one on an order keeps why it was cancelled, and cancelling an invoice with lines is final. */
 const CANCELLATIONS_LEVEL = 6;
 
-/** Its pieces are with whoever ordered them, or on their way. */
+/** Its pieces are with the customer, or on their way. */
 export function hasLeft({ status }: { readonly status: string }): boolean {
   return status === "shipped" || status === "delivered";
 }
@@ -49,8 +49,8 @@ export function orderCreated(state: OrdersState, created: CreateOrder, context: 
 }
 
 /** Its number, and who sells on that day. */
-function invoiced({ seller }: Pick<CreateOrder, "seller">, { time, told, level }: OrdersContext) {
-  const invoiceNumber = told?.[0] ?? "";
+function invoiced({ seller }: Pick<CreateOrder, "seller">, { time, earlierOutputs, level }: OrdersContext) {
+  const invoiceNumber = earlierOutputs?.[0] ?? "";
   return level < INVOICES_LEVEL ? { invoiceNumber } : { invoiceNumber, seller, invoicedAt: time };
 }
 
@@ -124,7 +124,7 @@ function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steady
   return status === CANCELLED && creditNotes.length > 0 ? `order ${id} has credit notes: credit the rest` : undefined;
 }
 
-/** Its number stays taken, and its pieces stay away: whoever wants them back cancels it first. */
+/** Its number stays taken, and its pieces stay away: to get them back, cancel it first. */
 export function orderDeleted(state: OrdersState, { id, revision }: DeleteOrder, { time, by }: OrdersContext): Decision {
   const order = liveOrder(state, id);
   if (order === undefined) return noOrder(id);

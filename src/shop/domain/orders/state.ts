@@ -6,7 +6,7 @@ export type { Cart, CreditedLine, CreditNote, Line, Order, User };
 export interface OrdersState {
   /** Deleted ones, too. */
   user(id: number): User | undefined;
-  /** Whoever has or had the address, whatever its case. */
+  /** The user who has or had the address, whatever its case. */
   userWithEmail(email: string): number | undefined;
   /** @returns the next id */
   nextUserId(): number;
@@ -27,8 +27,8 @@ export interface OrdersContext {
   readonly time: number;
   /** As `time`, but it never goes back: what is held for a while is held by it. */
   readonly steadyTime: number;
-  /** Who asked for the command; "": nobody had to say. */
+  /** Who asked for the command; "": an anonymous caller. */
   readonly by: string;
-  /** What parts of the same command for other machines told: the invoice's number comes first. */
-  readonly told?: readonly string[];
+  /** The outputs of the command's earlier parts: the invoice's number comes first. */
+  readonly earlierOutputs?: readonly string[];
 }

@@ -28,14 +28,14 @@ export function userCreated(state: OrdersState, { email, name, age }: CreateUser
   // Also of a deleted user: invoices may still go there.
   const holder = state.userWithEmail(email);
   if (holder !== undefined) {
-    const isTold = context.level >= RESTORING_LEVEL && state.user(holder)?.deleted === true;
-    const whose = isTold ? ` by user ${holder}, who was deleted and can be restored` : "";
+    const isRestorable = context.level >= RESTORING_LEVEL && state.user(holder)?.deleted === true;
+    const whose = isRestorable ? ` by user ${holder}, who was deleted and can be restored` : "";
     return refuses("conflict", `the e-mail address ${email} is in use${whose}`);
   }
   const id = state.nextUserId();
-  const told = { createdAt: time, updatedAt: time, createdBy: by, updatedBy: by };
+  const stamps = { createdAt: time, updatedAt: time, createdBy: by, updatedBy: by };
   const revision = revisionAfter({ revision: 0 }, context);
-  return acts({ user: { id, email, name, age, active: true, ...told, deleted: false, revision } });
+  return acts({ user: { id, email, name, age, active: true, ...stamps, deleted: false, revision } });
 }
 
 export function userChanged(state: OrdersState, change: ChangeUser, context: OrdersContext): Decision {

@@ -44,7 +44,9 @@ export class World {
 
   /** As a part of an order. */
   order(command: StockCommand, name: string): readonly Outcome[] {
-    return this.#enter(command, (payload, context) => this.machine.apply(payload, { ...context, told: [name] }));
+    return this.#enter(command, (payload, context) =>
+      this.machine.apply(payload, { ...context, earlierOutputs: [name] }),
+    );
   }
 
   /** As a part of a command whose other part is refused. */

@@ -21,13 +21,13 @@ export class InventoryMachine implements Machine {
   onEvents: (() => void) | undefined;
   readonly #senderProblem: SenderCheck;
   readonly #writer = new BinaryWriter();
-  #toldEvents: number;
+  #announcedEvents: number;
 
-  /** @param senderProblem default: everybody's commands are carried out */
+  /** @param senderProblem default: all commands are carried out */
   constructor(state: StateStore, senderProblem: SenderCheck = () => undefined) {
     this.#senderProblem = senderProblem;
     this.tables = new StockTables(state);
-    this.#toldEvents = this.tables.eventCount;
+    this.#announcedEvents = this.tables.eventCount;
   }
 
   apply(payload: Uint8Array, context: CommandContext): Applied {
@@ -44,15 +44,15 @@ export class InventoryMachine implements Machine {
   judge(payload: Uint8Array, context: CommandContext): Judgement {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
-    if (problem !== undefined) return { verdict: "refuses", tells: problem };
+    if (problem !== undefined) return { verdict: "refuses", output: problem };
     const { verdict, outcome } = judgeCommand(this.tables, command, context);
-    return { verdict, tells: outcome.detail };
+    return { verdict, output: outcome.detail };
   }
 
   forgo(payload: Uint8Array, context: CommandContext, why: string): Applied {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
-    // The other part was refused for the same sender, perhaps: the key may come again from somebody else.
+    // The other part was refused for the same sender, perhaps: the key may come again from another caller.
     if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
     return this.#applied(forgoCommand(this.tables, command, why, context));
   }
@@ -66,8 +66,8 @@ export class InventoryMachine implements Machine {
   }
 
   endEntry(): void {
-    if (this.tables.eventCount === this.#toldEvents) return;
-    this.#toldEvents = this.tables.eventCount;
+    if (this.tables.eventCount === this.#announcedEvents) return;
+    this.#announcedEvents = this.tables.eventCount;
     this.onEvents?.();
   }
 

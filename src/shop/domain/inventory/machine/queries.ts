@@ -65,7 +65,7 @@ export class InventoryQueries {
   readonly #state: StateStore;
   readonly #machine: InventoryMachine;
   readonly #pause: () => Promise<void>;
-  /** Made when somebody first names a product that is not there by this very id, and kept up from then on. */
+  /** Built when a caller first names a product that is not there by this very id, and kept up from then on. */
   #spellings: Promise<ProductSpellings> | undefined;
 
   /** @param pause lets the node do whatever else is due */
@@ -96,7 +96,7 @@ export class InventoryQueries {
     if (this.#spellings !== undefined) return this.#spellings;
     const reading = this.#spelled();
     this.#spellings = reading;
-    // Whoever asks next tries again.
+    // The next query tries again.
     reading.catch(() => {
       if (this.#spellings === reading) this.#spellings = undefined;
     });
@@ -156,7 +156,7 @@ export class InventoryQueries {
   async history({ from, to, limit, ...place }: HistoryFilter): Promise<HistoryPage> {
     const found: PastChange[] = [];
     for await (const change of this.#changesBefore(place)) {
-      // Time goes back only where somebody set the clock: what stands behind such a place happened before.
+      // Time goes back only where an operator set the clock: what stands behind such a place happened before.
       if (change.time < from) break;
       if (change.time >= to) continue;
       if (found.length === limit) return { changes: found, next: found.at(-1)?.offset };

@@ -33,7 +33,7 @@ const PRODUCTS_KEPT = 20_000;
 /** Of the oldest keys, so many are looked at for each new one: so those whose time has passed become fewer. */
 const FORGOTTEN_PER_KEY = 2;
 
-/** Told from apply. No result depends on it. */
+/** Called from apply. No result depends on it. */
 export interface ProductObserver {
   /** There is one of that id from now on. */
   created(productId: string): void;
@@ -98,7 +98,7 @@ export class StockTables implements StockState {
     this.observer?.reloaded();
   }
 
-  /** Whoever counts something changes a row. */
+  /** Changing a count marks its row for the next flush. */
   #counted(): StoredCounts {
     this.#countsAreDirty = true;
     return this.#counts;
@@ -172,11 +172,11 @@ export class StockTables implements StockState {
     this.#counted().firstKey++;
   }
 
-  addEvent({ product, ...told }: StockEvent): void {
+  addEvent({ product, ...event }: StockEvent): void {
     const { productId } = product;
     const offset = this.#counted().events++;
-    this.#state.put(eventKey(offset), StoredEvent.encode({ ...told, productId, product }, this.#writer).finish());
-    if (told.movement !== undefined) this.#state.put(productEventKey(productId, offset), NOTHING);
+    this.#state.put(eventKey(offset), StoredEvent.encode({ ...event, productId, product }, this.#writer).finish());
+    if (event.movement !== undefined) this.#state.put(productEventKey(productId, offset), NOTHING);
   }
 
   share(storeId: string, productId: string): number {

@@ -12,18 +12,18 @@ interface Kind {
   readonly resource: "user" | "order";
   readonly action: string;
   /** Goes on behind "Order 7 ". */
-  readonly told: string;
+  readonly phrase: string;
 }
 
 const KINDS: readonly Kind[] = [
-  { resource: "user", action: "user.create", told: "was created" },
-  { resource: "user", action: "user.update", told: "was changed" },
-  { resource: "user", action: "user.delete", told: "was deleted" },
-  { resource: "user", action: "user.restore", told: "was restored" },
-  { resource: "order", action: "order.create", told: "was placed" },
-  { resource: "order", action: "order.credit", told: "was credited" },
-  { resource: "order", action: "order.delete", told: "was deleted" },
-  ...ORDER_STATUSES.map((status) => ({ resource: "order", action: "order.update", told: `is ${status}` }) as const),
+  { resource: "user", action: "user.create", phrase: "was created" },
+  { resource: "user", action: "user.update", phrase: "was changed" },
+  { resource: "user", action: "user.delete", phrase: "was deleted" },
+  { resource: "user", action: "user.restore", phrase: "was restored" },
+  { resource: "order", action: "order.create", phrase: "was placed" },
+  { resource: "order", action: "order.credit", phrase: "was credited" },
+  { resource: "order", action: "order.delete", phrase: "was deleted" },
+  ...ORDER_STATUSES.map((status) => ({ resource: "order", action: "order.update", phrase: `is ${status}` }) as const),
 ];
 const ACTIONS = {
   createUser: "user.create",
@@ -117,13 +117,15 @@ export class AuditTrail {
     const resource = order ?? user;
     if (refusal !== "" || resource === undefined || body === undefined) return;
     if (body.$case === "createOrder") {
-      // A repeat is told of the order that there is.
+      // A retry returns the existing order.
       if (resource.id <= this.#newestOrder) return;
       this.#newestOrder = resource.id;
     }
     const action = ACTIONS[body.$case];
-    const told = `is ${order?.status}`;
-    const kind = KINDS.findIndex((one) => one.action === action && (action !== "order.update" || one.told === told));
+    const phrase = `is ${order?.status}`;
+    const kind = KINDS.findIndex(
+      (one) => one.action === action && (action !== "order.update" || one.phrase === phrase),
+    );
     const actor = author?.principal ?? "";
     const place = this.#actorPlaces.get(actor) ?? this.#actorPlaces.size + 1;
     this.#actorPlaces.set(actor, place);
@@ -140,8 +142,8 @@ export class AuditTrail {
   }
 
   #described(id: number): string {
-    const { resource, told } = this.#kindOf(id);
-    return `${resource === "user" ? "User" : "Order"} ${this.#resources.values[id]} ${told}${this.#remarks.get(id) ?? ""}`;
+    const { resource, phrase } = this.#kindOf(id);
+    return `${resource === "user" ? "User" : "Order"} ${this.#resources.values[id]} ${phrase}${this.#remarks.get(id) ?? ""}`;
   }
 
   #kindOf(id: number): Kind {

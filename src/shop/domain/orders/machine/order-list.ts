@@ -82,12 +82,12 @@ export class OrderList {
     return place;
   }
 
-  /** From a row that may be older than what `put` has told meanwhile. */
+  /** From a row that may be older than what `put` has stored meanwhile. */
   putOlder(order: Order): void {
     if (!this.#statuses.values[order.id]) this.put(order);
   }
 
-  /** Another invoice's number may have the same hash: whoever asks for one looks again. */
+  /** Another invoice's number may have the same hash: the query checks each match. */
   page(filter: OrderFilter, window: Window): IdPage {
     const { userId, productIds, status, deleted = false, invoiceNumber } = filter;
     const { from = 0, to = Number.POSITIVE_INFINITY, totalMin = 0, totalMax = Number.POSITIVE_INFINITY } = filter;

@@ -20,7 +20,7 @@ export class OrdersMachine implements Machine {
 
   readonly #senderProblem: SenderCheck;
 
-  /** @param senderProblem default: everybody's commands are carried out */
+  /** @param senderProblem default: all commands are carried out */
   constructor(state: StateStore, senderProblem: SenderCheck = () => undefined) {
     this.#senderProblem = senderProblem;
     this.tables = new OrdersTables(state);
@@ -37,8 +37,8 @@ export class OrdersMachine implements Machine {
     const { verdict, outcome } = this.#refusalOf(command, context) ?? decideCommand(this.tables, command, context);
     const { order, detail } = outcome;
     // Stock keeps whose pieces they are.
-    const isTold = verdict === "acts" && order !== undefined && context.level >= INVOICES_LEVEL;
-    return { verdict, tells: isTold ? `order ${order.id}` : detail };
+    const namesOrder = verdict === "acts" && order !== undefined && context.level >= INVOICES_LEVEL;
+    return { verdict, output: namesOrder ? `order ${order.id}` : detail };
   }
 
   #refusalOf({ author }: OrdersCommand, { steadyTime }: CommandContext): Decision | undefined {

@@ -6,7 +6,7 @@ import { COUNTS_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "
 
 const ROWS_KEPT = 20_000;
 
-/** Told of every user and order as it now stands, from apply. No result depends on it. */
+/** Called with every user and order as it now stands, from apply. No result depends on it. */
 export interface OrdersObserver {
   user(user: User): void;
   order(order: Order): void;

@@ -24,7 +24,7 @@ export class OrdersQueries {
   readonly #state: StateStore;
   readonly #machine: OrdersMachine;
   readonly #pause: () => Promise<void>;
-  /** Made when somebody first asks for a list, and kept up from then on. */
+  /** Built when a caller first asks for a list, and kept up from then on. */
   #lists: Promise<Lists> | undefined;
 
   /** @param pause lets the node do whatever else is due */
@@ -94,7 +94,7 @@ export class OrdersQueries {
     if (this.#lists !== undefined) return this.#lists;
     const reading = this.#read();
     this.#lists = reading;
-    // Whoever asks next tries again.
+    // The next query tries again.
     reading.catch(() => {
       if (this.#lists === reading) this.#lists = undefined;
     });

@@ -21,7 +21,7 @@ export class UserList {
     this.#users[id] = { text: plain(`${name}\n${email}`), active, deleted };
   }
 
-  /** From a row that may be older than what `put` has told meanwhile. */
+  /** From a row that may be older than what `put` has stored meanwhile. */
   putOlder(user: User): void {
     if (this.#users[user.id] === undefined) this.put(user);
   }
@@ -44,7 +44,7 @@ export class UserList {
   }
 }
 
-/** As somebody types it who has no such keys: Soren for Søren. */
+/** As typed on a keyboard without those letters: Soren for Søren. */
 function plain(text: string): string {
   const letters = text.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "");
   return letters.replaceAll("ß", "ss").replace(/[łøđæœı]/g, (letter) => PLAIN_LETTERS[letter] ?? letter);
