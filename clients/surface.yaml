@@ -15,11 +15,16 @@ names:
 # What calls answer. Without `fields` it is all that the message has; constructors work without the `later` ones.
 records:
   DrawnNumber:
-    { of: GetNextResponse, fields: full_number prefix counter period generated_at message_id replayed remaining }
+    {
+      of: GetNextResponse,
+      fields: full_number prefix counter period generated_at message_id replayed remaining created,
+      later: created,
+    }
   DrawnRange: { of: NumberRange }
   DrawnBatch:
     of: GetNextBatchResponse
-    fields: full_numbers prefix count first_counter last_counter ranges period generated_at batch_id replayed remaining
+    fields: full_numbers prefix count first_counter last_counter ranges period generated_at batch_id replayed remaining created
+    later: created
   SequenceConfig:
     of: ConfigInfo
     later: document_required
@@ -46,7 +51,7 @@ records:
     # Absent in TypeScript and Python where they are empty; Go has the empty value.
     absent: next_full_number last_generated leader_id
     always: config
-  Reservation: { of: ReserveResponse }
+  Reservation: { of: ReserveResponse, later: created }
   SettledNumbers: { of: SettledResponse }
   Gap: { of: Gap }
   GapPage: { of: ListGapsResponse }

@@ -2,7 +2,7 @@
 const WORD_LENGTH_MAX = 5;
 
 /** Whether a name is another one with a letter too many, too few, changed or swapped. */
-export function isNearly(given: string, name: string): boolean {
+export function isNearly(given: string, name: string, wordLengthMax = WORD_LENGTH_MAX): boolean {
   if (given === name) return true;
   const [shorter, longer] = given.length < name.length ? [given, name] : [name, given];
   if (longer.length - shorter.length > 1) return false;
@@ -12,5 +12,5 @@ export function isNearly(given: string, name: string): boolean {
   if (longer.length > shorter.length) return rest === shorter.slice(same);
   const isSwapped = longer[same] === shorter[same + 1] && longer[same + 1] === shorter[same];
   if (isSwapped && longer.slice(same + 2) === shorter.slice(same + 2)) return true;
-  return name.length > WORD_LENGTH_MAX && rest === shorter.slice(same + 1);
+  return name.length > wordLengthMax && rest === shorter.slice(same + 1);
 }

@@ -20,6 +20,8 @@ type DrawnNumber struct {
 	Replayed bool
 	// How many numbers are left; absent while they are more than a tenth of the range.
 	Remaining *int64
+	// This call created the sequence: check the prefix for a typo.
+	Created bool
 }
 
 func drawnNumberOf(message *sequentialid.GetNextResponse) DrawnNumber {
@@ -32,6 +34,7 @@ func drawnNumberOf(message *sequentialid.GetNextResponse) DrawnNumber {
 		MessageID:   message.GetMessageId(),
 		Replayed:    message.GetReplayed(),
 		Remaining:   message.Remaining,
+		Created:     message.GetCreated(),
 	}
 }
 
@@ -67,6 +70,8 @@ type DrawnBatch struct {
 	Replayed     bool
 	// As of a single number.
 	Remaining *int64
+	// This call created the sequence: check the prefix for a typo.
+	Created bool
 }
 
 func drawnBatchOf(message *sequentialid.GetNextBatchResponse) DrawnBatch {
@@ -82,6 +87,7 @@ func drawnBatchOf(message *sequentialid.GetNextBatchResponse) DrawnBatch {
 		BatchID:      message.GetBatchId(),
 		Replayed:     message.GetReplayed(),
 		Remaining:    message.Remaining,
+		Created:      message.GetCreated(),
 	}
 }
 
@@ -225,6 +231,8 @@ type Reservation struct {
 	Period      string
 	// RFC 3339, UTC.
 	ExpiresAt string
+	// This call created the sequence: check the prefix for a typo.
+	Created *bool
 }
 
 func reservationOf(message *sequentialid.ReserveResponse) Reservation {
@@ -238,6 +246,7 @@ func reservationOf(message *sequentialid.ReserveResponse) Reservation {
 		FullNumbers:   append([]string{}, message.GetFullNumbers()...),
 		Period:        message.GetPeriod(),
 		ExpiresAt:     message.GetExpiresAt(),
+		Created:       message.Created,
 	}
 }
 

@@ -1,4 +1,5 @@
 import type { Configure } from "../sequence/command.js";
+import type { Definition } from "../sequence/definition/definition.js";
 import { NOWHERE } from "../sequence/definition/template.js";
 import type { Configured } from "../sequence/result.js";
 import type { Backend, ProposeOptions } from "./port.js";
@@ -13,9 +14,10 @@ export async function startHint(
   { created, definition }: Configured,
   options: ProposeOptions | undefined,
 ): Promise<string> {
-  if (start === undefined || created) return "";
+  if (start === undefined) return "";
+  if (created) return restartHint(definition);
   const { answer } = await backend.query({ kind: "status", prefix, scope: NOWHERE }, "linearizable", options);
-  if (answer.kind !== "status" || answer.totalGenerated === 0) return "";
+  if (answer.kind !== "status" || answer.totalGenerated === 0) return restartHint(definition);
   const { scope, step } = definition;
   const { nextCounter = 0, nextFullNumber = `number ${nextCounter}` } = answer;
   const isOne = scope === "global";
@@ -25,4 +27,11 @@ export async function startHint(
   if (isOne && start < nextCounter) return told;
   const which = isOne ? "" : ` --${scope.replace("_", "-")} NAME`;
   return `${told}. To begin at ${start} now: folio reset ${prefix} ${start - step}${which} --reason WHY`;
+}
+
+/** A first number is usually meant to continue this year's old numbers, not to come back every year. */
+function restartHint({ prefix, start, step, resetRule, scope }: Definition): string {
+  if (resetRule === "never" || start <= step) return "";
+  const which = scope === "global" ? "" : ` --${scope.replace("_", "-")} NAME`;
+  return `; it restarts ${resetRule} at ${start}. To start there only once, set start to 1 and run: folio reset ${prefix} ${start - step}${which} --reason WHY`;
 }

@@ -1,5 +1,6 @@
 import { Command } from "commander";
-import { talksToServer } from "./connection.js";
+import { typoRemedy } from "../prefix-typos.js";
+import { connect, talksToServer } from "./connection.js";
 import { diagnose, type Finding, lineOf } from "./diagnosis.js";
 import { exitCode } from "./exit-code.js";
 import { diagnoseFolder } from "./folder-diagnosis.js";
@@ -8,6 +9,7 @@ import { property } from "./json-body.js";
 import { type LookOptions, lookAtNodes, takesMonitoringKey } from "./node-looks.js";
 import { type Listing, writeLine, writeListing } from "./output.js";
 import { safetyLines, safetyText } from "./safety-lines.js";
+import { readTypos } from "./typos.js";
 
 interface DoctorOptions extends LookOptions {
   readonly dataDir?: string;
@@ -37,7 +39,7 @@ export function doctorCommand(): Command {
       const looks = await lookAtNodes(options);
       const ofFolder = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
       const serves = looks.some(({ cluster }) => property(cluster, "healthy") === true);
-      const ofNumbers = serves ? await numbersIssuedTwice(options) : [];
+      const ofNumbers = serves ? [...(await numbersIssuedTwice(options)), ...(await mistypedPrefixes(options))] : [];
       const findings = [...diagnose(looks, Date.now()), ...ofNumbers, ...ofFolder];
       const answered = looks.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
       const safety = safetyLines(looks);
@@ -48,6 +50,16 @@ export function doctorCommand(): Command {
       const isWrong = findings.length > 0 || safety?.some((line) => line.is_exposed) === true;
       if (isWrong) process.exitCode = answered.length === 0 ? exitCode.notExecuted : exitCode.unexpected;
     });
+}
+
+async function mistypedPrefixes(options: LookOptions): Promise<readonly Finding[]> {
+  // The check for numbers issued twice already reports sequences that can't be read.
+  const typos = await readTypos(connect(options)).catch(() => []);
+  return typos.map((typo) => ({
+    about: `sequence ${typo.prefix}`,
+    problem: `a draw created it, and it looks like a typo for ${typo.meant}`,
+    remedy: typoRemedy(typo),
+  }));
 }
 
 function writeFindings(answered: readonly string[], findings: readonly Finding[]): void {

@@ -4,6 +4,7 @@ import { segment } from "../client/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "./connection.js";
 import { day } from "./dates.js";
 import { list, property } from "./json-body.js";
+import { confirmNewPrefix } from "./new-prefix.js";
 import { count } from "./option-values.js";
 import { type OutputFormat, writeLine, writeListing, writeNumbers, writeRecord } from "./output.js";
 import { writeProperties, writeRows } from "./tables.js";
@@ -64,6 +65,7 @@ export function nextCommand(): Command {
     "NUMBER=$(folio next SG --plain)",
     "folio next INV --document-date 2026-11-20 --document-ref invoice-4711",
   ]).action(async (prefix: string, options: DrawOptions) => {
+    await confirmNewPrefix(prefix, options);
     const body = await connect(options).call({
       method: "POST",
       path: "/next",
@@ -90,6 +92,7 @@ export function batchCommand(): Command {
       if (options.plain && amount > LISTED_MAX) {
         throw new FolioError("VALIDATION_ERROR", `with --plain, count must be an integer from 1 to ${LISTED_MAX}`);
       }
+      await confirmNewPrefix(prefix, options);
       const body = await connect(options).call({
         method: "POST",
         path: "/batch",

@@ -4,6 +4,7 @@ import { segment } from "../client/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "./connection.js";
 import { day, period } from "./dates.js";
 import { list } from "./json-body.js";
+import { confirmNewPrefix } from "./new-prefix.js";
 import { count, counter, seconds } from "./option-values.js";
 import { writeLine, writeNumbers, writeRecord } from "./output.js";
 
@@ -68,6 +69,7 @@ export function reserveCommand(): Command {
     "folio reserve INV --ttl 86400 --late",
     "folio confirm INV~31-0 --document-ref invoice-4711",
   ]).action(async (prefix: string, options: ReserveOptions) => {
+    await confirmNewPrefix(prefix, options);
     const body = await connect(options).call({
       method: "POST",
       path: "/reservations",

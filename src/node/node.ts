@@ -42,6 +42,7 @@ import { watchRanges } from "./range-watch.js";
 import { logSafety } from "./safety.js";
 import { logZone, seedOf } from "./seed.js";
 import { startTracing } from "./tracing.js";
+import { watchTypos } from "./typo-watch.js";
 import { watchYearEnd } from "./year-end.js";
 import { compareZones } from "./zone-tables.js";
 
@@ -134,7 +135,8 @@ async function startOn(
     seedIsAwaited: isDefining || !isFounder || config.timeZone !== "",
     remembered: sequence,
   });
-  const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, watchRanges(metrics.ranges, logger));
+  const watches = [watchRanges(metrics.ranges, logger), watchTypos(inner, logger)];
+  const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, ...watches);
   registerViews(metrics, options, { backend, transport });
   registerKeyGauges(metrics.registry, () => sequence.idempotencyKeys(systemClock.wall()));
   const administration = administrationOf(config, replica, security);

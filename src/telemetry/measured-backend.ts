@@ -15,22 +15,23 @@ export class MeasuredBackend implements Backend {
   readonly #inner: Backend;
   readonly #draws: DrawMetrics;
   readonly #origins: DrawOrigins | undefined;
-  readonly #drawn: (drawn: Drawn) => void;
+  readonly #listeners: readonly ((drawn: Drawn) => void)[];
 
-  /** @param drawn hears of each draw that was no repeat */
+  /** @param listeners are called for each new draw and reservation */
   constructor(
     inner: Backend,
     draws: DrawMetrics,
     origins?: DrawOrigins,
-    drawn: (drawn: Drawn) => void = () => undefined,
+    ...listeners: readonly ((drawn: Drawn) => void)[]
   ) {
     this.#inner = inner;
     this.#draws = draws;
     this.#origins = origins;
-    this.#drawn = drawn;
+    this.#listeners = listeners;
   }
 
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
+    if (command.kind === "reserve") return this.#reserve(command, options);
     return command.kind === "draw" ? this.#draw(command, options) : this.#inner.propose(command, options);
   }
 
@@ -44,6 +45,16 @@ export class MeasuredBackend implements Backend {
 
   cluster(): ClusterView {
     return this.#inner.cluster();
+  }
+
+  #drawn(drawn: Drawn): void {
+    for (const listener of this.#listeners) listener(drawn);
+  }
+
+  async #reserve(command: Command, options: ProposeOptions | undefined): Promise<CommandResult> {
+    const result = await this.#inner.propose(command, options);
+    if (result.kind === "reserved" && !result.replayed) this.#drawn({ ...result, kind: "drawn" });
+    return result;
   }
 
   #draw(command: Draw, options: ProposeOptions | undefined): Promise<CommandResult> {

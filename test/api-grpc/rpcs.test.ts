@@ -37,6 +37,7 @@ t.test("GetNext draws one number and says all about it", async (t) => {
   const response = await responseOf<wire.GetNextResponse>((done) => client.getNext(request, done));
   t.same(response, {
     fullNumber: "SG000042",
+    created: false,
     prefix: "SG",
     counter: 42n,
     generatedAt: "2026-11-20T08:30:00.000Z",
@@ -303,4 +304,11 @@ t.test("calls without a request id get one each", async (t) => {
   const ids = backend.commands.map((command) => command.provenance.requestId);
   t.match(ids[0], /^[0-9a-f]{12}-1$/);
   t.not(ids[0], ids[1]);
+});
+
+t.test("GetNext says when it created the sequence", async (t) => {
+  const { client, backend } = await startEdge(t);
+  backend.result = async () => ({ ...drawn, created: true });
+  const request = GetNextRequest.fromPartial({ prefix: "SG" });
+  t.has(await responseOf<wire.GetNextResponse>((done) => client.getNext(request, done)), { created: true });
 });

@@ -21,3 +21,30 @@ t.test("a terminal gets what a person needs, and pipes get everything", async (t
   t.match((await script("gaps INV -o table")).stdout, "REASON");
   t.match(await types(["keys", "list", "--api-key", ""]), { code: 5, stderr: /set FOLIO_API_KEY/ });
 });
+
+t.test("a mistyped prefix is questioned at a terminal, and reported everywhere else", async (t) => {
+  const { types, script, asked } = await person(t);
+  for (const line of ["next INVV", "batch IVN 2", "reserve INB --ttl 60", "next inv"]) {
+    t.match(await types(line, "\n"), { code: 2, stdout: /^$/, stderr: /Did you mean INV\?.*nothing was drawn/s }, line);
+  }
+  t.match(await types("next CN", "y\n"), { stdout: "CN000001", stderr: /^There is no sequence CN.\nCreate CN\?/ });
+  const created = async (line: string) => JSON.parse((await script(line)).stdout).created;
+  const lines = ["next INVV", "next INVV", "batch IVN 2", "reserve INB --ttl 60"];
+  t.same(await Promise.all(lines.map(created)), [true, undefined, true, true]);
+
+  const findings = async () => (await types("doctor")).stdout.match(/^sequence \w+(?=: .*typo for INV\.)/gm);
+  t.same(await findings(), ["sequence INB", "sequence INVV", "sequence IVN"]);
+  await script("config delete INVV --force --reason typo");
+  await script("config set INB --active");
+  await asked("POST", "/sequences/IVN", {});
+  t.equal(await findings(), null, "each remedy works");
+});
+
+t.test("a first number of a yearly sequence says that it comes back, and how to use it once", async (t) => {
+  const { script, world } = await person(t);
+  const { stdout } = await script("config set RE --template RE{YYYY}-{SEQ} --reset-rule yearly --start 4712");
+  const [, advice = ""] = /restarts yearly at 4712.*run: folio (.*)/.exec(JSON.parse(stdout).message) ?? [];
+  await script("config set RE --start 1");
+  await script(advice);
+  t.same([world.number("RE"), world.number("RE", { documentDate: "2027-01-01" })], ["RE2026-4712", "RE2027-1"]);
+});

@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
 import type { Drawn } from "../../sequence/result.js";
 import { instant } from "../wire/answer-schemas.js";
-import { type DrawAnswers, drawnEnds, remainingField } from "../wire/answers.js";
+import { createdField, type DrawAnswers, drawnEnds, remainingField } from "../wire/answers.js";
 import { batchDrawnExample, drawnExample } from "../wire/examples.js";
 import { countField, documentDateField, flagField, textField } from "../wire/request-fields.js";
 import { authorProperties, scopeProperties } from "../wire/request-schemas.js";
@@ -26,6 +26,10 @@ const remainingAnswer = Type.Optional(
   Type.Integer({ description: "How many numbers are left; absent while they are more than a tenth of the range" }),
 );
 
+export const createdAnswer = Type.Optional(
+  Type.Boolean({ description: "Present if this call created the sequence: check the prefix for a typo" }),
+);
+
 export const drawnAnswer = Type.Object(
   {
     full_number: Type.String({ examples: ["SG000001"] }),
@@ -34,6 +38,7 @@ export const drawnAnswer = Type.Object(
     period: Type.String({ description: 'The series: "" when it never resets, else 2026, 2026-11 or 2026-11-20' }),
     generated_at: instant,
     message_id: Type.String(),
+    created: createdAnswer,
     remaining: remainingAnswer,
   },
   { examples: [drawnExample] },
@@ -58,6 +63,7 @@ export const batchAnswer = Type.Object(
     period: Type.String(),
     generated_at: instant,
     batch_id: Type.String(),
+    created: createdAnswer,
     remaining: remainingAnswer,
   },
   { examples: [batchDrawnExample] },
@@ -82,5 +88,6 @@ export function answerOfBatch(answers: DrawAnswers, drawn: Drawn, expand: boolea
     generated_at: answers.generatedAt(drawn),
     batch_id: drawn.messageId,
     ...remainingField(drawn),
+    ...createdField(drawn),
   };
 }

@@ -1,13 +1,14 @@
 import { Type } from "typebox";
 import { plainCommand } from "../plain-command.js";
 import { instant, nullableInteger, nullableText } from "../wire/answer-schemas.js";
-import { instantText } from "../wire/answers.js";
+import { createdField, instantText } from "../wire/answers.js";
 import { scopeValues } from "../wire/authors.js";
 import { isDay } from "../wire/calendar-day.js";
 import { scopeFieldsOf } from "../wire/callers.js";
 import { invalidField } from "../wire/problem.js";
 import { bindingField, DAY_EXPECTED, documentDateField, reservedCountField, ttlField } from "../wire/request-fields.js";
 import { scopeProperties } from "../wire/request-schemas.js";
+import { createdAnswer } from "./draw-numbers.js";
 
 /** Numbers for a while: confirmed in time, or released by themselves. */
 export const RESERVE = plainCommand({
@@ -47,6 +48,7 @@ export const RESERVE = plainCommand({
     full_numbers: Type.Array(Type.String()),
     period: Type.String(),
     expires_at: instant,
+    created: createdAnswer,
   }),
   example: {
     fields: { ttl_seconds: 900 },
@@ -75,6 +77,7 @@ export const RESERVE = plainCommand({
       full_numbers: numbers.map(({ fullNumber }) => fullNumber),
       period,
       expires_at: instantText(expiresAt),
+      ...createdField(reserved),
     };
   },
 });

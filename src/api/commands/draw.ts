@@ -12,7 +12,14 @@ import { answerOfBatch, batchAnswer, batchProperties, drawnAnswer, drawPropertie
 import type { DrawPort, EdgeCommand } from "../edge-command.js";
 import type { RestApp } from "../rest/edge.js";
 import { problemResponses } from "../wire/answer-schemas.js";
-import { type DrawAnswers, drawnEnds, remainingField, remainingInt64 } from "../wire/answers.js";
+import {
+  createdField,
+  type DrawAnswers,
+  drawnEnds,
+  hasCreated,
+  remainingField,
+  remainingInt64,
+} from "../wire/answers.js";
 import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../wire/authors.js";
 import { isDay } from "../wire/calendar-day.js";
 import { callerOf, idempotencyKeyOf, KEY_HEADER, proposeOptionsOf } from "../wire/callers.js";
@@ -181,6 +188,7 @@ async function drawOne(
     generated_at: answers.generatedAt(drawn),
     message_id: drawn.messageId,
     ...remainingField(drawn),
+    ...createdField(drawn),
   };
 }
 
@@ -273,6 +281,7 @@ function nextResponseOf(drawn: Drawn, answers: DrawAnswers, atLeader = false): G
     replayed: drawn.replayed,
     atLeader,
     remaining: remainingInt64(drawn),
+    created: hasCreated(drawn),
   };
 }
 
@@ -295,5 +304,6 @@ function batchResponseOf(drawn: Drawn, answers: DrawAnswers, atLeader = false): 
     replayed: drawn.replayed,
     atLeader,
     remaining: remainingInt64(drawn),
+    created: hasCreated(drawn),
   };
 }

@@ -33,6 +33,16 @@ export function remainingField(drawn: Drawn): { readonly remaining?: number } {
   return remaining === undefined ? {} : { remaining };
 }
 
+/** A retry gets the same answer as the draw that created the sequence: its caller may have missed that one. */
+export function hasCreated({ created, replayed, definition, time, ranges }: Omit<Drawn, "kind">): boolean {
+  if (!replayed) return created;
+  return !definition.explicit && time === definition.createdAt && ranges[0]?.first === definition.start;
+}
+
+export function createdField(drawn: Omit<Drawn, "kind">): { readonly created?: true } {
+  return hasCreated(drawn) ? { created: true } : {};
+}
+
 export function remainingInt64(drawn: Drawn): bigint | undefined {
   const remaining = remainingOf(drawn);
   return remaining === undefined ? undefined : BigInt(remaining);

@@ -15,6 +15,8 @@ export interface DrawnNumber {
   readonly replayed: boolean;
   /** How many numbers are left; absent while they are more than a tenth of the range. */
   readonly remaining: number | undefined;
+  /** This call created the sequence: check the prefix for a typo. */
+  readonly created: boolean;
 }
 
 export function drawnNumberOf(message: wire.GetNextResponse): DrawnNumber {
@@ -27,6 +29,7 @@ export function drawnNumberOf(message: wire.GetNextResponse): DrawnNumber {
     messageId: message.messageId,
     replayed: message.replayed,
     remaining: optionalCounterOf(message.remaining, "remaining"),
+    created: message.created,
   };
 }
 
@@ -60,6 +63,8 @@ export interface DrawnBatch {
   readonly replayed: boolean;
   /** As of a single number. */
   readonly remaining: number | undefined;
+  /** This call created the sequence: check the prefix for a typo. */
+  readonly created: boolean;
 }
 
 export function drawnBatchOf(message: wire.GetNextBatchResponse): DrawnBatch {
@@ -75,6 +80,7 @@ export function drawnBatchOf(message: wire.GetNextBatchResponse): DrawnBatch {
     batchId: message.batchId,
     replayed: message.replayed,
     remaining: optionalCounterOf(message.remaining, "remaining"),
+    created: message.created,
   };
 }
 
@@ -215,6 +221,8 @@ export interface Reservation {
   readonly period: string;
   /** RFC 3339, UTC. */
   readonly expiresAt: string;
+  /** This call created the sequence: check the prefix for a typo. */
+  readonly created: boolean | undefined;
 }
 
 export function reservationOf(message: wire.ReserveResponse): Reservation {
@@ -228,6 +236,7 @@ export function reservationOf(message: wire.ReserveResponse): Reservation {
     fullNumbers: message.fullNumbers,
     period: message.period,
     expiresAt: message.expiresAt,
+    created: message.created,
   };
 }
 

@@ -54,6 +54,8 @@ export interface GetNextResponse {
   replayed: boolean;
   /** The node that answers is the leader: draws are fastest there. */
   atLeader: boolean;
+  /** This call created the sequence: check the prefix for a typo. */
+  created: boolean;
   /** How many numbers are left; absent while they are more than a tenth of the range. */
   remaining?: bigint | undefined;
 }
@@ -134,6 +136,8 @@ export interface GetNextBatchResponse {
   period: string;
   replayed: boolean;
   atLeader: boolean;
+  /** This call created the sequence: check the prefix for a typo. */
+  created: boolean;
   /** As of a single number. */
   remaining?: bigint | undefined;
 }
@@ -169,6 +173,8 @@ export interface ReserveResponse {
   period: string;
   /** RFC 3339, UTC. */
   expiresAt: string;
+  /** This call created the sequence: check the prefix for a typo. */
+  created?: boolean | undefined;
 }
 
 /** Either reservation_id, and with counter or full_number one of its numbers; or prefix, and counter or full_number. */
@@ -959,6 +965,7 @@ function createBaseGetNextResponse(): GetNextResponse {
     period: "",
     replayed: false,
     atLeader: false,
+    created: false,
     remaining: undefined,
   };
 }
@@ -991,6 +998,9 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
     }
     if (message.atLeader !== false) {
       writer.uint32(176).bool(message.atLeader);
+    }
+    if (message.created !== false) {
+      writer.uint32(248).bool(message.created);
     }
     if (message.remaining !== undefined) {
       if (BigInt.asIntN(64, message.remaining) !== message.remaining) {
@@ -1078,6 +1088,14 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
             message.atLeader = reader.bool();
             continue;
           }
+          case 31: {
+            if (tag !== 248) {
+              break;
+            }
+
+            message.created = reader.bool();
+            continue;
+          }
           case 30: {
             if (tag !== 240) {
               break;
@@ -1111,6 +1129,7 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
     message.period = object.period ?? "";
     message.replayed = object.replayed ?? false;
     message.atLeader = object.atLeader ?? false;
+    message.created = object.created ?? false;
     message.remaining = (object.remaining !== undefined && object.remaining !== null)
       ? BigInt(object.remaining)
       : undefined;
@@ -1812,6 +1831,7 @@ function createBaseGetNextBatchResponse(): GetNextBatchResponse {
     period: "",
     replayed: false,
     atLeader: false,
+    created: false,
     remaining: undefined,
   };
 }
@@ -1856,6 +1876,9 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
     }
     if (message.atLeader !== false) {
       writer.uint32(184).bool(message.atLeader);
+    }
+    if (message.created !== false) {
+      writer.uint32(248).bool(message.created);
     }
     if (message.remaining !== undefined) {
       if (BigInt.asIntN(64, message.remaining) !== message.remaining) {
@@ -1967,6 +1990,14 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
             message.atLeader = reader.bool();
             continue;
           }
+          case 31: {
+            if (tag !== 248) {
+              break;
+            }
+
+            message.created = reader.bool();
+            continue;
+          }
           case 30: {
             if (tag !== 240) {
               break;
@@ -2007,6 +2038,7 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
     message.period = object.period ?? "";
     message.replayed = object.replayed ?? false;
     message.atLeader = object.atLeader ?? false;
+    message.created = object.created ?? false;
     message.remaining = (object.remaining !== undefined && object.remaining !== null)
       ? BigInt(object.remaining)
       : undefined;
@@ -2220,6 +2252,7 @@ function createBaseReserveResponse(): ReserveResponse {
     fullNumbers: [],
     period: "",
     expiresAt: "",
+    created: undefined,
   };
 }
 
@@ -2257,6 +2290,9 @@ export const ReserveResponse: MessageFns<ReserveResponse> = {
     }
     if (message.expiresAt !== "") {
       writer.uint32(74).string(message.expiresAt);
+    }
+    if (message.created !== undefined) {
+      writer.uint32(80).bool(message.created);
     }
     return writer;
   },
@@ -2346,6 +2382,14 @@ export const ReserveResponse: MessageFns<ReserveResponse> = {
             message.expiresAt = reader.string();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.created = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2372,6 +2416,7 @@ export const ReserveResponse: MessageFns<ReserveResponse> = {
     message.fullNumbers = object.fullNumbers?.map((e) => e) || [];
     message.period = object.period ?? "";
     message.expiresAt = object.expiresAt ?? "";
+    message.created = object.created ?? undefined;
     return message;
   },
 };

@@ -24,6 +24,8 @@ class DrawnNumber:
     replayed: bool
     #: How many numbers are left; absent while they are more than a tenth of the range.
     remaining: Optional[int]
+    #: This call created the sequence: check the prefix for a typo.
+    created: bool = False
 
 
 def drawn_number_of(message: wire.GetNextResponse) -> DrawnNumber:
@@ -36,6 +38,7 @@ def drawn_number_of(message: wire.GetNextResponse) -> DrawnNumber:
         message_id=message.message_id,
         replayed=message.replayed,
         remaining=message.remaining if message.HasField("remaining") else None,
+        created=message.created,
     )
 
 
@@ -71,6 +74,8 @@ class DrawnBatch:
     replayed: bool
     #: As of a single number.
     remaining: Optional[int]
+    #: This call created the sequence: check the prefix for a typo.
+    created: bool = False
 
 
 def drawn_batch_of(message: wire.GetNextBatchResponse) -> DrawnBatch:
@@ -86,6 +91,7 @@ def drawn_batch_of(message: wire.GetNextBatchResponse) -> DrawnBatch:
         batch_id=message.batch_id,
         replayed=message.replayed,
         remaining=message.remaining if message.HasField("remaining") else None,
+        created=message.created,
     )
 
 
@@ -229,6 +235,8 @@ class Reservation:
     period: str
     #: RFC 3339, UTC.
     expires_at: str
+    #: This call created the sequence: check the prefix for a typo.
+    created: Optional[bool] = False
 
 
 def reservation_of(message: wire.ReserveResponse) -> Reservation:
@@ -242,6 +250,7 @@ def reservation_of(message: wire.ReserveResponse) -> Reservation:
         full_numbers=tuple(message.full_numbers),
         period=message.period,
         expires_at=message.expires_at,
+        created=message.created if message.HasField("created") else None,
     )
 
 
