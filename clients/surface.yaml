@@ -52,7 +52,7 @@ records:
     absent: next_full_number last_generated leader_id
     always: config
   Reservation: { of: ReserveResponse, later: created }
-  SettledNumbers: { of: SettledResponse }
+  SettledNumbers: { of: SettledResponse, later: note }
   Gap: { of: Gap }
   GapPage: { of: ListGapsResponse }
   SeriesCount: { of: SeriesCount }

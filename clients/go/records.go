@@ -263,6 +263,8 @@ type SettledNumbers struct {
 	FullNumbers []string
 	// It had been done before, and nothing changed.
 	Replayed bool
+	// Why released numbers are not reused, although the gap policy is reuse.
+	Note *string
 }
 
 func settledNumbersOf(message *sequentialid.SettledResponse) SettledNumbers {
@@ -275,6 +277,7 @@ func settledNumbersOf(message *sequentialid.SettledResponse) SettledNumbers {
 		FullNumber:  message.FullNumber,
 		FullNumbers: append([]string{}, message.GetFullNumbers()...),
 		Replayed:    message.GetReplayed(),
+		Note:        message.Note,
 	}
 }
 

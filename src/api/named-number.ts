@@ -1,4 +1,5 @@
 import type { Provenance } from "../sequence/command.js";
+import { formatCivilDate } from "../sequence/definition/civil-date.js";
 import type { AuditRecord, FoundNumber } from "../sequence/query.js";
 import type { NumberNamed } from "../sequence/settling/settle-number.js";
 import { withPlainBlanks } from "../sequence/state/equal-text.js";
@@ -35,7 +36,7 @@ export async function namedNumber(
   given: NamingFields,
   backend: Backend,
   releasing: Provenance | undefined,
-): Promise<NumberNamed & { readonly reservation: string }> {
+): Promise<NumberNamed & { readonly reservation: string; readonly date?: string }> {
   const { reservation_id: id, counter, full_number: fullNumber = "", message_id: messageId = "" } = given;
   if (id !== undefined) {
     const [prefix = "", reservation = ""] = id.split("~");
@@ -61,7 +62,7 @@ export async function namedNumber(
   const { period, scopeKey } = found;
   // Pins this draw of the number, in case another caller draws it again before the command is applied.
   const named = { prefix, period, scopeKey, counter: found.counter, fullNumber: found.fullNumber, messageId: owner };
-  return { ...named, reservation: "" };
+  return { ...named, reservation: "", ...(releasing === undefined ? {} : { date: formatCivilDate(found.date) }) };
 }
 
 /** The number's current draw and the one before. */

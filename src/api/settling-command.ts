@@ -66,6 +66,9 @@ const answerProperties = {
   full_number: nullableText,
   full_numbers: Type.Array(Type.String()),
   replayed: Type.Boolean({ description: "It had been done before, and nothing changed" }),
+  note: Type.Optional(
+    Type.String({ description: "Why released numbers are not reused, although gap_policy is reuse" }),
+  ),
 };
 type SettledAnswer = Static<TObject<typeof answerProperties>>;
 
@@ -152,7 +155,7 @@ function sequenceOfReservation({ params }: { readonly params: unknown }): readon
 
 function settledAnswer(
   state: SettledAnswer["state"],
-  { prefix, period, ranges, written, repeated }: Settled,
+  { prefix, period, ranges, written, repeated, isClosed }: Settled,
   fullNumber: string,
   answers: DrawAnswers,
 ): SettledAnswer {
@@ -170,6 +173,7 @@ function settledAnswer(
     full_number: numbers[0]?.fullNumber ?? null,
     full_numbers: numbers.map((number) => number.fullNumber),
     replayed: repeated,
+    ...(isClosed ? { note: "numbers of a closed period stay gaps and are not reused" } : {}),
   };
 }
 

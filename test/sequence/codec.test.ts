@@ -107,6 +107,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
   }),
   confirm: fc.record({ ...named, reservation: text, documentRef: text }),
   release: fc.record({
+    date: optional(text),
     ...named,
     reservation: text,
     reason: text,

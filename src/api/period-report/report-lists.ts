@@ -1,5 +1,4 @@
 import { NOWHERE } from "../../sequence/definition/template.js";
-import { dateOf } from "../../sequence/draws/draw-place.js";
 import { numberRenderer } from "../../sequence/format/number-renderer.js";
 import type { FoundNumber } from "../../sequence/query.js";
 import type { NumberRange } from "../../sequence/state/series.js";
@@ -114,9 +113,8 @@ export class ReportLists {
   async #renderer(series: PeriodSeries): Promise<(counter: number) => string> {
     const { definition } = this.#records;
     const first = await this.#find(series, series.first);
-    const date = first && dateOf(definition, first.draw.documentDate ?? "", first.draw.time);
-    if (first === undefined || date === undefined) return String;
-    const render = numberRenderer(definition, date, scopeValuesOf(definition.scope, series.scopeKey) ?? NOWHERE);
+    if (first === undefined) return String;
+    const render = numberRenderer(definition, first.date, scopeValuesOf(definition.scope, series.scopeKey) ?? NOWHERE);
     const last = await this.#text(series, series.last);
     return render(series.first) === first.fullNumber && render(series.last) === last ? render : String;
   }

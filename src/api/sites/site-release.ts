@@ -1,4 +1,5 @@
 import type { Provenance } from "../../sequence/command.js";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import type { ScopeValues } from "../../sequence/definition/template.js";
 import type { FoundNumber } from "../../sequence/query.js";
 import { isEqual } from "../named-number.js";
@@ -48,7 +49,8 @@ export async function releaseForSite(
       throw new Problem("CONFLICT", message);
     }
     const { period, scopeKey, fullNumber } = holder;
-    const named = { prefix, period, scopeKey, counter, fullNumber, messageId: holder.draw.messageId };
+    const date = formatCivilDate(holder.date);
+    const named = { prefix, period, scopeKey, counter, fullNumber, date, messageId: holder.draw.messageId };
     const result = await backend.propose({ kind: "release", ...named, ...given, reservation: "", provenance }, options);
     // It went on to another draw since it was looked at.
     const hasGoneOn = result.kind === "refused" && result.field === "messageId";

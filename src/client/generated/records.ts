@@ -252,6 +252,8 @@ export interface SettledNumbers {
   readonly fullNumbers: readonly string[];
   /** It had been done before, and nothing changed. */
   readonly replayed: boolean;
+  /** Why released numbers are not reused, although the gap policy is reuse. */
+  readonly note: string | undefined;
 }
 
 export function settledNumbersOf(message: wire.SettledResponse): SettledNumbers {
@@ -264,6 +266,7 @@ export function settledNumbersOf(message: wire.SettledResponse): SettledNumbers 
     fullNumber: message.fullNumber,
     fullNumbers: message.fullNumbers,
     replayed: message.replayed,
+    note: message.note,
   };
 }
 

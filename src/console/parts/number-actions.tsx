@@ -31,8 +31,8 @@ export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: Nu
   const { action, about, done } = ACTIONS[kind];
   const settle = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, full_number: fullNumber, message_id: messageId, reason };
-    await connection.post(`api/v1/${kind}`, { body });
-    tell(`${fullNumber} ${done}`);
+    const { note } = await connection.post<{ note?: string }>(`api/v1/${kind}`, { body });
+    tell(`${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);
     onDone();
   };
   return (

@@ -242,6 +242,8 @@ export interface SettledResponse {
   fullNumbers: string[];
   /** It had been done before, and nothing changed. */
   replayed: boolean;
+  /** Why released numbers are not reused, although the gap policy is reuse. */
+  note?: string | undefined;
 }
 
 export interface ListGapsRequest {
@@ -3066,6 +3068,7 @@ function createBaseSettledResponse(): SettledResponse {
     fullNumber: undefined,
     fullNumbers: [],
     replayed: false,
+    note: undefined,
   };
 }
 
@@ -3100,6 +3103,9 @@ export const SettledResponse: MessageFns<SettledResponse> = {
     }
     if (message.replayed !== false) {
       writer.uint32(64).bool(message.replayed);
+    }
+    if (message.note !== undefined) {
+      writer.uint32(74).string(message.note);
     }
     return writer;
   },
@@ -3181,6 +3187,14 @@ export const SettledResponse: MessageFns<SettledResponse> = {
             message.replayed = reader.bool();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.note = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3206,6 +3220,7 @@ export const SettledResponse: MessageFns<SettledResponse> = {
     message.fullNumber = object.fullNumber ?? undefined;
     message.fullNumbers = object.fullNumbers?.map((e) => e) || [];
     message.replayed = object.replayed ?? false;
+    message.note = object.note ?? undefined;
     return message;
   },
 };

@@ -24,6 +24,8 @@ export interface Release extends NumberNamed, ReservationNamed {
   /** "" for any other number. */
   readonly reservation: string;
   readonly reason: string;
+  /** The date that the number was drawn for, YYYY-MM-DD. Only the journal has it, so the edge looks it up. */
+  readonly date?: string | undefined;
   /** Of a call that names a number; absent: none. */
   readonly idempotencyKey?: string | undefined;
 }
@@ -44,6 +46,7 @@ export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
     provenance,
     ...message,
     counter: message.counter,
+    date: message.date,
     idempotencyKey: message.idempotencyKey || undefined,
   }),
   apply: applyRelease,

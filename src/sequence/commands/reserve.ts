@@ -1,7 +1,7 @@
 import { invariant } from "../../assert.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { periodOf, periodStartDays } from "../definition/period.js";
+import { periodOf } from "../definition/period.js";
 import { givenScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
 import { profiledReserveProblem } from "../definition-checks/profiles.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/call-keys.js";
@@ -18,10 +18,10 @@ import {
 } from "../draws/number-taking.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
+import { reuseLimits } from "../slots/reuse-limits.js";
 import { type DrawMemo, memoOf, messageIdOf } from "../state/draw-memo.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { equalScope, type NormalForms, normalForms } from "../state/equal-text.js";
-import { reuseFloor } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../state/reservation.js";
 import { recordedStep } from "../state/series.js";
@@ -240,7 +240,7 @@ function noRoom(
   state: SequenceState,
   { sequence, place, found }: Taking,
   count: number,
-  { steadyTime }: CommandContext,
+  { steadyTime, level }: CommandContext,
 ): Refused | undefined {
   if (found === undefined) return undefined;
   const { reserved } = poolCounts(state, found, steadyTime);
@@ -248,8 +248,7 @@ function noRoom(
     const detail = `${reserved} numbers of the series are reserved, and at most ${RESERVED_MAX} may be at a time`;
     return refused("NOT_EXECUTED", "count", detail);
   }
-  const floor = reuseFloor(sequence.ledger, periodStartDays(place.date, sequence.definition));
-  if (!isPoolFull(state, found, steadyTime, floor)) return undefined;
+  if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, place.date, level))) return undefined;
   return refused("NOT_EXECUTED", "", `${POOL_RANGES_MAX} released numbers of the series wait to be drawn again first`);
 }
 

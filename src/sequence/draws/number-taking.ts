@@ -6,11 +6,12 @@ import { foundedBy, initialDefinition } from "../definition-checks/founding.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { type Refused, refused } from "../refusal.js";
 import { lowestFree, putIntoPool, type Reuse, takeFromPool } from "../slots/pool.js";
+import { pooledDay, reuseLimits } from "../slots/reuse-limits.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { messageIdOf } from "../state/draw-memo.js";
 import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
 import { EQUAL_TEXT_LEVEL, type NormalForms } from "../state/equal-text.js";
-import { enterDraw, floorFor, reuseFloor, type Sequence } from "../state/ledger.js";
+import { enterDraw, floorFor, type Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import { enterRange, type NumberRange, nextCounter, roomFrom, type Series, takeUpFloor } from "../state/series.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
@@ -82,7 +83,7 @@ export function planTaking(
           count,
           step: definition.step,
           steadyTime: context.steadyTime,
-          floor: reuseFloor(ledger, periodStart),
+          limits: reuseLimits(sequence, place.date, context.level),
         });
   const floor = Math.max(
     floorFor(ledger, found, periodStart),
@@ -130,10 +131,10 @@ export function takeNumbers(
     const { step } = definition;
     const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time };
     enterRange(series, fields, (run) => state.sealSegment(series, run));
-    if (standing !== undefined) beginLife(state, sequence, series, { ...fresh, step }, context, standing);
+    if (standing !== undefined) beginLife(state, taking, series, { ...fresh, step }, context, standing);
   }
   if (context.level >= DATE_ORDER_LEVEL) series.lastDay = place.day;
-  if (reuse !== undefined) enterReuse(state, sequence, series, reuse, context, standing);
+  if (reuse !== undefined) enterReuse(state, taking, series, reuse, context, standing);
   const ranges = rangesOf(reuse, fresh, definition.step);
   enterDraw(ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
   indexTaking(state, sequence, series, fresh, index);
@@ -157,7 +158,7 @@ export function takeNumbers(
 
 function enterReuse(
   state: SequenceState,
-  sequence: Sequence,
+  taking: Taking,
   series: Series,
   { reused, count }: Reuse,
   context: CommandContext,
@@ -166,7 +167,7 @@ function enterReuse(
   for (const { first, last } of reused) {
     const step = runOf(state, series, first)?.step ?? 1;
     takeFromPool(state, series, { first, last, step });
-    beginLife(state, sequence, series, { first, last, step }, context, standing ?? ISSUED);
+    beginLife(state, taking, series, { first, last, step }, context, standing ?? ISSUED);
   }
   series.issued += count;
   series.lastGenerated = context.time;
@@ -175,16 +176,17 @@ function enterReuse(
 /** From this command on the slots belong to whom it gives them. */
 function beginLife(
   state: SequenceState,
-  { definition }: Sequence,
+  { sequence: { definition }, place }: Taking,
   series: Series,
   { first, last, step }: SlotRange,
-  { index, ordinal }: CommandContext,
+  { index, ordinal, level }: CommandContext,
   standing: Standing | typeof ISSUED,
 ): void {
   const life = { index, ordinal };
   const slots = { first, last, step, freeAt: standing.freeAt };
   markSlots(state, series, { ...slots, state: standing.state, life, change: life });
-  if (standing.state === "reserved") putIntoPool(state, series, { ...slots, stays: definition.gapPolicy !== "reuse" });
+  if (standing.state !== "reserved") return;
+  putIntoPool(state, series, { ...slots, stays: definition.gapPolicy !== "reuse", day: pooledDay(place.day, level) });
 }
 
 /** What was released first, then what is new; one range where they meet. */

@@ -28,8 +28,9 @@ import type {
   TakeOverRehearsalQuery,
 } from "../query.js";
 import { lowestFree, poolCounts } from "../slots/pool.js";
+import { type ReuseLimits, reuseLimits } from "../slots/reuse-limits.js";
 import { equalScope, normalForms } from "../state/equal-text.js";
-import { floorFor, reuseFloor, type Sequence } from "../state/ledger.js";
+import { floorFor, type Sequence } from "../state/ledger.js";
 import { currentCounter, nextCounter, roomFrom, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
@@ -56,6 +57,7 @@ interface Standing {
   readonly scope: ScopeValues;
   readonly series: Series | undefined;
   readonly floor: number;
+  readonly limits: ReuseLimits;
   /** undefined: the maximum is reached. */
   readonly next: number | undefined;
 }
@@ -309,7 +311,8 @@ export class SequenceQueries {
       floorFor(ledger, series, periodStartDays(date, definition)),
       reachedElsewhere(tables, place, given, level),
     );
-    return { sequence, date, period, scope, series, floor, next: nextCounter(definition, series?.current, floor) };
+    const next = nextCounter(definition, series?.current, floor);
+    return { sequence, date, period, scope, series, floor, next, limits: reuseLimits(sequence, date, level) };
   }
 
   #status(standing: Standing, steadyTime: number): QueryAnswer {
@@ -365,14 +368,13 @@ function isShut({ definition, closings }: Sequence, date: CivilDate): boolean {
 /** Released numbers, which are drawn before new ones. */
 function releasedNumbers(
   tables: SequenceTables,
-  { sequence: { definition, ledger }, series, date }: Standing,
+  { sequence: { definition }, series, limits }: Standing,
   count: number,
   steadyTime: number,
 ): readonly number[] {
   if (series === undefined || definition.gapPolicy !== "reuse") return [];
   const { step } = definition;
-  const floor = reuseFloor(ledger, periodStartDays(date, definition));
-  const { ranges = [] } = lowestFree(tables, series, { count, step, steadyTime, floor }) ?? {};
+  const { ranges = [] } = lowestFree(tables, series, { count, step, steadyTime, limits }) ?? {};
   return ranges.flatMap(({ first, last }) =>
     Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
   );

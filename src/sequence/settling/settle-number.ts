@@ -1,4 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
+import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { enterAudit } from "../draws/number-taking.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, stateOf, stretchesOf } from "../slots/slots.js";
@@ -25,7 +26,7 @@ export interface NumberNamed {
 /** Confirms, releases or voids a number, regardless of which caller drew it. */
 export function settleNumber(
   state: SequenceState,
-  named: NumberNamed,
+  named: NumberNamed & { readonly date?: string | undefined },
   to: SettledState,
   context: CommandContext,
 ): Settlement | Refused {
@@ -54,15 +55,16 @@ export function settleNumber(
     drawn: false,
   };
   if (stateOf(mark, context.steadyTime) === to) return { ...settlement, repeated: true, earlier: [] };
-  const slots = { sequence, series, stretches };
+  const date = parseCivilDate(named.date ?? "");
+  const slots = { sequence, series, stretches, day: date && daysFromCivil(date) };
   const confirmsReserved = to === "confirmed" && mark?.state === "reserved";
   const problem =
     settlingProblem(state, slots, to, context, () => name) ??
     (confirmsReserved ? missingDocument(state, prefix, context.level) : undefined);
   if (problem !== undefined) return problem;
-  const earlier = settleSlots(state, slots, to, context);
+  const change = settleSlots(state, slots, to, context);
   enterAudit(state, sequence, context.index);
-  return { ...settlement, repeated: false, earlier };
+  return { ...settlement, repeated: false, ...change };
 }
 
 function neverDrawn(name: string, series: Series | undefined, counter: number): string {

@@ -1,6 +1,6 @@
 import { invariant } from "../../assert.js";
 import type { CommandContext } from "../apply-context.js";
-import type { CivilDate } from "../definition/civil-date.js";
+import { type CivilDate, daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { dateOf } from "../draws/draw-place.js";
 import { enterAudit, planTaking, takeNumbers } from "../draws/number-taking.js";
@@ -95,7 +95,7 @@ function writtenAs(state: SequenceState, { prefix, documentDate }: Reservation, 
   const definition = state.definitionVersion(prefix, drawn.definitionVersion);
   const date = dateOf(definition, documentDate, drawn.time);
   invariant(date !== undefined, "numbers that were reserved have a date");
-  return { definition, date };
+  return { definition, date, day: daysFromCivil(date) };
 }
 
 function settlementOf(
@@ -191,11 +191,11 @@ function settleWhole(
   }
   const problem = holder.problem(reservation.prefix);
   if (problem !== undefined) return problem;
-  const earlier = settleSlots(state, { sequence, series, stretches }, to, context);
+  const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);
   if (to === "confirmed") holder.enter(confirmationOf(held, ranges));
   state.putReservation(id, { ...reservation, settled });
   enterAudit(state, sequence, context.index);
-  return { ...settlementOf(held, ranges), repeated: false, earlier };
+  return { ...settlementOf(held, ranges), repeated: false, ...change };
 }
 
 function settleOne(
@@ -229,16 +229,16 @@ function settleOne(
   if (standing === "released" && reservation.freeAt <= context.steadyTime) {
     return ranOut(id, reservation.freeAt, context, isOwn ? "" : `, and ${render(counter)} went on to another draw`);
   }
-  const slots = { sequence, series, stretches };
+  const slots = { sequence, series, stretches, day: held.day };
   const problem =
     standing === "released"
       ? refused("CONFLICT", "counter", `${render(counter)} was released before`)
       : (settlingProblem(state, slots, to, context, render) ?? holder.problem(reservation.prefix));
   if (problem !== undefined) return problem;
-  const earlier = settleSlots(state, slots, to, context);
+  const change = settleSlots(state, slots, to, context);
   if (to === "confirmed") holder.enter(confirmationOf(held, ranges));
   enterAudit(state, sequence, context.index);
-  return { ...settlementOf(held, ranges), repeated: false, earlier };
+  return { ...settlementOf(held, ranges), repeated: false, ...change };
 }
 
 function confirmationOf({ reservation, drawn, definition }: Held, ranges: readonly NumberRange[]): Confirmation {

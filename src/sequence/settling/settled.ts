@@ -21,6 +21,8 @@ export interface Settlement {
   /** They were drawn by the very command that confirmed them. */
   readonly drawn: boolean;
   readonly earlier: readonly LastChange[];
+  /** They would be reused, but their period is closed. */
+  readonly isClosed?: true;
 }
 
 export interface Written {
@@ -32,6 +34,7 @@ export interface Written {
 export function settledRecord({ written, ranges, earlier, ...settlement }: Settlement): SettledRecord {
   return {
     ...settlement,
+    isClosed: settlement.isClosed === true,
     ranges: [...ranges],
     earlier: [...earlier],
     definitionVersion: written?.definition.version ?? 0,
@@ -41,7 +44,8 @@ export function settledRecord({ written, ranges, earlier, ...settlement }: Settl
 }
 
 export function settlementOf(record: SettledRecord, history: History): Settlement {
-  const { definitionVersion, date: day, scope = NOWHERE, ...settlement } = record;
+  const { definitionVersion, date: day, scope = NOWHERE, isClosed, ...rest } = record;
+  const settlement = isClosed ? { ...rest, isClosed } : rest;
   if (definitionVersion === 0) return { ...settlement, written: undefined };
   const date = parseCivilDate(day);
   invariant(date !== undefined, "numbers that are written have a date");

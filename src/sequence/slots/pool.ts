@@ -1,7 +1,8 @@
-import { NO_FLOOR, type Series } from "../state/series.js";
+import type { Series } from "../state/series.js";
 import type { ChangePlace, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
 import { placeFrom, replaceSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
+import { isClosedDay, NO_REUSE_LIMITS, type ReuseLimits } from "./reuse-limits.js";
 import { stretchesOf } from "./slots.js";
 
 export type { Pool, PoolRange } from "../state/slot-mark.js";
@@ -15,8 +16,7 @@ interface Wanted {
   readonly count: number;
   readonly step: number;
   readonly steadyTime: number;
-  /** Numbers up to here are not handed out again (numbers-stay-unique.ts). */
-  readonly floor: number;
+  readonly limits: ReuseLimits;
 }
 
 export interface Reuse {
@@ -47,19 +47,19 @@ export function lowestFree(state: SequenceState, series: Series, wanted: Wanted)
 }
 
 /** The place of the first range that is free. What is passed over is remembered: it may be thousands, and the next draw comes soon. */
-function firstFree(pool: Pool, steadyTime: number): number {
+function firstFree(pool: Pool, steadyTime: number, limits: ReuseLimits): number {
   const { ranges, earliest } = pool;
-  const isPassed = earliest !== undefined && steadyTime < earliest.until;
+  const isPassed = earliest !== undefined && steadyTime < earliest.until && earliest.closings === limits.closings;
   const begin = isPassed ? placeFrom(ranges, earliest.counter) : 0;
   let until = isPassed ? earliest.until : Number.POSITIVE_INFINITY;
   let place = begin;
   for (; place < ranges.length; place++) {
-    const { stays, freeAt } = ranges[place] as PoolRange;
-    if (stays) continue;
+    const { stays, freeAt, day } = ranges[place] as PoolRange;
+    if (stays || isClosedDay(limits, day)) continue;
     if (freeAt <= steadyTime) break;
     if (freeAt < until) until = freeAt;
   }
-  pool.earliest = { counter: ranges[place]?.first ?? Number.POSITIVE_INFINITY, until };
+  pool.earliest = { counter: ranges[place]?.first ?? Number.POSITIVE_INFINITY, until, closings: limits.closings };
   return place;
 }
 
@@ -67,12 +67,13 @@ function* freePieces(
   state: SequenceState,
   series: Series,
   pool: Pool,
-  { steadyTime, floor }: Wanted,
+  { steadyTime, limits }: Wanted,
 ): Generator<SlotRange & ChangePlace, void, undefined> {
   const { ranges } = pool;
-  for (let place = firstFree(pool, steadyTime); place < ranges.length; place++) {
+  const { floor } = limits;
+  for (let place = firstFree(pool, steadyTime, limits); place < ranges.length; place++) {
     const range = ranges[place] as PoolRange;
-    if (range.stays || range.freeAt > steadyTime || range.last <= floor) continue;
+    if (range.stays || range.freeAt > steadyTime || range.last <= floor || isClosedDay(limits, range.day)) continue;
     const { step, last } = range;
     const passed = range.first > floor ? 0 : Math.floor((floor - range.first) / step) + 1;
     for (const stretch of stretchesOf(state, series, { first: range.first + passed * step, last, step })) {
@@ -128,17 +129,17 @@ function putPool(state: SequenceState, series: Series, pool: Pool): void {
 }
 
 function areAlike(one: PoolRange, other: PoolRange): boolean {
-  return one.freeAt === other.freeAt && one.stays === other.stays;
+  return one.freeAt === other.freeAt && one.stays === other.stays && one.day === other.day;
 }
 
-/** Forgets ranges that are free and stay gaps: they only take up room. @param floor numbers up to here are not handed out again */
-export function tidyPool(state: SequenceState, series: Series, steadyTime: number, floor: number): void {
+/** Forgets ranges that are free and stay gaps: they only take up room. */
+export function tidyPool(state: SequenceState, series: Series, steadyTime: number, limits: ReuseLimits): void {
   if (series.pooled === 0) return;
   const pool = state.pool(series);
   const kept: PoolRange[] = [];
   let gaps = 0;
   for (const range of pool.ranges) {
-    if (isGap(range, steadyTime, floor)) gaps += sizeOf(range);
+    if (isGap(range, steadyTime, limits)) gaps += sizeOf(range);
     else kept.push(range);
   }
   if (gaps === 0) return;
@@ -155,11 +156,11 @@ export function holdBackPool(state: SequenceState, series: Series, steadyTime: n
     pool.ranges[place] = { ...range, stays: true };
   });
   putPool(state, series, pool);
-  tidyPool(state, series, steadyTime, NO_FLOOR);
+  tidyPool(state, series, steadyTime, NO_REUSE_LIMITS);
 }
 
-function isGap({ freeAt, stays, last }: PoolRange, steadyTime: number, floor: number): boolean {
-  return freeAt <= steadyTime && (stays || last <= floor);
+function isGap({ freeAt, stays, last, day }: PoolRange, steadyTime: number, limits: ReuseLimits): boolean {
+  return freeAt <= steadyTime && (stays || last <= limits.floor || isClosedDay(limits, day));
 }
 
 /** Whether no further range has room, even once it is tidied. */
@@ -167,11 +168,11 @@ export function isPoolFull(
   state: Pick<SequenceState, "pool">,
   series: Series,
   steadyTime: number,
-  floor: number,
+  limits: ReuseLimits,
 ): boolean {
   if (series.pooled < POOL_RANGES_MAX) return false;
   const { ranges } = state.pool(series);
-  return ranges.filter((range) => !isGap(range, steadyTime, floor)).length >= POOL_RANGES_MAX;
+  return ranges.filter((range) => !isGap(range, steadyTime, limits)).length >= POOL_RANGES_MAX;
 }
 
 export interface PoolCounts {

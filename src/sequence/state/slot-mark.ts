@@ -1,3 +1,4 @@
+import type { Closing } from "../definition/closings.js";
 import type { SlotRange } from "./slot-ranges.js";
 import type { MarkedState } from "./slot-states.js";
 
@@ -32,6 +33,8 @@ export interface PoolRange extends SlotRange {
   readonly freeAt: number;
   /** They stay a gap then: the gap policy was `keep` when they were reserved. */
   readonly stays: boolean;
+  /** The date that they were drawn for, in days since 1970-01-01; absent: unknown. */
+  readonly day?: number | undefined;
 }
 
 /** Of one epoch of a series, in order. Changed in place by apply. */
@@ -45,4 +48,6 @@ export interface Pool {
 export interface EarliestFree {
   readonly counter: number;
   readonly until: number;
+  /** It holds only while these are in force. */
+  readonly closings: readonly Closing[];
 }

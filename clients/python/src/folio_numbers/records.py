@@ -268,6 +268,8 @@ class SettledNumbers:
     full_numbers: tuple[str, ...]
     #: It had been done before, and nothing changed.
     replayed: bool
+    #: Why released numbers are not reused, although the gap policy is reuse.
+    note: Optional[str] = ""
 
 
 def settled_numbers_of(message: wire.SettledResponse) -> SettledNumbers:
@@ -280,6 +282,7 @@ def settled_numbers_of(message: wire.SettledResponse) -> SettledNumbers:
         full_number=message.full_number if message.HasField("full_number") else None,
         full_numbers=tuple(message.full_numbers),
         replayed=message.replayed,
+        note=message.note if message.HasField("note") else None,
     )
 
 

@@ -230,6 +230,8 @@ export interface Release {
   messageId: string;
   reason: string;
   idempotencyKey: string;
+  /** The date that the number was drawn for, YYYY-MM-DD. Ignored below level 6. */
+  date?: string | undefined;
 }
 
 export interface Void {
@@ -422,6 +424,8 @@ export interface Settled {
   repeated: boolean;
   /** They were drawn by this very command. */
   drawn: boolean;
+  /** They would be reused, but their period is closed. */
+  isClosed: boolean;
 }
 
 export interface Refused {
@@ -628,6 +632,8 @@ export interface PoolRange {
   freeAt: number;
   /** They stay a gap once they are free. */
   stays: boolean;
+  /** The date that they were drawn for, in days since 1970-01-01; absent below level 6. */
+  day?: number | undefined;
 }
 
 /** What became of slots, where it is more than their first draw. */
@@ -2780,6 +2786,7 @@ function createBaseRelease(): Release {
     messageId: "",
     reason: "",
     idempotencyKey: "",
+    date: undefined,
   };
 }
 
@@ -2811,6 +2818,9 @@ export const Release: MessageFns<Release> = {
     }
     if (message.idempotencyKey !== "") {
       writer.uint32(74).string(message.idempotencyKey);
+    }
+    if (message.date !== undefined) {
+      writer.uint32(82).string(message.date);
     }
     return writer;
   },
@@ -2898,6 +2908,14 @@ export const Release: MessageFns<Release> = {
             }
 
             message.idempotencyKey = reader.string();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.date = reader.string();
             continue;
           }
         }
@@ -4431,6 +4449,7 @@ function createBaseSettled(): Settled {
     scope: undefined,
     repeated: false,
     drawn: false,
+    isClosed: false,
   };
 }
 
@@ -4468,6 +4487,9 @@ export const Settled: MessageFns<Settled> = {
     }
     if (message.drawn !== false) {
       writer.uint32(88).bool(message.drawn);
+    }
+    if (message.isClosed !== false) {
+      writer.uint32(96).bool(message.isClosed);
     }
     return writer;
   },
@@ -4571,6 +4593,14 @@ export const Settled: MessageFns<Settled> = {
             }
 
             message.drawn = reader.bool();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.isClosed = reader.bool();
             continue;
           }
         }
@@ -6473,7 +6503,7 @@ export const StoredPool: MessageFns<StoredPool> = {
 };
 
 function createBasePoolRange(): PoolRange {
-  return { first: 0, last: 0, step: 0, freeAt: 0, stays: false };
+  return { first: 0, last: 0, step: 0, freeAt: 0, stays: false, day: undefined };
 }
 
 export const PoolRange: MessageFns<PoolRange> = {
@@ -6492,6 +6522,9 @@ export const PoolRange: MessageFns<PoolRange> = {
     }
     if (message.stays !== false) {
       writer.uint32(40).bool(message.stays);
+    }
+    if (message.day !== undefined) {
+      writer.uint32(48).sint64(message.day);
     }
     return writer;
   },
@@ -6547,6 +6580,14 @@ export const PoolRange: MessageFns<PoolRange> = {
             }
 
             message.stays = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.day = longToNumber(reader.sint64());
             continue;
           }
         }

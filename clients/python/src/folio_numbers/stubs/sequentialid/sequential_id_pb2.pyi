@@ -406,10 +406,11 @@ class GetNextBatchRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., count: _Optional[int] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., idempotency_key: _Optional[str] = ..., generated_by: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., document_date: _Optional[str] = ..., document_ref: _Optional[str] = ..., contiguous: bool = ...) -> None: ...
 
 class GetNextBatchResponse(_message.Message):
-    __slots__ = ["at_leader", "batch_id", "count", "end_counter", "full_numbers", "generated_at", "period", "prefix", "ranges", "remaining", "replayed", "start_counter"]
+    __slots__ = ["at_leader", "batch_id", "count", "created", "end_counter", "full_numbers", "generated_at", "period", "prefix", "ranges", "remaining", "replayed", "start_counter"]
     AT_LEADER_FIELD_NUMBER: _ClassVar[int]
     BATCH_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
+    CREATED_FIELD_NUMBER: _ClassVar[int]
     END_COUNTER_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBERS_FIELD_NUMBER: _ClassVar[int]
     GENERATED_AT_FIELD_NUMBER: _ClassVar[int]
@@ -422,6 +423,7 @@ class GetNextBatchResponse(_message.Message):
     at_leader: bool
     batch_id: str
     count: int
+    created: bool
     end_counter: int
     full_numbers: _containers.RepeatedScalarFieldContainer[str]
     generated_at: str
@@ -431,7 +433,7 @@ class GetNextBatchResponse(_message.Message):
     remaining: int
     replayed: bool
     start_counter: int
-    def __init__(self, full_numbers: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., start_counter: _Optional[int] = ..., end_counter: _Optional[int] = ..., count: _Optional[int] = ..., generated_at: _Optional[str] = ..., batch_id: _Optional[str] = ..., ranges: _Optional[_Iterable[_Union[NumberRange, _Mapping]]] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., remaining: _Optional[int] = ...) -> None: ...
+    def __init__(self, full_numbers: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., start_counter: _Optional[int] = ..., end_counter: _Optional[int] = ..., count: _Optional[int] = ..., generated_at: _Optional[str] = ..., batch_id: _Optional[str] = ..., ranges: _Optional[_Iterable[_Union[NumberRange, _Mapping]]] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ...) -> None: ...
 
 class GetNextRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "document_date", "document_ref", "document_type", "generated_by", "idempotency_key", "partition", "prefix", "site"]
@@ -458,9 +460,10 @@ class GetNextRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., idempotency_key: _Optional[str] = ..., generated_by: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., document_date: _Optional[str] = ..., document_ref: _Optional[str] = ...) -> None: ...
 
 class GetNextResponse(_message.Message):
-    __slots__ = ["at_leader", "counter", "full_number", "generated_at", "message_id", "period", "prefix", "remaining", "replayed"]
+    __slots__ = ["at_leader", "counter", "created", "full_number", "generated_at", "message_id", "period", "prefix", "remaining", "replayed"]
     AT_LEADER_FIELD_NUMBER: _ClassVar[int]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
+    CREATED_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_AT_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
@@ -470,6 +473,7 @@ class GetNextResponse(_message.Message):
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     at_leader: bool
     counter: int
+    created: bool
     full_number: str
     generated_at: str
     message_id: str
@@ -477,7 +481,7 @@ class GetNextResponse(_message.Message):
     prefix: str
     remaining: int
     replayed: bool
-    def __init__(self, full_number: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., remaining: _Optional[int] = ...) -> None: ...
+    def __init__(self, full_number: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ...) -> None: ...
 
 class GetStatusRequest(_message.Message):
     __slots__ = ["consistency", "document_type", "partition", "prefix", "site"]
@@ -748,10 +752,11 @@ class ReserveRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., ttl_seconds: _Optional[int] = ..., count: _Optional[int] = ..., binding: _Optional[str] = ..., document_date: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
 
 class ReserveResponse(_message.Message):
-    __slots__ = ["binding", "count", "counter", "expires_at", "full_number", "full_numbers", "period", "prefix", "reservation_id"]
+    __slots__ = ["binding", "count", "counter", "created", "expires_at", "full_number", "full_numbers", "period", "prefix", "reservation_id"]
     BINDING_FIELD_NUMBER: _ClassVar[int]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
+    CREATED_FIELD_NUMBER: _ClassVar[int]
     EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBERS_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
@@ -761,13 +766,14 @@ class ReserveResponse(_message.Message):
     binding: str
     count: int
     counter: int
+    created: bool
     expires_at: str
     full_number: str
     full_numbers: _containers.RepeatedScalarFieldContainer[str]
     period: str
     prefix: str
     reservation_id: str
-    def __init__(self, reservation_id: _Optional[str] = ..., prefix: _Optional[str] = ..., binding: _Optional[str] = ..., count: _Optional[int] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., full_numbers: _Optional[_Iterable[str]] = ..., period: _Optional[str] = ..., expires_at: _Optional[str] = ...) -> None: ...
+    def __init__(self, reservation_id: _Optional[str] = ..., prefix: _Optional[str] = ..., binding: _Optional[str] = ..., count: _Optional[int] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., full_numbers: _Optional[_Iterable[str]] = ..., period: _Optional[str] = ..., expires_at: _Optional[str] = ..., created: bool = ...) -> None: ...
 
 class ResetCounterRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "expected_version", "force", "new_value", "prefix", "reason", "scope"]
@@ -842,11 +848,12 @@ class SeriesCount(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., issued: _Optional[int] = ..., reserved: _Optional[int] = ..., confirmed: _Optional[int] = ..., released: _Optional[int] = ..., void: _Optional[int] = ..., skipped: _Optional[int] = ..., problems: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class SettledResponse(_message.Message):
-    __slots__ = ["count", "counter", "full_number", "full_numbers", "period", "prefix", "replayed", "state"]
+    __slots__ = ["count", "counter", "full_number", "full_numbers", "note", "period", "prefix", "replayed", "state"]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBERS_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    NOTE_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
@@ -855,11 +862,12 @@ class SettledResponse(_message.Message):
     counter: int
     full_number: str
     full_numbers: _containers.RepeatedScalarFieldContainer[str]
+    note: str
     period: str
     prefix: str
     replayed: bool
     state: str
-    def __init__(self, state: _Optional[str] = ..., prefix: _Optional[str] = ..., period: _Optional[str] = ..., count: _Optional[int] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., full_numbers: _Optional[_Iterable[str]] = ..., replayed: bool = ...) -> None: ...
+    def __init__(self, state: _Optional[str] = ..., prefix: _Optional[str] = ..., period: _Optional[str] = ..., count: _Optional[int] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., full_numbers: _Optional[_Iterable[str]] = ..., replayed: bool = ..., note: _Optional[str] = ...) -> None: ...
 
 class StreamNextRequest(_message.Message):
     __slots__ = ["draws"]
