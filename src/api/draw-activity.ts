@@ -1,3 +1,4 @@
+import { ANONYMOUS } from "../access/api-keys.js";
 import type { AuditFilter, AuditRecord } from "../sequence/query.js";
 import { DrawTally } from "./draw-tally.js";
 import type { Backend } from "./port.js";
@@ -15,6 +16,8 @@ const DRAWS: AuditFilter = { kinds: ["drawn"] };
 export class DrawActivity {
   readonly #backend: Backend;
   readonly #tally = new DrawTally();
+  /** Calls rather than numbers, under one name for all sequences. */
+  readonly #keyless = new DrawTally();
   /** Message ids: all between them is counted. */
   #newest: string | undefined;
   #oldest = "";
@@ -35,6 +38,14 @@ export class DrawActivity {
     });
     await this.#reading;
     return { tally: this.#tally, since: Math.max(this.#countedSince, this.#tally.beginsAt()) };
+  }
+
+  /** Draws that came without a key in the last 24 hours, at any node. A long journal is not counted to its end. */
+  async keylessDraws(now: number): Promise<{ readonly draws: number; readonly isComplete: boolean }> {
+    const { tally, since } = await this.read(now);
+    this.#keyless.moveOn(now);
+    const draws = this.#keyless.byHour(ANONYMOUS).reduce((sum, count) => sum + count, 0);
+    return { draws, isComplete: since <= tally.beginsAt() };
   }
 
   async #goOn(now: number): Promise<void> {
@@ -77,7 +88,10 @@ export class DrawActivity {
   }
 
   #add(records: readonly AuditRecord[]): void {
-    for (const { prefix, time, count = 1 } of records) this.#tally.add(prefix, time, count);
+    for (const { prefix, time, count = 1, principal } of records) {
+      this.#tally.add(prefix, time, count);
+      if (principal === ANONYMOUS) this.#keyless.add(ANONYMOUS, time, 1);
+    }
   }
 }
 

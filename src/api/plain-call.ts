@@ -26,6 +26,8 @@ export interface RestCallPort extends CallPort {
   readonly administration: Administration;
   readonly exports: RecordExports;
   readonly activity: DrawActivity;
+  /** Whether callers can draw and read without a key. */
+  readonly isOpen: () => boolean;
 }
 
 type PortOf<Name extends RpcName> = [Name] extends [never] ? RestCallPort : CallPort;

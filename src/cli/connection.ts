@@ -75,6 +75,11 @@ export function connect(options: ConnectionOptions, presetMs: number = defaultRe
   });
 }
 
+/** How a node of an earlier version answers a call or a field that it doesn't have yet. */
+export function isUnknownCall(error: unknown): boolean {
+  return error instanceof FolioError && (error.code === "NOT_FOUND" || error.code === "VALIDATION_ERROR");
+}
+
 function serversIn(text: string): readonly string[] {
   return plainList(plainText(text)).filter((server) => server !== "");
 }

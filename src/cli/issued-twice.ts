@@ -1,9 +1,6 @@
-import { FolioError } from "../client/error.js";
-import { type ConnectionOptions, connect } from "./connection.js";
+import { type ConnectionOptions, connect, isUnknownCall } from "./connection.js";
 import type { Finding } from "./diagnosis.js";
 import { list, property } from "./json-body.js";
-
-const EARLIER: ReadonlySet<string> = new Set(["NOT_FOUND", "VALIDATION_ERROR"]);
 
 /** Sequences with a number that two documents have. */
 export async function numbersIssuedTwice(options: ConnectionOptions): Promise<readonly Finding[]> {
@@ -16,8 +13,7 @@ export async function numbersIssuedTwice(options: ConnectionOptions): Promise<re
       remedy: "folio find NUMBER names both documents: give one of them another number, and inform its recipient",
     }));
   } catch (error) {
-    // A node of an earlier version does not know.
-    if (error instanceof FolioError && EARLIER.has(error.code)) return [];
+    if (isUnknownCall(error)) return [];
     const problem = `whether numbers were issued twice could not be looked at: ${(error as Error).message}`;
     return [
       {

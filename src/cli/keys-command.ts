@@ -2,11 +2,12 @@ import { Command, Option } from "commander";
 import { ROLE_MEANINGS, ROLES } from "../access/roles.js";
 import type { RestCall } from "../client/rest-client.js";
 import { plainList } from "../config/plain-text.js";
-import { type ConnectionOptions, connect, talksToServer } from "./connection.js";
+import { type ConnectionOptions, connect, isUnknownCall, talksToServer } from "./connection.js";
 import { exitCodeHelp } from "./exit-code.js";
 import { property } from "./json-body.js";
 import { counter, overlapHours } from "./option-values.js";
 import { writeLine, writeListing, writeRecord } from "./output.js";
+import { isInteractive, requireYes } from "./question.js";
 import type { Column } from "./tables.js";
 import { refuseUnknown } from "./unknown-command.js";
 
@@ -53,6 +54,7 @@ function listCommand(): Command {
 }
 
 interface Allowed {
+  readonly yes?: true;
   readonly role?: string;
   readonly prefixes?: string;
   readonly sites?: string;
@@ -64,7 +66,8 @@ function allows(command: Command): Command {
     .addOption(new Option("--role <role>", "what it may do").choices(ROLES))
     .option("--prefixes <list>", "the sequences it may change and read, comma-separated; empty: all")
     .option("--sites <list>", "the sites it may change numbers for, comma-separated; empty: all")
-    .option("--calls-per-minute <count>", "the limit per node; 0: no limit of its own", counter);
+    .option("--calls-per-minute <count>", "the limit per node; 0: no limit of its own", counter)
+    .option("-y, --yes", "don't ask before keys become mandatory");
 }
 
 function makeCommand(): Command {
@@ -80,6 +83,7 @@ function makeCommand(): Command {
         name: string,
         { role = "drawer", prefixes, sites, callsPerMinute, ...options }: ConnectionOptions & Allowed,
       ) => {
+        await warnOfLockout(role, options);
         const body = { name, role, ...limits({ prefixes, sites, callsPerMinute }) };
         writeKey(options, await change(options, { method: "POST", path: "/keys", body }));
       },
@@ -109,6 +113,7 @@ function changeCommand(): Command {
   return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys change erp --name erp-emea"]).action(
     async (name: string, given: ConnectionOptions & Allowed & { readonly name?: string }) => {
       const { name: newName, role, prefixes, sites, callsPerMinute, ...options } = given;
+      await warnOfLockout(role, options);
       const body = { new_name: newName, role, ...limits({ prefixes, sites, callsPerMinute }) };
       writeHolder(options, await change(options, { method: "POST", path: pathOf(name), body }), "is changed");
     },
@@ -124,6 +129,20 @@ function endCommand(): Command {
       writeHolder(options, await change(options, { method: "DELETE", path: pathOf(name) }), "has no key any more");
     },
   );
+}
+
+/** The first key below an administrator's locks out every caller that has none. @throws CommandFailure if that is declined */
+async function warnOfLockout(role: string | undefined, options: ConnectionOptions & Allowed): Promise<void> {
+  if (role === undefined || role === "administrator") return;
+  const keys = await connect(options)
+    .call({ method: "GET", path: "/keys", query: { with_keyless: true }, repeatability: "read" })
+    .catch((error: unknown) => {
+      if (!isUnknownCall(error)) throw error;
+    });
+  const warning = property(property(keys, "keyless"), "warning");
+  if (typeof warning !== "string") return;
+  process.stderr.write(`Warning: ${warning}.\n`);
+  if (isInteractive() && !options.yes) await requireYes("Make keys mandatory?", "nothing was changed");
 }
 
 function pathOf(name: string): string {

@@ -29,8 +29,16 @@ t.test("a mistyped prefix is questioned at a terminal, and reported everywhere e
   }
   t.match(await types("next CN", "y\n"), { stdout: "CN000001", stderr: /^There is no sequence CN.\nCreate CN\?/ });
   const created = async (line: string) => JSON.parse((await script(line)).stdout).created;
-  const lines = ["next INVV", "next INVV", "batch IVN 2", "reserve INB --ttl 60"];
-  t.same(await Promise.all(lines.map(created)), [true, undefined, true, true]);
+  const lines = [
+    ...["a", "b", "a", "b"].map((ref) => `next INVV --document-ref ${ref}`),
+    "batch IVN 2",
+    "reserve INB --ttl 60",
+  ];
+  t.same(
+    await Promise.all(lines.map(created)),
+    [true, undefined, true, undefined, true, true],
+    "retries get the same answer",
+  );
 
   const findings = async () => (await types("doctor")).stdout.match(/^sequence \w+(?=: .*typo for INV\.)/gm);
   t.same(await findings(), ["sequence INB", "sequence INVV", "sequence IVN"]);
@@ -47,4 +55,22 @@ t.test("a first number of a yearly sequence says that it comes back, and how to 
   await script("config set RE --start 1");
   await script(advice);
   t.same([world.number("RE"), world.number("RE", { documentDate: "2027-01-01" })], ["RE2026-4712", "RE2027-1"]);
+});
+
+t.test("the first key says what it ends, and asks at a terminal", async (t) => {
+  const { types, script, world, asked } = await person(t);
+  world.time = Math.max(world.time, Date.now());
+  const keyless = async () => (await asked("POST", "/next", { prefix: "INV" }, "")).status;
+  await Promise.all([keyless(), keyless(), script("next INV")]);
+  t.notMatch((await types("keys make boss --role administrator")).stderr, /without a key/);
+  for (const line of ["keys make till", "keys change boss --role operator"]) {
+    t.match(await types(line, "n\n"), { code: 2, stderr: /2 draws came without a key in the last 24 hours/ }, line);
+  }
+  t.equal(await keyless(), 200);
+  const made = await script("keys make till");
+  t.match(made, { code: 0, stderr: /3 draws came without a key/ });
+  t.match(JSON.parse(made.stdout), { key: /^folio_/, warning: /calls without a key are refused/ });
+  t.equal(await keyless(), 401);
+  t.match(await types("keys make shop"), { code: 0, stderr: /^The key of shop/ });
+  t.equal((await asked("POST", "/keys", { name: "erp", role: "drawer" })).body["warning"], undefined);
 });

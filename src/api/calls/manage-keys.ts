@@ -5,13 +5,13 @@ import { ROLE_MEANINGS, ROLES } from "../../access/roles.js";
 import type { ChangeKey } from "../../sequence/command.js";
 import { withPlainBlanks } from "../../sequence/state/equal-text.js";
 import { type KeyLimits, limitsProblem } from "../../sequence/state/key-ring.js";
-import { type CallContext, plainCall } from "../plain-call.js";
+import { type CallContext, plainCall, type RestCallPort } from "../plain-call.js";
 import { instant, nullable } from "../wire/answer-schemas.js";
 import { instantText } from "../wire/answers.js";
 import { provenance } from "../wire/authors.js";
 import { authorFieldsOf } from "../wire/callers.js";
 import { invalidField, problemOfRefusal, snakeCase } from "../wire/problem.js";
-import { integer, prefixField, textField, word } from "../wire/request-fields.js";
+import { flagField, integer, prefixField, textField, word } from "../wire/request-fields.js";
 import { authorProperties } from "../wire/request-schemas.js";
 import { answerOf, resultOf } from "../wire/results.js";
 
@@ -49,9 +49,12 @@ const holder = {
   sites: Type.Array(Type.String()),
   calls_per_minute: Type.Integer(),
 };
-const holderAnswer = Type.Object(holder);
-const madeAnswer = Type.Object({
+const holderAnswer = Type.Object({
   ...holder,
+  warning: Type.Optional(Type.String({ description: "Present if this call made keys mandatory" })),
+});
+const madeAnswer = Type.Object({
+  ...holderAnswer.properties,
   key: Type.String({ description: "Shown this once: the cluster keeps its digest only" }),
 });
 const erp = { name: "erp", role: "drawer", prefixes: ["INV"], sites: [], calls_per_minute: 0 };
@@ -66,7 +69,7 @@ export const LIST_KEYS = plainCall({
   name: "listKeys",
   route: "GET /keys",
   summary: "Who has a key that the cluster holds; those of the nodes' settings are not among them",
-  fields: {},
+  fields: { with_keyless: Type.Optional(flagField) },
   answer: Type.Object({
     callers: Type.Array(
       Type.Object({
@@ -76,6 +79,12 @@ export const LIST_KEYS = plainCall({
         changed_at: instant,
         changed_by: Type.String(),
       }),
+    ),
+    keyless: Type.Optional(
+      Type.Object(
+        { draws: Type.Integer({ description: "In the last 24 hours" }), warning: Type.String() },
+        { description: "With with_keyless=true, while calls without a key are accepted" },
+      ),
     ),
   }),
   example: {
@@ -91,7 +100,7 @@ export const LIST_KEYS = plainCall({
       ],
     },
   },
-  carryOut: async (_, { port }) => {
+  carryOut: async ({ with_keyless: withKeyless = false }, { port }) => {
     const { answer } = await port.backend.query({ kind: "keyHolders" }, "linearizable");
     const { holders } = answerOf(answer, "keyHolders", "");
     return {
@@ -108,9 +117,19 @@ export const LIST_KEYS = plainCall({
         changed_at: instantText(changedAt),
         changed_by: changedBy,
       })),
+      ...(withKeyless && port.isOpen() ? { keyless: await keylessUse(port) } : {}),
     };
   },
 });
+
+async function keylessUse({ activity }: RestCallPort) {
+  const { draws, isComplete } = await activity.keylessDraws(Date.now());
+  const counted = `${isComplete ? "" : "at least "}${draws} ${draws === 1 ? "draw" : "draws"}`;
+  const warning = `${counted} came without a key in the last 24 hours. The first key that isn't an administrator's makes keys mandatory for all callers, permanently`;
+  return { draws, warning };
+}
+
+const KEYS_MANDATORY = "from now on, calls without a key are refused (401), even if you revoke this key";
 
 export const MAKE_KEY = plainCall({
   ...shared,
@@ -190,17 +209,23 @@ function soundName(name: string, field: string): string {
   return name;
 }
 
-async function change(wanted: Wanted, given: object, asked: CallContext): Promise<Static<typeof holderAnswer>> {
+async function change(
+  wanted: Wanted,
+  given: object,
+  asked: CallContext<RestCallPort>,
+): Promise<Static<typeof holderAnswer>> {
   const problem = wanted.role === undefined ? undefined : limitsProblem(wanted.role, wanted.limits ?? {});
   if (problem !== undefined) throw problemOfRefusal(problem, snakeCase);
   const author = provenance(authorFieldsOf(given), asked.caller);
   const command: ChangeKey = { digest: "", overlapMs: 0, ...wanted, kind: "changeKey", provenance: author };
+  const wasOpen = asked.port.isOpen();
   const { name, role, limits } = resultOf(
     await asked.port.backend.propose(command, asked.proposing),
     "keyChanged",
     snakeCase,
   );
-  return { name, role, ...limitsAnswer(limits) };
+  const warning = wasOpen && !asked.port.isOpen() ? { warning: KEYS_MANDATORY } : {};
+  return { name, role, ...limitsAnswer(limits), ...warning };
 }
 
 interface LimitsBody {

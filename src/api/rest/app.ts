@@ -53,7 +53,12 @@ const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api,
   refuseLostHeaders(api);
   const port = { backend, answers: new DrawAnswers() };
   for (const command of EDGE_COMMANDS) command.routes(api, port);
-  const own = { administration, exports: new RecordExports(backend), activity: new DrawActivity(backend) };
+  const own = {
+    administration,
+    exports: new RecordExports(backend),
+    activity: new DrawActivity(backend),
+    isOpen: () => options.access.authorise(undefined, "drawer").ok,
+  };
   for (const call of PLAIN_CALLS) plainRoute(api, { ...port, signer: options.signer, ...own }, call);
   planRoutes(api, backend);
   eventRoutes(api, { backend, tickets, logger: options.logger });

@@ -108,6 +108,7 @@ export const OWN_PURPOSES: Readonly<Record<string, Readonly<Record<string, strin
   confirmReservation: { id: "The reservation", document_ref: "The document whose numbers they become" },
   releaseReservation: { id: "The reservation" },
   closePeriod: { period: "Documents dated in it take no more numbers" },
+  listKeys: { with_keyless: "Also count the recent draws that came without a key" },
   reportPeriod: { period: "Numbers of documents dated in it" },
   exportRecords: { period: "Only this period, instead of from and to" },
   takeNumbersOver: { count: "How many numbers follow each other from this one on" },
