@@ -29,7 +29,7 @@ const stateStorePort = "^src/storage/state-store\\.ts$";
 const snapshotFormat = "^src/storage/snapshot-(stream|header|damaged)\\.ts$";
 
 const productFields = "^src/shop/domain/inventory/product-fields\\.ts$";
-const consoleBorrows = "^src/console/(findings|lists)\\.ts$";
+const consoleBorrows = "^src/console/(findings|lists|report)\\.ts$";
 
 /** Where the shop is mounted, and the one file of it that each place may import. */
 const mountPoints = Object.entries({
@@ -261,7 +261,7 @@ module.exports = {
       [
         "^src/(console|sequence|number-lists)/",
         "^src/api/wire/setting-names\\.ts$",
-        "^src/cli/(audit-pages|diagnosis|handed-out|import-packs|node-look|safety-lines|sequence-forms)\\.ts$",
+        "^src/cli/(audit-pages|diagnosis|handed-out|import-packs|node-look|report-document|safety-lines|sequence-forms|typos)\\.ts$",
         "^docs/operations/alerts\\.md$",
       ],
       "What the command line makes of the API's answers the console need not make again, where it takes neither files nor a process.",

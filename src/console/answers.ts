@@ -27,6 +27,9 @@ export interface Cluster {
   readonly users_elsewhere: boolean;
   /** null: no backup was reported; absent: the node is too old to say. */
   readonly last_backup?: { readonly time: string; readonly bytes: number } | null;
+  /** Both are absent on nodes of earlier versions. */
+  readonly serves_demos?: boolean;
+  readonly caller?: { readonly principal: string; readonly is_administrator: boolean };
   readonly nodes: readonly Member[];
 }
 
@@ -42,6 +45,7 @@ export interface Definition {
   readonly time_zone: string;
   readonly scope: string;
   readonly gap_policy: string;
+  readonly document_required?: boolean;
   readonly is_active: boolean;
   readonly description: string;
   readonly version: number;
@@ -49,6 +53,7 @@ export interface Definition {
 
 export interface Status {
   readonly prefix: string;
+  readonly version: number;
   readonly current_counter: number;
   readonly next_full_number: string | null;
   readonly period: string;

@@ -8,9 +8,11 @@ import { ClusterPage } from "./pages/cluster.js";
 import { DemosPage } from "./pages/demos.js";
 import { LivePage } from "./pages/live.js";
 import { NumbersPage } from "./pages/numbers.js";
+import { ReportPage } from "./pages/report.js";
 import { SequencePage } from "./pages/sequence.js";
 import { SequencesPage } from "./pages/sequences.js";
 import { KeyDialog } from "./parts/key-dialog.js";
+import { SignedIn } from "./parts/signed-in.js";
 import { type Shared, SharedContext, useLoaded } from "./state.js";
 
 const CLUSTER_EVERY_MS = 1000;
@@ -20,14 +22,25 @@ const PAGES: readonly Page[] = [
   {
     name: "sequences",
     title: "Sequences",
-    view: ({ path: [, prefix], query }) =>
-      prefix === undefined ? <SequencesPage query={query} /> : <SequencePage key={prefix} prefix={prefix} />,
+    view: ({ path: [, prefix, period], query }) => {
+      if (prefix === undefined) return <SequencesPage query={query} />;
+      return period === undefined ? (
+        <SequencePage key={prefix} prefix={prefix} />
+      ) : (
+        <ReportPage prefix={prefix} period={period} />
+      );
+    },
   },
   { name: "numbers", title: "Numbers", view: ({ query }) => <NumbersPage query={query} /> },
   ...SHOP_PAGES,
   { name: "live", title: "Live", view: () => <LivePage /> },
   { name: "cluster", title: "Cluster", view: () => <ClusterPage /> },
-  { name: "demos", title: "Demonstrations", view: () => <DemosPage /> },
+  {
+    name: "demos",
+    title: "Demonstrations",
+    isServed: (cluster) => cluster.serves_demos === true,
+    view: () => <DemosPage />,
+  },
 ];
 
 function pageOf(address: Address) {
@@ -76,7 +89,11 @@ export function App({ connection }: { readonly connection: Connection }) {
   const address = useAddress();
   const { question, withKey } = useKeys(connection);
   const { toast, tell } = useToast();
-  const { value: cluster, error } = useLoaded<Cluster>(
+  const {
+    value: cluster,
+    error,
+    reload,
+  } = useLoaded<Cluster>(
     async (signal) => {
       const answer = await connection.get<Cluster>("api/v1/cluster", { signal });
       connection.learn(answer);
@@ -85,6 +102,7 @@ export function App({ connection }: { readonly connection: Connection }) {
     "cluster",
     CLUSTER_EVERY_MS,
   );
+  useEffect(() => connection.onKey(reload), [connection, reload]);
   const shared = useMemo<Shared>(() => ({ connection, cluster, withKey, tell }), [connection, cluster, withKey, tell]);
   const [current = "sequences", item] = address.path;
   useEffect(() => {
@@ -94,7 +112,9 @@ export function App({ connection }: { readonly connection: Connection }) {
   const served = PAGES.filter(({ isServed }) => isServed === undefined || (cluster !== undefined && isServed(cluster)));
   // On a phone the row of pages is longer than the screen, and longer still once it is known which ones are served.
   useEffect(() => {
-    document.querySelector("nav [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+    const link = document.querySelector<HTMLElement>("header [aria-current]");
+    // scrollIntoView would move the whole page, too.
+    link?.parentElement?.scrollTo({ left: link.offsetLeft - (link.parentElement.clientWidth - link.clientWidth) / 2 });
   }, [current, served.length]);
   return (
     <SharedContext.Provider value={shared}>
@@ -109,7 +129,10 @@ export function App({ connection }: { readonly connection: Connection }) {
             </a>
           ))}
         </nav>
-        <Health cluster={cluster} error={error} />
+        <div class="session">
+          <Health cluster={cluster} error={error} />
+          <SignedIn />
+        </div>
       </header>
       <main tabIndex={-1}>{pageOf(address)}</main>
       <div class={`toast ${toast?.kind ?? ""}`} role="status" hidden={toast === undefined}>
@@ -123,6 +146,7 @@ export function App({ connection }: { readonly connection: Connection }) {
 }
 
 function Health({ cluster, error }: { readonly cluster: Cluster | undefined; readonly error: Error | undefined }) {
+  if (error instanceof CallFailure && error.isLocked) return <p class="health">A valid key is needed</p>;
   if (cluster === undefined) {
     return <p class="health">{error === undefined ? "Connecting …" : <Dot kind="bad" text="No node answers" />}</p>;
   }

@@ -40,7 +40,7 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
-type Listener = () => void;
+type Listener = (key: string) => void;
 
 /**
  * The page's way to the cluster. It begins with the node that served the page; once that one has named the others, a call
@@ -51,7 +51,6 @@ export class Connection {
   readonly #listeners = new Set<Listener>();
   readonly #restingUntil = new Map<string, number>();
   #bases: readonly string[];
-  /** Kept here only: neither addresses nor storage, which other pages of this origin could read, ever hold it. */
   #apiKey = "";
 
   constructor(home: string) {
@@ -65,7 +64,7 @@ export class Connection {
 
   setKey(key: string): void {
     this.#apiKey = key;
-    for (const listener of this.#listeners) listener();
+    for (const listener of this.#listeners) listener(key);
   }
 
   onKey(listener: Listener): () => void {
@@ -83,7 +82,7 @@ export class Connection {
   }
 
   async get<Answer>(path: string, options: CallOptions = {}): Promise<Answer> {
-    return (await this.#call("GET", path, options, READ_TIMEOUT_MS)).json() as Promise<Answer>;
+    return (await this.#call("GET", path, options, options.timeoutMs ?? READ_TIMEOUT_MS)).json() as Promise<Answer>;
   }
 
   /** Also returns the version, for a later If-Match. */

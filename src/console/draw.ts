@@ -5,6 +5,7 @@ import { useShared } from "./state.js";
 export interface DrawRequest {
   readonly prefix: string;
   readonly document_ref?: string;
+  readonly document_date?: string;
   readonly site?: string;
   readonly partition?: string;
   readonly document_type?: string;

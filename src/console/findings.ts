@@ -2,6 +2,8 @@ import runbook from "../../docs/operations/alerts.md";
 import { diagnose } from "../cli/diagnosis.js";
 import type { NodeLook } from "../cli/node-look.js";
 import { safetyLines } from "../cli/safety-lines.js";
+import { readTypos } from "../cli/typos.js";
+import type { Status } from "./answers.js";
 import type { Connection } from "./connection.js";
 
 /** Problems that need attention, as `folio doctor` finds them. */
@@ -37,6 +39,18 @@ export async function findingsOf(connection: Connection): Promise<Findings> {
     safety,
     hasMetrics: looks.every(({ cluster, metrics }) => cluster === undefined || metrics !== ""),
   };
+}
+
+const TYPOS_SHOWN_MAX = 10;
+
+/** With how many numbers each has issued. */
+export async function typosOf(connection: Connection) {
+  const typos = await readTypos({ call: ({ path, query = {} }) => connection.get(`api/v1${path}`, { query }) });
+  const shown = typos.slice(0, TYPOS_SHOWN_MAX).map(async (typo) => {
+    const status = await connection.get<Status>(`api/v1/status/${encodeURIComponent(typo.prefix)}`);
+    return { ...typo, issued: status.total_generated, version: status.version };
+  });
+  return Promise.all(shown);
 }
 
 async function lookAt(connection: Connection, base: string): Promise<NodeLook> {

@@ -54,7 +54,7 @@ export function happened(record: TrailRecord): string {
   const { kind, action = "", name, node_id: node, first_day: from, last_day: to, mode = "" } = record;
   switch (kind) {
     case "voided":
-      return "declared void";
+      return "voided";
     case "takenOver":
       return "taken over from another system";
     case "reserved":

@@ -31,6 +31,8 @@ export type Query =
   | { readonly kind: "document"; readonly prefix: string; readonly documentRef: string }
   | NumberQuery
   | CounterQuery
+  /** Numbers with this counter in any series, of one sequence or of all. */
+  | { readonly kind: "counterSearch"; readonly prefix: string | undefined; readonly counter: number }
   | GapsQuery
   | ValidationQuery
   | AuditQuery

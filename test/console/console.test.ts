@@ -41,7 +41,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.equal(await page.getByLabel("Key", { exact: true }).count(), 0, "nobody is asked for a key while typing");
     t.equal(await page.getByLabel("Prefix", { exact: true }).inputValue(), "WEB");
     await page.getByLabel("Format", { exact: true }).fill("{PREFIX}-{SEQ:3}");
-    await page.getByRole("combobox", { name: "Starts again" }).selectOption("never");
+    await page.getByRole("combobox", { name: "Restarts" }).selectOption("never");
     await page.getByText("WEB-003").waitFor();
     await page.getByRole("button", { name: "Create the sequence" }).click();
     await page.getByText("admin-demo").waitFor();
@@ -131,7 +131,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
   await t.test("leadership is handed over, once it was said what happens", async (t) => {
     const page = await open(t, "#/cluster");
     // Who leads may have changed since anybody asked.
-    await page.getByRole("button", { name: "Let it lead" }).first().click();
+    await page.getByRole("button", { name: "Make leader" }).first().click();
     const said = await page.getByText(/^Node \d hands over once node \d has everything/).textContent();
     const heir = Number(/once node (\d)/.exec(said ?? "")?.[1]);
     await page.getByRole("button", { name: "Hand over" }).click();
@@ -196,10 +196,10 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
       .waitFor();
     await page.goto(`${cluster.rest(1)}/console/#/sequences/WEB`);
     await page.getByRole("row").filter({ hasText: "WEB-004" }).getByText("the order was cancelled").waitFor();
-    await page.getByRole("button", { name: "Close a period" }).click();
+    await page.getByRole("button", { name: "Close or reopen a period" }).click();
     await page.getByLabel("Period", { exact: true }).fill("2020");
     await page.getByLabel("Reason").fill("audited");
-    await page.getByRole("button", { name: "Close it" }).click();
+    await page.getByRole("button", { name: "Save" }).click();
     await signIn(page);
     await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
   });
@@ -259,11 +259,11 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await signIn(page);
     await press("Add <b>Lamp</b> to the cart");
     await fill("How many: <b>Lamp</b>", "2");
-    await press("New user");
+    await press("New customer");
     await fill("Name", "Ada Lovelace");
     await fill("E-mail", "ada@example.com");
     await fill("Age", "36");
-    await submit("Add the user");
+    await submit("Add the customer");
     await press("Order for 79.80");
     await page.getByRole("heading", { name: "Order 1", exact: true }).waitFor();
     await page.getByText("<b>Lamp</b>: 8 left").waitFor();
@@ -271,7 +271,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
       .getByRole("heading", { name: /^Invoice / })
       .getByRole("link")
       .textContent();
-    await press("It is paid");
+    await press("Mark as paid");
     await page.getByRole("listitem").getByText("Order 1 is confirmed").waitFor();
     const [saved] = await Promise.all([page.waitForEvent("download"), press("Save the invoice")]);
     t.equal(saved.suggestedFilename(), `${invoice}.html`);
@@ -280,7 +280,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await submit("Cancel the order");
     await page.getByText(`Order 1 is cancelled, and ${invoice} is void`).waitFor();
     await page.getByText("<b>Lamp</b>: 10 left").waitFor();
-    await page.getByText(/declared void by .*: order 1 was cancelled: the customer moved/).waitFor();
+    await page.getByText(/voided by .*: order 1 was cancelled: the customer moved/).waitFor();
     await page.getByRole("link", { name: "Stock" }).click();
     await press("Top up <b>Lamp</b>");
     await fill("How many have come", "5");
@@ -297,7 +297,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await fill("Reorder when no more are left than", "14");
     await page.keyboard.press("Enter");
     await page.getByRole("row").filter({ hasText: "<i>shelf</i>" }).getByText("reorder").waitFor();
-    await page.getByRole("link", { name: "Users" }).click();
+    await page.getByRole("link", { name: "Customers" }).click();
     await page.getByRole("searchbox").fill("LOVE");
     await page.getByRole("link", { name: "Ada Lovelace" }).click();
     await page.getByRole("row").filter({ hasText: "Ada Lovelace" }).getByText("cancelled").waitFor();
@@ -305,7 +305,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await press("Show");
     await page.waitForURL(/status=cancelled/);
     t.equal(await page.getByLabel("Status").inputValue(), "cancelled", "the filter stays to be seen");
-    await page.getByRole("link", { name: "Users" }).click();
+    await page.getByRole("link", { name: "Customers" }).click();
     for (const answer of ["no", "yes"]) {
       await press("Change Ada Lovelace");
       await page.getByLabel("May order").selectOption(answer);

@@ -84,10 +84,10 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await close(page, "Use it");
     await page.getByText(`INV${year}-5000 is in use`).waitFor();
 
-    await open(page, "Close a period");
+    await open(page, "Close or reopen a period");
     await write(page, "Period", "2020");
     await write(page, "Reason", "audited");
-    await close(page, "Close it");
+    await close(page, "Save");
     await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
     await requireAccessible(t, page, "a sequence");
   });
@@ -152,7 +152,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await reach(page, page.getByLabel("From", { exact: true }));
     await page.keyboard.type(`0101${year}`);
     await press(page, "Show");
-    const rows = page.getByRole("table", { name: "Who did what, newest first" }).getByRole("row");
+    const rows = page.getByRole("table", { name: "Activity, newest first" }).getByRole("row");
     await rows.filter({ hasText: "invoice-1" }).filter({ hasText: "Drawn" }).waitFor();
     t.match(page.url(), new RegExp(`from=${year}-01-01`));
     await press(page, "When");
@@ -189,12 +189,12 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await close(page, "Save");
     await page.getByText(/SKU-1 \+5 \(15 left\)/).waitFor();
     await requireAccessible(t, page, "stock");
-    await follow("Users");
-    await open(page, "New user");
+    await follow("Customers");
+    await open(page, "New customer");
     await write(page, "Name", "Ada Lovelace");
     await write(page, "E-mail", "ada@example.com");
     await write(page, "Age", "36");
-    await close(page, "Add the user");
+    await close(page, "Add the customer");
     await page.getByRole("link", { name: "Ada Lovelace" }).waitFor();
     await requireAccessible(t, page, "users");
     await follow("Orders");

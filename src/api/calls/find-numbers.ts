@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import type { FoundNumber, NumberQuery } from "../../sequence/query.js";
+import type { FoundNumber, Query } from "../../sequence/query.js";
 import { type CallPort, plainCall } from "../plain-call.js";
 import type { ProposeOptions } from "../port.js";
 import { instant } from "../wire/answer-schemas.js";
@@ -7,7 +7,7 @@ import { instantText } from "../wire/answers.js";
 import { recordOf, recordSchema } from "../wire/audit-record.js";
 import { foundNumberExample } from "../wire/examples.js";
 import { invalidField, Problem } from "../wire/problem.js";
-import { FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../wire/request-fields.js";
+import { counterField, FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../wire/request-fields.js";
 import { answerOf } from "../wire/results.js";
 import { answerOfBatch, batchAnswer } from "./draw-numbers.js";
 
@@ -43,19 +43,25 @@ export const FIND_NUMBERS = plainCall({
   route: "GET /numbers",
   access: "reader",
   tag: "sequences",
-  summary: "Who drew a full number (full_number), or the numbers that a document has (prefix and document_ref)",
+  summary: "Who drew a number (full_number or counter), or the numbers that a document has (prefix and document_ref)",
   fields: {
     full_number: Type.Optional(fullNumberField),
+    counter: Type.Optional(counterField),
     document_ref: Type.Optional(textField),
     prefix: Type.Optional(prefixField),
   },
   answer: Type.Union([numberAnswer, batchAnswer]),
   example: { answer: foundNumberExample },
-  carryOut: async ({ prefix, full_number: fullNumber, document_ref: documentRef }, { port, reading }) => {
+  carryOut: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, { port, reading }) => {
     if (fullNumber !== undefined && documentRef !== undefined) {
       throw invalidField("document_ref", "left out where full_number is given");
     }
-    if (fullNumber !== undefined) return drawsOf(port, { fullNumber, prefix }, reading);
+    if (counter !== undefined) {
+      if ((fullNumber ?? documentRef) !== undefined)
+        throw invalidField("counter", "left out where full_number or document_ref is given");
+      return drawsOf(port, { kind: "counterSearch", counter, prefix }, reading);
+    }
+    if (fullNumber !== undefined) return drawsOf(port, { kind: "number", fullNumber, prefix }, reading);
     if (documentRef === undefined) throw invalidField("document_ref", "given, or full_number");
     if (prefix === undefined) throw invalidField("prefix", "given with document_ref");
     return numbersOf(port, documentRef, prefix);
@@ -75,10 +81,12 @@ async function numbersOf(
 
 async function drawsOf(
   { backend }: CallPort,
-  { fullNumber, prefix }: Pick<NumberQuery, "fullNumber" | "prefix">,
+  query: Extract<Query, { readonly kind: "number" | "counterSearch" }>,
   options: ProposeOptions,
 ): Promise<Static<typeof numberAnswer>> {
-  const reading = await backend.query({ kind: "number", fullNumber, prefix }, "linearizable", options);
+  const { prefix } = query;
+  const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
+  const reading = await backend.query(query, "linearizable", options);
   const { numbers } = answerOf(reading.answer, "number", prefix ?? "");
   if (numbers.length > 0) return { full_number: fullNumber, numbers: numbers.map(foundOf) };
   throw new Problem(

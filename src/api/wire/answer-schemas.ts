@@ -53,6 +53,11 @@ export const clusterAnswer = Type.Object(
     }),
     serves_orders: Type.Boolean({ description: "Whether this node has calls for users and orders, too" }),
     users_elsewhere: Type.Boolean({ description: "Whether those users live in a service of their own" }),
+    serves_demos: Type.Boolean({ description: "Whether DEMO_ENABLED is set" }),
+    caller: Type.Object(
+      { principal: Type.String(), is_administrator: Type.Boolean() },
+      { description: "Who made this call, as the audit trail would name them" },
+    ),
     safety: Type.Optional(
       Type.Array(
         Type.Object({

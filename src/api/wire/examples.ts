@@ -191,6 +191,8 @@ export const clusterExample = {
   time_zone: "Europe/Berlin",
   serves_orders: false,
   users_elsewhere: false,
+  serves_demos: false,
+  caller: { principal: "erp", is_administrator: false },
   last_backup: { time: "2026-11-20T02:17:04.000Z", index: 27, bytes: 29_350 },
   nodes: [
     {

@@ -104,7 +104,10 @@ export const OWN_PURPOSES: Readonly<Record<string, Readonly<Record<string, strin
     issued_twice: "Only series that issued a number twice without a release in between",
   },
   listCheckpoints: { prefix: "Only this sequence" },
-  findNumbers: { document_ref: "Your id of the document, instead of full_number; needs prefix" },
+  findNumbers: {
+    counter: "Instead of full_number: finds it in the 50 most recently used series that reached it",
+    document_ref: "Your id of the document, instead of full_number; needs prefix",
+  },
   confirmReservation: { id: "The reservation", document_ref: "The document whose numbers they become" },
   releaseReservation: { id: "The reservation" },
   closePeriod: { period: "Documents dated in it take no more numbers" },

@@ -147,7 +147,7 @@ function Node({ node, cluster, onAction }: NodeProps) {
       <div class="actions">
         {kind === "voter" && !isLeader && reachable && leader !== null && (
           <button type="button" onClick={() => onAction(lead)}>
-            Let it lead
+            Make leader
           </button>
         )}
         {kind === "learner" && (

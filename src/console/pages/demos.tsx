@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { Failure } from "../parts/feedback.js";
+import { Empty, Failure } from "../parts/feedback.js";
 import { useShared } from "../state.js";
 
 interface Report {
@@ -38,6 +38,8 @@ const DEMOS = [
 
 /** What the cluster can do, shown with the cluster itself. */
 export function DemosPage() {
+  const { cluster } = useShared();
+  if (cluster?.serves_demos === false) return <Empty>Demonstrations are turned off on this node (DEMO_ENABLED).</Empty>;
   return (
     <>
       <div class="title">

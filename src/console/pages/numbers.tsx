@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { linkTo } from "../address.js";
-import { CallFailure } from "../connection.js";
+import { CallFailure, type Connection } from "../connection.js";
 import { Explain } from "../parts/explain.js";
 import { Empty, Failure } from "../parts/feedback.js";
 import { NumberAction } from "../parts/number-actions.js";
@@ -8,7 +8,7 @@ import { Records } from "../parts/records.js";
 import { Trail } from "../parts/trail.js";
 import { useLoaded, useShared } from "../state.js";
 import type { TrailRecord } from "../trail-record.js";
-import { countOf, instant, whoIs } from "../words.js";
+import { capitalised, countOf, instant, whoIs } from "../words.js";
 
 interface Found {
   readonly full_number: string;
@@ -49,7 +49,7 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
         <input
           type="search"
           aria-label="A number or a document"
-          placeholder="INV2026-0001, or a document such as invoice-4711"
+          placeholder="INV2026-4713, 4713, or a document such as invoice-4711"
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}
         />
@@ -57,21 +57,22 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
           Find
         </button>
       </form>
-      {asked !== "" && <Lives key={asked} asked={asked} />}
+      {asked !== "" && <Lives key={asked} asked={asked} prefix={query.get("prefix") ?? ""} />}
       <Trail query={query} />
     </>
   );
 }
 
 /** A search that finds no number is tried as a document. */
-function OfDocument({ documentRef }: { readonly documentRef: string }) {
+function OfDocument({ documentRef, hasNumbers }: { readonly documentRef: string; readonly hasNumbers: boolean }) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(
     (signal) => connection.get("api/v1/audit", { query: { document_ref: documentRef, order: "desc" }, signal }),
     documentRef,
   );
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
-  if (value.records.length === 0) return <Empty>No number and no document is called {documentRef}.</Empty>;
+  if (value.records.length === 0)
+    return hasNumbers ? null : <Empty>No number and no document is called {documentRef}.</Empty>;
   return (
     <section class="card lives">
       <h2>{documentRef}</h2>
@@ -80,52 +81,68 @@ function OfDocument({ documentRef }: { readonly documentRef: string }) {
   );
 }
 
-/** Who drew it, when, and for which document. */
-function Lives({ asked }: { readonly asked: string }) {
-  const { connection } = useShared();
-  const { value, error, reload } = useLoaded<readonly Found[]>(async (signal) => {
+interface Search {
+  readonly asked: string;
+  /** Limits the search for a counter; "": all sequences. */
+  readonly prefix: string;
+}
+
+/** As it was typed, then as a counter or in another letter case. */
+async function find(connection: Connection, { asked, prefix }: Search, signal: AbortSignal): Promise<readonly Found[]> {
+  const lower = asked.toLowerCase();
+  const spellings = [...new Set([asked, asked.toUpperCase(), lower, capitalised(lower)])];
+  const counters = /^\d{1,15}$/.test(asked) ? [{ counter: Number(asked), prefix }] : [];
+  for (const query of [...spellings.map((text) => ({ full_number: text })), ...counters]) {
     try {
-      const answer = await connection.get<{ numbers: Found[] }>("api/v1/numbers", {
-        query: { full_number: asked },
-        signal,
-      });
-      return answer.numbers;
+      return (await connection.get<{ numbers: Found[] }>("api/v1/numbers", { query, signal })).numbers;
     } catch (failure) {
-      if (failure instanceof CallFailure && failure.status === 404) return [];
-      throw failure;
+      if (!(failure instanceof CallFailure) || failure.status !== 404) throw failure;
     }
-  }, asked);
+  }
+  return [];
+}
+
+/** Who drew it, when, and for which document. */
+function Lives({ asked, prefix }: Search) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded(
+    (signal) => find(connection, { asked, prefix }, signal),
+    `${prefix} ${asked}`,
+  );
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
-  if (value.length === 0) return <OfDocument documentRef={asked} />;
+  const isExact = value.some((found) => found.full_number === asked);
   return (
-    <ul class="lives">
-      {value.map((found) => (
-        <li key={found.message_id} class="card">
-          <h2>
-            <span class="full-number">{found.full_number}</span> <span class="aside">{found.state}</span>
-          </h2>
-          <p>
-            Drawn on {instant(found.generated_at)} by {whoIs(found)}
-            {found.document_ref === "" ? ", for no document that was named" : `, for ${found.document_ref}`}
-            {found.count > 1 && `, with ${countOf(found.count - 1, "other")}`}.
-          </p>
-          <Records records={found.changes} />
-          <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>
-          <div class="actions">
-            <Explain prefix={found.prefix} documentRef={found.document_ref} onDone={reload} />
-            {ACTIONS.filter((kind) => mayBecome(found.state, kind)).map((kind) => (
-              <NumberAction
-                key={kind}
-                kind={kind}
-                prefix={found.prefix}
-                fullNumber={found.full_number}
-                messageId={found.message_id}
-                onDone={reload}
-              />
-            ))}
-          </div>
-        </li>
-      ))}
-    </ul>
+    <>
+      {!isExact && <OfDocument documentRef={asked} hasNumbers={value.length > 0} />}
+      <ul class="lives">
+        {value.map((found) => (
+          <li key={found.message_id} class="card">
+            <h2>
+              <span class="full-number">{found.full_number}</span> <span class="aside">{found.state}</span>
+            </h2>
+            <p>
+              Drawn on {instant(found.generated_at)} by {whoIs(found)}
+              {found.document_ref === "" ? ", for no document that was named" : `, for ${found.document_ref}`}
+              {found.count > 1 && `, with ${countOf(found.count - 1, "other")}`}.
+            </p>
+            <Records records={found.changes} />
+            <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>
+            <div class="actions">
+              <Explain prefix={found.prefix} documentRef={found.document_ref} onDone={reload} />
+              {ACTIONS.filter((kind) => mayBecome(found.state, kind)).map((kind) => (
+                <NumberAction
+                  key={kind}
+                  kind={kind}
+                  prefix={found.prefix}
+                  fullNumber={found.full_number}
+                  messageId={found.message_id}
+                  onDone={reload}
+                />
+              ))}
+            </div>
+          </li>
+        ))}
+      </ul>
+    </>
   );
 }

@@ -42,7 +42,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
         <h1>{prefix}</h1>
         <span class="aside">{definition?.description}</span>
         <a class="button" href={linkTo(["numbers"], { prefix })}>
-          Who did what
+          Activity
         </a>
       </div>
       <Failure error={error ?? status.error} onRetry={reload} />
@@ -51,7 +51,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       {definition !== undefined && (
         <div class="tasks">
           <NextNumber definition={definition} onDone={refresh} />
-          <Reserve prefix={prefix} scope={scope} onDone={refresh} />
+          <Reserve definition={definition} onDone={refresh} />
           <ImportList prefix={prefix} onDone={refresh} />
           <CompareList prefix={prefix} />
           <Export prefix={prefix} />
@@ -62,7 +62,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       )}
       <section class="card">
         <h2>Draw a number</h2>
-        <Draw key={scope} prefix={prefix} scope={scope} onDrawn={refresh} />
+        {definition !== undefined && <Draw definition={definition} onDrawn={refresh} />}
       </section>
       {scope !== "global" && <NextNumbers prefix={prefix} scope={scope} drawn={status.value?.total_generated ?? 0} />}
       <Gaps prefix={prefix} round={round} onSettled={refresh} />
@@ -79,7 +79,7 @@ function Standing({ status, scope }: { readonly status: Status; readonly scope: 
   const next = <span class="full-number">{status.next_full_number ?? "none left"}</span>;
   const figures: readonly (readonly [string, ComponentChildren])[] = [
     ["Next number", scope === "global" ? next : `one for each ${wordOf(scope)}`],
-    ["Numbers so far", count(status.total_generated)],
+    ["Issued", count(status.total_generated)],
     ["Period", status.period === "" ? "all time" : status.period],
     ["Last drawn", status.last_generated === null ? "never" : instant(status.last_generated)],
   ];

@@ -130,13 +130,13 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
     { title: "Next number", cell: nextOf, class: "full-number" },
     { title: "Today", cell: ({ prefix }) => <Today activity={activity.get(prefix)} />, class: "wide" },
     {
-      title: "Numbers so far",
+      title: "Issued",
       cell: ({ status }) => (status === undefined ? "…" : count(status.total_generated)),
       by: ({ status }) => status?.total_generated ?? 0,
       class: "number wide",
     },
-    { title: "Starts again", cell: ({ reset_rule: rule }) => rule, by: ({ reset_rule: rule }) => rule, class: "wide" },
-    { title: "To do", cell: (one) => <DrawButton definition={one} onDrawn={onDrawn} />, class: "number" },
+    { title: "Restarts", cell: ({ reset_rule: rule }) => rule, by: ({ reset_rule: rule }) => rule, class: "wide" },
+    { title: "Actions", cell: (one) => <DrawButton definition={one} onDrawn={onDrawn} />, class: "number" },
   ];
   return <Table label="Sequences" rows={sequences} columns={columns} keyOf={({ prefix }) => prefix} />;
 }
@@ -163,7 +163,7 @@ interface DrawButtonProps {
 
 /** Explains that the number is real before it draws one. */
 function DrawButton({ definition, onDrawn }: DrawButtonProps) {
-  const { prefix, scope, is_active: isActive } = definition;
+  const { prefix, is_active: isActive } = definition;
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -172,7 +172,7 @@ function DrawButton({ definition, onDrawn }: DrawButtonProps) {
       </button>
       {isOpen && (
         <Dialog title={`Draw from ${prefix}`} onClose={() => setOpen(false)}>
-          <Draw prefix={prefix} scope={scope} onDrawn={onDrawn} />
+          <Draw definition={definition} onDrawn={onDrawn} />
           <div class="actions">
             <button type="button" onClick={() => setOpen(false)}>
               Close

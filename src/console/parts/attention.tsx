@@ -3,6 +3,7 @@ import { useLoaded, useShared } from "../state.js";
 import { sentence } from "../words.js";
 import { Failure } from "./feedback.js";
 import { Marked } from "./marked.js";
+import { Typos, useTypos } from "./typos.js";
 
 const EVERY_MS = 10_000;
 
@@ -10,16 +11,18 @@ const EVERY_MS = 10_000;
 export function NeedsAttention() {
   const { connection } = useShared();
   const { value, error } = useLoaded(() => findingsOf(connection), "findings", EVERY_MS);
+  const typos = useTypos();
   return (
     <section class="card">
       <h2>Needs attention</h2>
       <Failure error={error} />
-      {value?.findings.length === 0 && <p class="good-text">Nothing is wrong.</p>}
+      {value?.findings.length === 0 && !typos.value?.length && <p class="good-text">Nothing is wrong.</p>}
       <ul class="notes">
         {value?.findings.map((one) => (
           <Note key={`${one.about} ${one.problem}`} note={one} />
         ))}
       </ul>
+      <Typos {...typos} />
       {value !== undefined && !value.hasMetrics && (
         <p class="hint">
           Disks, certificates and the ends of ranges are not checked here: the nodes show them to monitoring only.

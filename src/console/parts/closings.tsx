@@ -1,3 +1,4 @@
+import { linkTo } from "../address.js";
 import { useLoaded, useShared } from "../state.js";
 import { DialogButton } from "./dialog-button.js";
 import { Failure } from "./feedback.js";
@@ -30,11 +31,29 @@ export function Closings({ prefix }: { readonly prefix: string }) {
     tell(message);
     reload();
   };
+  const periods = periodsBefore(new Date());
+  const review = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const period = String(new FormData(event.currentTarget as HTMLFormElement).get("month")).trim();
+    location.hash = linkTo(["sequences", prefix, period]);
+    scrollTo(0, 0);
+  };
   return (
     <section class="card">
-      <h2>Closed periods</h2>
+      <h2>Month-end closing</h2>
+      <form class="draw short" onSubmit={review}>
+        <Field label="Month or year" name="month" required list="periods" defaultValue={periods[0]} />
+        <button type="submit">Review and close</button>
+      </form>
+      <datalist id="periods">
+        {periods.map((period) => (
+          <option key={period} value={period} />
+        ))}
+      </datalist>
       <Failure error={error} onRetry={reload} />
-      {value?.closings.length === 0 && <p class="aside">None. A closed month or year gets no more numbers.</p>}
+      {value?.closings.length === 0 && (
+        <p class="aside">Nothing is closed yet. A closed month or year gets no more numbers.</p>
+      )}
       <ul class="log">
         {value?.closings.map(({ first_day: first, last_day: last, mode }) => (
           <li key={first}>
@@ -43,13 +62,13 @@ export function Closings({ prefix }: { readonly prefix: string }) {
         ))}
       </ul>
       <div class="actions">
-        <DialogButton label="Close a period" title={`Close a period of ${prefix}`} action="Close it" save={close}>
+        <DialogButton
+          label="Close or reopen a period"
+          title={`Close or reopen a period of ${prefix}`}
+          action="Save"
+          save={close}
+        >
           <Field label="Period" name="period" required list="periods" placeholder="2026-11, 2026-Q4 or 2026" />
-          <datalist id="periods">
-            {periodsBefore(new Date()).map((period) => (
-              <option key={period} value={period} />
-            ))}
-          </datalist>
           <ChoiceField label="From now on" name="mode" choices={MODES} />
           <ReasonField example="month-end closing" />
         </DialogButton>

@@ -1,29 +1,22 @@
 import { useState } from "preact/hooks";
 import { linkTo } from "../address.js";
-import type { Drawn } from "../answers.js";
+import type { Definition, Drawn } from "../answers.js";
 import { useDrawing } from "../draw.js";
 import { instant } from "../words.js";
 import { Failure } from "./feedback.js";
-import { Field } from "./field.js";
+import { Field, ScopeFields } from "./field.js";
 import { NumberAction } from "./number-actions.js";
 
 const LAST_MAX = 20;
-const FIELDS = [
-  ["document_ref", "Document"],
-  ["site", "Site"],
-  ["partition", "Partition"],
-  ["document_type", "Document type"],
-] as const;
 
 interface DrawProps {
-  readonly prefix: string;
-  /** What each counter belongs to, which a draw then has to name. */
-  readonly scope: string;
+  readonly definition: Definition;
   readonly onDrawn: () => void;
 }
 
 /** Draws real numbers, and releases those that aren't needed. */
-export function Draw({ prefix, scope, onDrawn }: DrawProps) {
+export function Draw({ definition, onDrawn }: DrawProps) {
+  const { prefix, document_required: isRequired = false } = definition;
   const { draw, isBusy, error } = useDrawing();
   const [last, setLast] = useState<readonly Drawn[]>([]);
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -45,20 +38,21 @@ export function Draw({ prefix, scope, onDrawn }: DrawProps) {
   return (
     <>
       <form class="draw" onSubmit={(event) => void submit(event)}>
-        {FIELDS.map(([name, label]) => (
-          <Field
-            key={name}
-            label={label}
-            name={name}
-            required={name === scope}
-            placeholder={name === scope ? "required" : "optional"}
-          />
-        ))}
+        <Field
+          label="Document"
+          name="document_ref"
+          required={isRequired}
+          placeholder={isRequired ? "required" : "optional"}
+        />
+        <Field label="Document date" name="document_date" type="date" />
+        <ScopeFields definition={definition} />
         <button type="submit" class="primary" disabled={isBusy}>
           Draw a number
         </button>
       </form>
-      <p class="hint">This takes a real number. If you don't need it after all, release it here.</p>
+      <p class="hint">
+        This draws a real number, for today unless you enter a date. If you don't need it, release it here.
+      </p>
       <Failure error={error} />
       <ol class="drawn" aria-live="polite" aria-label="Numbers drawn on this page">
         {last.map((drawn) => (

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import type { Definition } from "../answers.js";
 
 interface FieldProps {
   readonly label: string;
@@ -66,4 +67,22 @@ export function ChoiceField({ label, name, choices, chosen, onChoice }: ChoicePr
 /** Changes of numbers need a reason for the audit trail. */
 export function ReasonField({ example }: { readonly example: string }) {
   return <Field label="Reason" name="reason" required maxLength={200} placeholder={example} />;
+}
+
+const SCOPE_FIELDS = [
+  ["site", "Site", "{SITE}"],
+  ["partition", "Partition", "{PARTITION}"],
+  ["document_type", "Document type", "{TYPE}"],
+] as const;
+
+/** Only those that the sequence counts by or prints. */
+export function ScopeFields({ definition: { scope, format_template: format } }: { readonly definition: Definition }) {
+  const used = SCOPE_FIELDS.filter(([name, , token]) => name === scope || format.includes(token));
+  return (
+    <>
+      {used.map(([name, label]) => (
+        <Field key={name} label={label} name={name} required placeholder="required" />
+      ))}
+    </>
+  );
 }

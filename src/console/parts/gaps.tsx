@@ -55,7 +55,7 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
     { title: "By", cell: (gap) => (gap.generated_by || gap.principal ? whoIs(gap) : "") },
     { title: "Why", cell: ({ reason }) => reason },
     {
-      title: "To do",
+      title: "Actions",
       cell: (gap) => gap.state === "reserved" && <Reserved prefix={prefix} gap={gap} onSettled={onSettled} />,
     },
   ];

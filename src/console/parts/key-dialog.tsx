@@ -39,7 +39,7 @@ export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
           ) : (
             "Your administrator can give you one."
           )}{" "}
-          This page forgets it when it is closed.
+          You stay signed in until you close this tab.
         </p>
         <div class="actions">
           <button type="button" onClick={onClose}>

@@ -1,6 +1,6 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { useLoaded, useShared } from "../state.js";
-import { instant } from "../words.js";
+import { instant, sentence } from "../words.js";
 import { Dialog } from "./dialog.js";
 import { DialogButton } from "./dialog-button.js";
 import { Empty, Failure } from "./feedback.js";
@@ -33,10 +33,11 @@ const DAY_SECONDS = 86_400;
 export function Keys() {
   const { connection, tell } = useShared();
   const [made, setMade] = useState<Made>();
-  const { value, error, reload } = useLoaded<{ readonly callers: readonly Holder[] }>(
-    (signal) => connection.get("api/v1/keys", { signal }),
-    "keys",
-  );
+  const { value, error, reload } = useLoaded<{
+    readonly callers: readonly Holder[];
+    readonly keyless?: { readonly warning: string };
+  }>((signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }), "keys");
+  useEffect(() => connection.onKey(reload), [connection, reload]);
   const create = async ({ prefixes = "", ...fields }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { ...fields, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) };
     setMade(await connection.post<Made>("api/v1/keys", { body }));
@@ -58,7 +59,7 @@ export function Keys() {
     { title: "Sequences", cell: ({ prefixes }) => prefixes.join(", ") || "all" },
     { title: "Newest key", cell: ({ keys }) => instant(keys.at(-1)?.made_at ?? ""), class: "short" },
     {
-      title: "To do",
+      title: "Actions",
       cell: (holder) => (
         <span class="buttons">
           <DialogButton
@@ -91,10 +92,17 @@ export function Keys() {
         <Table label="Keys" rows={value.callers} columns={columns} keyOf={({ name }) => name} />
       )}
       <div class="actions">
-        <DialogButton label="New key" title="New key" action="Create the key" save={create}>
+        <DialogButton
+          label="New key"
+          title="New key"
+          action="Create the key"
+          isDisabled={value === undefined}
+          save={create}
+        >
           <Field label="Name" name="name" required maxLength={63} placeholder="erp" />
           <ChoiceField label="May" name="role" choices={ROLES} />
           <Field label="Sequences" name="prefixes" placeholder="all, or INV, PO" />
+          {value?.keyless !== undefined && <p class="failure">{sentence(value.keyless.warning)}</p>}
         </DialogButton>
       </div>
       {made !== undefined && (

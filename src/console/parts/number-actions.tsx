@@ -10,7 +10,7 @@ const ACTIONS = {
     done: "is released",
   },
   void: {
-    action: "Declare void",
+    action: "Void",
     about: "The number stays a gap for good, with your reason. You cannot undo this.",
     done: "is void",
   },

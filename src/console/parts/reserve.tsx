@@ -1,14 +1,14 @@
+import type { Definition } from "../answers.js";
 import { useShared } from "../state.js";
-import { span, wordOf } from "../words.js";
+import { span } from "../words.js";
 import { DialogButton } from "./dialog-button.js";
-import { ChoiceField, Field } from "./field.js";
+import { ChoiceField, Field, ScopeFields } from "./field.js";
 
 const TIMES = [900, 3600, 86_400, 604_800].map((seconds) => [String(seconds), span(seconds)] as const);
 const COUNT_MAX = 10_000;
 
 interface ReserveProps {
-  readonly prefix: string;
-  readonly scope: string;
+  readonly definition: Definition;
   readonly onDone: () => void;
 }
 
@@ -17,7 +17,8 @@ interface Reservation {
 }
 
 /** Holds numbers until it is certain that a document needs them. */
-export function Reserve({ prefix, scope, onDone }: ReserveProps) {
+export function Reserve({ definition, onDone }: ReserveProps) {
+  const { prefix } = definition;
   const { connection, tell } = useShared();
   const reserve = async ({ count, ttl_seconds: ttl, ...place }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...place };
@@ -32,7 +33,7 @@ export function Reserve({ prefix, scope, onDone }: ReserveProps) {
       <div class="columns">
         <Field label="How many" name="count" type="number" required min={1} max={COUNT_MAX} defaultValue="1" />
         <ChoiceField label="For how long" name="ttl_seconds" choices={TIMES} />
-        {scope !== "global" && <Field label={`For which ${wordOf(scope)}`} name={scope} required />}
+        <ScopeFields definition={definition} />
       </div>
     </DialogButton>
   );

@@ -1,10 +1,11 @@
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { Definition } from "../answers.js";
 import { CallFailure } from "../connection.js";
 import { useLoaded, useSettled, useShared } from "../state.js";
 import { Dialog } from "./dialog.js";
 import { Failure } from "./feedback.js";
 import { ChoiceField, Field } from "./field.js";
+import { canStartOnce, FirstNumber } from "./first-number.js";
 
 interface FormProps {
   /** Absent: a new one. */
@@ -53,7 +54,7 @@ const GAP_POLICIES: readonly (readonly [string, string])[] = [
 ];
 
 const CHOICES = [
-  ["reset_rule", "Starts again", RULES],
+  ["reset_rule", "Restarts", RULES],
   ["scope", "Counters", SCOPES],
   ["gap_policy", "A released number", GAP_POLICIES],
 ] as const;
@@ -84,9 +85,30 @@ function settingsOf({ start, maximum, ...fields }: Fields) {
   return { ...fields, start: start === "" ? 1 : Number(start), maximum: maximum === "" ? MAXIMUM : Number(maximum) };
 }
 
+/** @returns what saves the fields; `startsOnce` moves the current counter instead of setting `start` */
+function useSending(definition: Definition | undefined) {
+  const { connection } = useShared();
+  // If the counter can't be moved, the next attempt changes the sequence that this one created.
+  const saved = useRef(definition);
+  return async (fields: Fields, startsOnce: boolean): Promise<void> => {
+    const { prefix, start, ...settings } = settingsOf(fields);
+    const headers =
+      saved.current?.prefix === prefix ? { "if-match": `"${saved.current.version}"` } : { "if-none-match": "*" };
+    const body = { ...settings, start: startsOnce ? 1 : start };
+    saved.current = await connection.post<Definition>(`api/v1/config/${encodeURIComponent(prefix)}`, { body, headers });
+    if (!startsOnce) return;
+    const reset = { prefix, new_value: start - 1, reason: `the sequence started at ${start}` };
+    await connection.post("api/v1/reset", { body: reset }).catch((failure: Error) => {
+      throw new Error(`${prefix} was created, but may still start at 1: ${failure.message}`);
+    });
+  };
+}
+
 /** Creates or changes a sequence; while one types, the cluster says what its next numbers would be. */
 export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
-  const { connection, withKey, tell } = useShared();
+  const { withKey, tell } = useShared();
+  const send = useSending(definition);
+  const [isOnce, setOnce] = useState(true);
   const [fields, setFields] = useState(() => fieldsOf(definition));
   const [error, setError] = useState<Error>();
   const set = (change: Partial<Fields>) => setFields((before) => ({ ...before, ...change }));
@@ -95,10 +117,9 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
 
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const { prefix, ...settings } = settingsOf(fields);
-    const headers = definition === undefined ? { "if-none-match": "*" } : { "if-match": `"${definition.version}"` };
+    const { prefix } = fields;
     try {
-      await withKey(() => connection.post(`api/v1/config/${encodeURIComponent(prefix)}`, { body: settings, headers }));
+      await withKey(() => send(fields, definition === undefined && isOnce && canStartOnce(fields)));
       tell(definition === undefined ? `${prefix} is ready` : `${prefix} was changed`);
       onSaved();
       onClose();
@@ -159,6 +180,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
           />
           <Field label="Time zone" name="time_zone" value={fields.time_zone} onInput={write} />
         </div>
+        <FirstNumber fields={fields} isNew={definition === undefined} isOnce={isOnce} onChange={setOnce} />
         <Field label="Description" name="description" value={fields.description} onInput={write} />
         <label class="check">
           <input

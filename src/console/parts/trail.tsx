@@ -28,7 +28,7 @@ const KINDS: readonly (readonly [string, string])[] = [
   ["reserved", "numbers reserved"],
   ["confirmed", "numbers confirmed"],
   ["released", "numbers released"],
-  ["voided", "numbers declared void"],
+  ["voided", "numbers voided"],
   ["reset", "counters moved"],
   ["configured", "settings changed"],
   ["periodClosed", "periods closed"],
@@ -119,7 +119,7 @@ export function Trail({ query }: { readonly query: URLSearchParams }) {
   };
   return (
     <section class="card">
-      <h2>Who did what</h2>
+      <h2>Activity</h2>
       <form class="draw" key={query.toString()} onSubmit={filter}>
         <ChoiceField label="What" name="kind" choices={KINDS} chosen={filters.kind} />
         {FIELDS.map(([name, label, type]) => (
@@ -131,7 +131,7 @@ export function Trail({ query }: { readonly query: URLSearchParams }) {
       {value?.records.length === 0 && <Empty>Nothing was recorded that matches.</Empty>}
       {value !== undefined && value.records.length > 0 && (
         <Table
-          label="Who did what, newest first"
+          label="Activity, newest first"
           rows={value.records}
           columns={COLUMNS}
           keyOf={(record) => record.message_id}

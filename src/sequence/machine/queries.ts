@@ -66,7 +66,7 @@ interface Standing {
 type SequenceQuery = Exclude<
   Query,
   | { readonly kind: "definitions" | "rehearsal" | "sharedNumbers" | "keyHolders" | "number" | "events" }
-  | { readonly kind: "audit" | "export" | "checkpoints" }
+  | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" }
 >;
 
 /** Stands in for what a draw would name, where only the look of the numbers is asked for. */
@@ -133,6 +133,9 @@ export class SequenceQueries {
         kind: "number",
         numbers: await this.#numbers.find(query, this.#steadyTime(now), pause),
       };
+    }
+    if (query.kind === "counterSearch") {
+      return { kind: "number", numbers: await this.#survey(pause).withCounter(query, this.#steadyTime(now)) };
     }
     if (query.kind === "events") return this.#newEvents(query, level, pause);
     if (query.kind === "audit") return this.#auditTrail(query, pause);

@@ -2,6 +2,7 @@ import { eachRow, scanRows } from "../../machine/row-scan.js";
 import type { StateStore } from "../../storage/state-store.js";
 import type { AuditRecord } from "../audit-trail.js";
 import { declaresUnused } from "../definition-checks/profiles.js";
+import type { FoundNumber } from "../query.js";
 import type {
   Gap,
   GapPlace,
@@ -26,6 +27,8 @@ import type { SlotLife, SlotLives } from "./slot-lives.js";
 import { decodeMarks } from "./slot-rows.js";
 
 const ROWS_PER_SCAN = 100;
+/** Daily counters have a number 1 for every day. */
+const SAME_COUNTER_MAX = 50;
 const RUNS_PER_SLICE = 100;
 /** A page ends here even if it has no gap: its `next` goes on. */
 const STRETCHES_PER_PAGE = 50_000;
@@ -55,6 +58,7 @@ export class SlotSurvey {
   readonly #machine: SequenceMachine;
   readonly #pause: Pause;
   readonly #lives: SlotLives;
+  readonly #search: NumberSearch;
   readonly #repeated: RepeatedNumberSearch;
 
   constructor(state: StateStore, machine: SequenceMachine, search: NumberSearch, { lives, pause }: SlotReading) {
@@ -62,6 +66,7 @@ export class SlotSurvey {
     this.#machine = machine;
     this.#pause = pause;
     this.#lives = lives;
+    this.#search = search;
     this.#repeated = new RepeatedNumberSearch(state, search, { lives, pause });
   }
 
@@ -136,7 +141,26 @@ export class SlotSurvey {
     return { kind: "validation", series: counts, isMore: false };
   }
 
-  async *#seriesBehind({ prefix, after }: ValidationQuery): AsyncGenerator<Series> {
+  /** The numbers that have a counter, from the series that drew most recently. */
+  async withCounter(
+    { prefix, counter }: { readonly prefix: string | undefined; readonly counter: number },
+    steadyTime: number,
+  ): Promise<readonly FoundNumber[]> {
+    const recent: Series[] = [];
+    for await (const series of this.#seriesBehind({ prefix, after: undefined })) {
+      if (counter > series.current) continue;
+      recent.push(series);
+      recent.sort((one, other) => other.lastIndex - one.lastIndex).splice(SAME_COUNTER_MAX);
+    }
+    const found: FoundNumber[] = [];
+    for (const { prefix: owner, period, scopeKey } of recent) {
+      found.push(...(await this.#search.numbersAt(this.#lives, owner, { period, scopeKey, counter }, steadyTime)));
+      await this.#pause();
+    }
+    return found;
+  }
+
+  async *#seriesBehind({ prefix, after }: Pick<ValidationQuery, "prefix" | "after">): AsyncGenerator<Series> {
     const prefixes =
       prefix === undefined ? eachPrefix(this.#state, this.#machine.tables, this.#pause) : [prefix].values();
     for await (const one of prefixes) {

@@ -18,7 +18,7 @@ export const SHOP_PAGES: readonly Page[] = [
   { name: "stock", title: "Stock", isServed, view: ({ query }) => <StockPage query={query} /> },
   {
     name: "users",
-    title: "Users",
+    title: "Customers",
     isServed: (cluster) => isServed(cluster) && !cluster.users_elsewhere,
     view: ({ query }) => <UsersPage query={query} />,
   },

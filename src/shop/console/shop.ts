@@ -89,7 +89,7 @@ export function piecesOf({ lines, ...single }: Order): string {
 
 /** How an order goes on, and what the button says that takes it there. */
 export const NEXT_STATUS: Partial<Record<OrderStatus, { readonly status: OrderStatus; readonly action: string }>> = {
-  pending: { status: "confirmed", action: "It is paid" },
+  pending: { status: "confirmed", action: "Mark as paid" },
   confirmed: { status: "shipped", action: "Ship it" },
   shipped: { status: "delivered", action: "It has arrived" },
   cancelled: { status: "pending", action: "Take it up again" },
@@ -107,7 +107,7 @@ export function useNames(ids: readonly number[]): ReadonlyMap<number, string> {
         return [id, (await connection.get<One<User>>(`api/v1/users/${id}`)).data.name];
       } catch {
         // Deleted, or kept elsewhere.
-        return [id, `User ${id}`];
+        return [id, `Customer ${id}`];
       }
     };
     void Promise.all(missing.map(nameOf)).then((found) => setNames((before) => new Map([...before, ...found])));

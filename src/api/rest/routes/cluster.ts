@@ -8,7 +8,7 @@ import type { RestApp, RestOptions } from "../edge.js";
 export function clusterRoutes(
   app: RestApp,
   backend: Backend,
-  { safety, guests = [] }: Pick<RestOptions, "safety" | "guests">,
+  { safety, demo, guests = [] }: Pick<RestOptions, "safety" | "demo" | "guests">,
 ): void {
   // Callers expect these two fields, with or without the guest that sets them.
   const features = { serves_orders: false, users_elsewhere: false };
@@ -24,11 +24,13 @@ export function clusterRoutes(
         response: { 200: clusterAnswer, ...problemResponses },
       },
     },
-    async (_request, reply) => {
+    async ({ principal, isAdministrator }, reply) => {
       reply.header("cache-control", "no-store");
       return {
         ...clusterOf(backend.cluster()),
         ...features,
+        serves_demos: demo !== undefined,
+        caller: { principal, is_administrator: isAdministrator },
         ...(safety === undefined ? {} : { safety: safety().map(noteOf) }),
       };
     },
@@ -37,7 +39,7 @@ export function clusterRoutes(
 
 function clusterOf(
   view: ClusterView,
-): Omit<Static<typeof clusterAnswer>, "serves_orders" | "users_elsewhere" | "safety"> {
+): Omit<Static<typeof clusterAnswer>, "serves_orders" | "users_elsewhere" | "serves_demos" | "caller" | "safety"> {
   return {
     cluster_id: view.clusterId,
     node_id: view.nodeId,

@@ -170,8 +170,8 @@ function Facts({ order }: { readonly order: Order }) {
         </dd>
       </div>
       <div>
-        <dt>User</dt>
-        <dd>{user?.name ?? `User ${order.user_id}`}</dd>
+        <dt>Customer</dt>
+        <dd>{user?.name ?? `Customer ${order.user_id}`}</dd>
       </div>
       <div>
         <dt>Product</dt>

@@ -54,7 +54,7 @@ export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
           <input name="product_id" maxLength={200} placeholder="SKU-001" defaultValue={filters["product_id"]} />
         </label>
         <label>
-          User's number
+          Customer number
           <input name="user_id" inputMode="numeric" pattern="[0-9]{1,15}" defaultValue={filters["user_id"]} />
         </label>
         <button type="submit">Show</button>
@@ -96,7 +96,11 @@ function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[];
       by: ({ invoice_number: number }) => number,
       class: "full-number",
     },
-    { title: "User", cell: ({ user_id: id }) => names.get(id) ?? "…", by: ({ user_id: id }) => names.get(id) ?? "" },
+    {
+      title: "Customer",
+      cell: ({ user_id: id }) => names.get(id) ?? "…",
+      by: ({ user_id: id }) => names.get(id) ?? "",
+    },
     {
       title: "Total",
       cell: ({ total_price: total }) => money(total),

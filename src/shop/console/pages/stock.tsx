@@ -84,7 +84,7 @@ function ProductTable({ products, onTask, onChange }: TableProps) {
     },
     { title: "Location", cell: ({ location }) => location, by: ({ location }) => location },
     {
-      title: "To do",
+      title: "Actions",
       cell: (product) => (
         <span class="buttons">
           {(["Top up", "Count"] as const).map((kind) => (

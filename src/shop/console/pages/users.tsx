@@ -31,28 +31,28 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
   return (
     <>
       <div class="title">
-        <h1>Users</h1>
+        <h1>Customers</h1>
         <input
           type="search"
-          aria-label="Find a user by name or e-mail address"
+          aria-label="Find a customer by name or e-mail address"
           placeholder="Name or e-mail"
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
         <select
           class="filter"
-          aria-label="Which users"
+          aria-label="Which customers"
           value={active}
           onChange={(event) => {
             location.hash = linkTo(["users"], { search: wanted, active: event.currentTarget.value });
           }}
         >
-          <option value="">all users</option>
+          <option value="">all customers</option>
           <option value="true">who may order</option>
           <option value="false">who may not</option>
         </select>
         <button type="button" class="primary" onClick={() => setAdding(true)}>
-          New user
+          New customer
         </button>
       </div>
       <Failure error={error} onRetry={reload} />
@@ -88,12 +88,14 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
   };
   if (users.length === 0) {
     return (
-      <Empty>{isFiltered ? "No user fits." : "There is no user yet. Add the first one, who can then order."}</Empty>
+      <Empty>
+        {isFiltered ? "No customer matches." : "There are no customers yet. Add the first one, who can then order."}
+      </Empty>
     );
   }
   const columns: readonly Column<User>[] = [
     {
-      title: "User",
+      title: "Customer",
       cell: (user) => (
         <>
           <a href={linkTo(["orders"], { user_id: String(user.id) })}>{user.name}</a>
@@ -111,7 +113,7 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
       class: "wide",
     },
     {
-      title: "To do",
+      title: "Actions",
       cell: (user) => (
         <span class="buttons">
           <button type="button" aria-label={`Change ${user.name}`} onClick={() => setChanging(user)}>
@@ -126,7 +128,7 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
   ];
   return (
     <>
-      <Table label="Users" rows={users} columns={columns} keyOf={({ id }) => id} />
+      <Table label="Customers" rows={users} columns={columns} keyOf={({ id }) => id} />
       {changing !== undefined && (
         <UserForm user={changing} onClose={() => setChanging(undefined)} onSaved={onChanged} />
       )}

@@ -51,12 +51,12 @@ export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
         <button type="button" onClick={() => setAdding(true)}>
-          New user
+          New customer
         </button>
       </div>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && shown.length === 0 && (
-        <p class="aside">{wanted === "" ? "There is no user yet: add one." : "Nobody is called that."}</p>
+        <p class="aside">{wanted === "" ? "There are no customers yet: add one." : "Nobody is called that."}</p>
       )}
       {shown.map((user) => (
         <label key={user.id} class="check">

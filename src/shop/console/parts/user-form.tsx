@@ -28,9 +28,9 @@ export function UserForm({ user, onClose, onSaved }: UserFormProps) {
     tell(user === undefined ? `${data.name} is here` : `${data.name} is changed`);
     onSaved(data);
   };
-  const title = user === undefined ? "New user" : `Change ${user.name}`;
+  const title = user === undefined ? "New customer" : `Change ${user.name}`;
   return (
-    <FormDialog title={title} action={user === undefined ? "Add the user" : "Save"} save={save} onClose={onClose}>
+    <FormDialog title={title} action={user === undefined ? "Add the customer" : "Save"} save={save} onClose={onClose}>
       <Field label="Name" name="name" required minLength={2} maxLength={100} defaultValue={user?.name} />
       {user === undefined && <Field label="E-mail" name="email" type="email" required maxLength={254} />}
       <div class="columns">
