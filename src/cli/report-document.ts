@@ -66,7 +66,7 @@ export function reportDocument(report: SignedReport, name = reportName(report)):
       table("Gaps", ["Number", "State", "When", "By", "Document", "Reason"], gaps),
       table("In this range, but dated in another period", ["Number", "Dated"], others),
       report.is_over ? open : { ...open, notes: [`The period isn't over: its last day is ${lastDay}.`] },
-      changes("Counter resets, settings and explanations", report.changes),
+      changes("Resets, settings and explanations recorded during the period", report.changes),
       { heading: "Closing", rows: [], notes: [...closedBy, MODES[report.mode] ?? report.mode] },
       ...(closed === null ? [] : [changes("Changes since it was closed", report.after_close)]),
       proofOf(report, name),
