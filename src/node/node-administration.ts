@@ -25,6 +25,8 @@ export interface AdministeredNode {
   readonly members: () => readonly { readonly id: number; readonly address: string }[];
   /** At this very node; only a leader does it. `done` once. */
   readonly changeMembers: (request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void) => void;
+  /** Resolves when it has applied everything that was committed before the call. */
+  readonly caughtUp: (deadlineMs: number) => Promise<void>;
   /** A copy of its state, to be closed. `done` once. */
   readonly openSnapshot: (done: (answer: SnapshotAnswer) => void) => void;
 }
@@ -43,6 +45,7 @@ const PROMOTION_PAUSE_MS = 100;
 /** A change that has committed is known to every follower within reach well before that. */
 const VIEW_LAG_MS = 500;
 const VIEW_PAUSE_MS = 20;
+const CATCH_UP_MS = 2000;
 
 /** Forwards an operator's requests to the leader, from any node. */
 export class NodeAdministration implements Administration {
@@ -177,6 +180,8 @@ export class NodeAdministration implements Administration {
   };
 
   async *backup(): AsyncIterable<Uint8Array> {
+    // A follower may lack numbers that callers already have. Without a majority, its own state is the best backup there is.
+    await this.#node.caughtUp(CATCH_UP_MS).catch(() => undefined);
     const answer = await new Promise<SnapshotAnswer>((resolve) => this.#node.openSnapshot(resolve));
     if ("refusal" in answer) throw new OperatingFailure("NOT_EXECUTED", `No backup now: ${answer.refusal}.`, 1000);
     try {

@@ -10,6 +10,7 @@ import { askNamedPeers, namedPeers, ownPeerAddress } from "../joining/node-peers
 import { requirePorts } from "../joining/node-ports.js";
 import { type NodeSecurity, openSecurity } from "../joining/node-security.js";
 import type { Replica } from "../replica/replica.js";
+import { caughtUp } from "../replica-calls.js";
 import { SequenceQueries } from "../sequence/machine/queries.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
 import type { StateStore } from "../storage/state-store.js";
@@ -261,6 +262,7 @@ function administrationOf(config: NodeConfig, replica: Replica, security: NodeSe
       clusterId: () => replica.view().clusterId,
       members: () => replica.view().members,
       changeMembers: (request, done) => replica.changeMembers(request, done),
+      caughtUp: (deadlineMs) => caughtUp(replica, deadlineMs),
       openSnapshot: (done) => replica.openSnapshot(done),
     },
     calls: new PeerClient(security.peers),

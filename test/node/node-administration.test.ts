@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import t from "tap";
 import { NodeAdministration } from "../../src/node/node-administration.js";
 import {
@@ -32,6 +33,7 @@ function administration(
     readonly silences?: number;
     readonly answers?: readonly ChangeMembersReply[];
     readonly snapshot?: SnapshotAnswer;
+    readonly caughtUp?: () => Promise<void>;
     readonly deadlineMs?: number;
     readonly members?: () => readonly { readonly id: number; readonly address: string }[];
   } = {},
@@ -59,6 +61,7 @@ function administration(
       clusterId: () => "c",
       members: options.members ?? (() => members),
       changeMembers: (_request, done) => setImmediate(() => done(reply("notLeader"))),
+      caughtUp: options.caughtUp ?? (async () => {}),
       openSnapshot: (done) => done(options.snapshot ?? { refusal: "this node has no state of a cluster" }),
     },
     calls,
@@ -230,4 +233,18 @@ t.test("a backup is the node's own copy as a file, closed once however it ends",
     for await (const _ of administration().subject.backup());
   };
   await t.rejects(refused(), { code: "NOT_EXECUTED", message: /No backup now: this node has no state/ });
+});
+
+t.test("a backup waits until the node has caught up, and goes ahead if there is no leader", async (t) => {
+  for (const hasLeader of [true, false]) {
+    // The refusal shows when the node was asked for its state.
+    const snapshot = { refusal: "asked too early" };
+    const caughtUp = async () => {
+      await nextTurn();
+      snapshot.refusal = "asked after the wait";
+      if (!hasLeader) throw new Error("no leader");
+    };
+    const chunks = administration({ snapshot, caughtUp }).subject.backup();
+    await t.rejects(chunks[Symbol.asyncIterator]().next(), { message: /asked after the wait/ });
+  }
 });
