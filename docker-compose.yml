@@ -13,7 +13,7 @@
 #
 # A cluster is founded by the members that PEERS names at its very first start. REST is on 127.0.0.1:8080, 8081, ...,
 # gRPC on 127.0.0.1:9090, 9091, ...; learners take the next free ones of 8090 to 8099 and 9100 to 9109.
-# Without FOLIO_ADMIN_API_KEYS nobody can change definitions, reset counters or change the membership.
+# Without FOLIO_ADMIN_API_KEYS no caller can change definitions, reset counters or change the membership.
 name: folio
 
 x-logging: &logging
@@ -248,7 +248,7 @@ services:
     restart: unless-stopped
     logging: *logging
     environment:
-      # Whoever reaches the port may look; changes need the password of `admin`.
+      # Viewing needs no login; changes need the password of `admin`.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_SECURITY_ADMIN_PASSWORD: ${FOLIO_GRAFANA_PASSWORD:-admin}
       GF_ANALYTICS_REPORTING_ENABLED: "false"

@@ -145,8 +145,8 @@ words:
 flags:
   without_key: "Draws without any key: then a draw whose fate is unknown is not repeated."
 
-# How often a call may be sent: `read` until it is answered, `keyed` as its key allows, `own` if it can concern nobody else's number, or
-# `once`. `part` is what is taken of the answer. Without `gives` only the request is made, for what is written by hand.
+# How often a call may be sent: `read` until it is answered, `keyed` as its key allows, `own` if it can't affect another caller's
+# number, or `once`. `part` is what is taken of the answer. Without `gives` only the request is made, for what is written by hand.
 calls:
   next: { rpc: GetNext, takes: prefix, options: DrawOptions, gives: DrawnNumber, send: keyed }
   next_batch: { rpc: GetNextBatch, takes: prefix count, options: BatchOptions, gives: DrawnBatch, send: keyed }

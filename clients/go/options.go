@@ -89,7 +89,7 @@ type NumberName struct {
 
 // ConfirmOptions are all optional. See Ptr.
 type ConfirmOptions struct {
-	// Whose the numbers of a reservation become, as if they had been drawn for it.
+	// The document that gets the reserved numbers, as if they had been drawn for it.
 	DocumentRef   string
 	ClientID      string
 	CorrelationID string
@@ -245,13 +245,13 @@ type ConfigChange struct {
 	// The first and the last day that documents may have, YYYY-MM-DD; empty: any.
 	ValidFrom  *string
 	ValidUntil *string
-	// How long a number of the type "suppressed" is held before it is released; 0: until somebody does it.
+	// How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
 	SuppressedSeconds *int32
 	// What an authority gave the series when it was reported.
 	SeriesCode *string
 	// What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
 	GapPolicy *string
-	// Whose rules the numbers are held to, such as india; empty: nobody's.
+	// The numbering rules to enforce, such as india; empty for none.
 	Profile     *string
 	Description *string
 	// Draws without a document_ref are refused.

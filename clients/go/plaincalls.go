@@ -32,7 +32,7 @@ func (c *Client) Confirm(ctx context.Context, number NumberName, options Confirm
 	return run(ctx, c, number.settling(), request, sequentialid.SequentialIDServiceClient.Confirm, settledNumbersOf)
 }
 
-// Release releases numbers that nobody uses: they are drawn again, or stay gaps with a reason.
+// Release releases unused numbers: they are drawn again, or stay gaps with a reason.
 func (c *Client) Release(ctx context.Context, number NumberName, options ReleaseOptions) (SettledNumbers, error) {
 	request := releaseRequest(number, options)
 	return run(ctx, c, number.settling(), request, sequentialid.SequentialIDServiceClient.Release, settledNumbersOf)

@@ -121,13 +121,13 @@ type SequenceConfig struct {
 	// The first and the last day that documents may have, YYYY-MM-DD; empty: any.
 	ValidFrom  string
 	ValidUntil string
-	// How long a number of the type "suppressed" is held before it is released; 0: until somebody does it.
+	// How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
 	SuppressedSeconds int32
 	// What an authority gave the series when it was reported.
 	SeriesCode string
 	// What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
 	GapPolicy string
-	// Whose rules the numbers are held to, such as india; empty: nobody's.
+	// The numbering rules to enforce, such as india; empty for none.
 	Profile     string
 	Description string
 	// Of an update: the version that it is meant for; refused if another one is in force.
@@ -192,7 +192,7 @@ type SequenceStatus struct {
 	AppliedIndex int64
 	// Committed entries that the node which answers knows of and has not applied.
 	Lag int64
-	// How many numbers are left up to the maximum; absent where it has none that anybody will see.
+	// How many numbers are left up to the maximum; absent if the maximum is out of reach.
 	Remaining *int64
 }
 
@@ -281,7 +281,7 @@ func settledNumbersOf(message *sequentialid.SettledResponse) SettledNumbers {
 	}
 }
 
-// Gap: numbers in a row of which the same is to be told.
+// Gap: consecutive numbers with the same state and reason.
 type Gap struct {
 	State        string
 	Period       string
@@ -292,7 +292,7 @@ type Gap struct {
 	// Absent where they were never written.
 	FirstFullNumber *string
 	LastFullNumber  *string
-	// RFC 3339, UTC; absent where nobody knows.
+	// RFC 3339, UTC; absent if unknown.
 	Since  *string
 	Reason string
 	// The command that made them so.
@@ -611,8 +611,7 @@ type Event struct {
 	// With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third
 	// number.
 	Numbers []EventNumber
-	// Of Watch: go on behind this event with it, as `after`. Unlike the message id it tells a cluster that was restored
-	// from its former self.
+	// In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster.
 	Cursor string
 }
 

@@ -5,8 +5,8 @@ import type { Configured } from "../sequence/result.js";
 import type { Backend, ProposeOptions } from "./port.js";
 
 /**
- * A new `start` concerns counters that do not exist yet. Whoever set it for a sequence in use hears so, and how to go on from there
- * at once; "" where the next number is that one.
+ * A new `start` only applies to new counters. For a sequence in use, this hint says so and how to move the counter now; "" if
+ * `start` is the next number anyway.
  */
 export async function startHint(
   backend: Backend,
@@ -23,10 +23,10 @@ export async function startHint(
   const isOne = scope === "global";
   if (isOne && nextCounter === start) return "";
   const goesOn = isOne ? `${prefix} continues with ${nextFullNumber}` : "counters in use continue where they are";
-  const told = `; start counts from the next series on, and ${goesOn}`;
-  if (isOne && start < nextCounter) return told;
+  const hint = `; start counts from the next series on, and ${goesOn}`;
+  if (isOne && start < nextCounter) return hint;
   const which = isOne ? "" : ` --${scope.replace("_", "-")} NAME`;
-  return `${told}. To begin at ${start} now: folio reset ${prefix} ${start - step}${which} --reason WHY`;
+  return `${hint}. To begin at ${start} now: folio reset ${prefix} ${start - step}${which} --reason WHY`;
 }
 
 /** A first number is usually meant to continue this year's old numbers, not to come back every year. */

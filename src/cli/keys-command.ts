@@ -92,9 +92,9 @@ function makeCommand(): Command {
 
 function rotateCommand(): Command {
   const command = new Command("rotate")
-    .description("make another key for a caller, and show it this once; those before it go on for a while")
+    .description("create a new key for a caller and show it once; older keys stay valid for a while")
     .argument("<name>", "the caller")
-    .option("--overlap <hours>", "how long the keys before it go on; 0: they end at once", overlapHours, 24);
+    .option("--overlap <hours>", "how long older keys stay valid; 0: they expire at once", overlapHours, 24);
   return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys rotate erp --overlap 48"]).action(
     async (name: string, { overlap, ...options }: ConnectionOptions & { readonly overlap: number }) => {
       const body = { overlap_seconds: overlap * 3600 };
@@ -106,7 +106,7 @@ function rotateCommand(): Command {
 function changeCommand(): Command {
   const command = allows(
     new Command("change")
-      .description("give a caller another name, role or other sequences; its keys go on working")
+      .description("give a caller another name, role or other sequences; its keys stay valid")
       .argument("<name>", "the caller")
       .option("--name <name>", "what it is called from now on: it stays the same caller"),
   );

@@ -157,7 +157,7 @@ export class Connection {
       }
     }
     if (failure instanceof CallFailure) throw failure;
-    throw new CallFailure(0, { detail: "No node answers. The page goes on by itself as soon as one does." });
+    throw new CallFailure(0, { detail: "No node answers. The page reconnects as soon as one does." });
   }
 
   #send(base: string, method: string, path: string, options: CallOptions, timeoutMs: number): Promise<Response> {

@@ -1250,7 +1250,7 @@ type ConfirmRequest struct {
 	DocumentType string `protobuf:"bytes,8,opt,name=document_type,json=documentType,proto3" json:"document_type,omitempty"`
 	// The draw that the number must still belong to. With it, the call may be repeated whatever became of the first attempt.
 	MessageId string `protobuf:"bytes,9,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
-	// Whose the numbers of a reservation become, as if they had been drawn for it.
+	// The document that gets the reserved numbers, as if they had been drawn for it.
 	DocumentRef   string `protobuf:"bytes,10,opt,name=document_ref,json=documentRef,proto3" json:"document_ref,omitempty"`
 	ClientId      string `protobuf:"bytes,11,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
 	CorrelationId string `protobuf:"bytes,12,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -1905,7 +1905,7 @@ func (x *ListGapsResponse) GetNext() string {
 	return ""
 }
 
-// Numbers in a row of which the same is to be told.
+// Consecutive numbers with the same state and reason.
 type Gap struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -1920,7 +1920,7 @@ type Gap struct {
 	// Absent where they were never written.
 	FirstFullNumber *string `protobuf:"bytes,7,opt,name=first_full_number,json=firstFullNumber,proto3,oneof" json:"first_full_number,omitempty"`
 	LastFullNumber  *string `protobuf:"bytes,8,opt,name=last_full_number,json=lastFullNumber,proto3,oneof" json:"last_full_number,omitempty"`
-	// RFC 3339, UTC; absent where nobody knows.
+	// RFC 3339, UTC; absent if unknown.
 	Since  *string `protobuf:"bytes,9,opt,name=since,proto3,oneof" json:"since,omitempty"`
 	Reason string  `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The command that made them so.
@@ -2709,7 +2709,7 @@ type GetStatusResponse struct {
 	// Numbers of the series that were released, and those that wait to be confirmed.
 	Released int64 `protobuf:"varint,40,opt,name=released,proto3" json:"released,omitempty"`
 	Reserved int64 `protobuf:"varint,41,opt,name=reserved,proto3" json:"reserved,omitempty"`
-	// How many numbers are left up to the maximum; absent where it has none that anybody will see.
+	// How many numbers are left up to the maximum; absent if the maximum is out of reach.
 	Remaining *int64 `protobuf:"varint,30,opt,name=remaining,proto3,oneof" json:"remaining,omitempty"`
 }
 
@@ -2900,9 +2900,9 @@ type ConfigInfo struct {
 	// The first and the last day that documents may have, YYYY-MM-DD; empty: any.
 	ValidFrom  *string `protobuf:"bytes,34,opt,name=valid_from,json=validFrom,proto3,oneof" json:"valid_from,omitempty"`
 	ValidUntil *string `protobuf:"bytes,35,opt,name=valid_until,json=validUntil,proto3,oneof" json:"valid_until,omitempty"`
-	// Whose rules the numbers are held to, such as india; empty: nobody's.
+	// The numbering rules to enforce, such as india; empty for none.
 	Profile *string `protobuf:"bytes,36,opt,name=profile,proto3,oneof" json:"profile,omitempty"`
-	// How long a number of the type "suppressed" is held before it is released; 0: until somebody does it.
+	// How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
 	SuppressedSeconds *int32 `protobuf:"varint,37,opt,name=suppressed_seconds,json=suppressedSeconds,proto3,oneof" json:"suppressed_seconds,omitempty"`
 	// What an authority gave the series when it was reported.
 	SeriesCode *string `protobuf:"bytes,38,opt,name=series_code,json=seriesCode,proto3,oneof" json:"series_code,omitempty"`
@@ -3754,7 +3754,7 @@ type ListClosingsResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Ascending; what touches is one.
+	// Ascending; adjacent ranges are merged.
 	Closings []*Closing `protobuf:"bytes,1,rep,name=closings,proto3" json:"closings,omitempty"`
 }
 
@@ -5121,7 +5121,7 @@ type Event struct {
 	Details map[string]string `protobuf:"bytes,22,rep,name=details,proto3" json:"details,omitempty" protobuf_key:"bytes,1,opt,name=key,proto3" protobuf_val:"bytes,2,opt,name=value,proto3"`
 	// With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third number.
 	Numbers []*Number `protobuf:"bytes,23,rep,name=numbers,proto3" json:"numbers,omitempty"`
-	// Of Watch: go on behind this event with it, as `after`. Unlike the message id it tells a cluster that was restored from its former self.
+	// In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster.
 	Cursor string `protobuf:"bytes,24,opt,name=cursor,proto3" json:"cursor,omitempty"`
 }
 

@@ -29,7 +29,7 @@ type SequentialIDServiceClient interface {
 	Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*ReserveResponse, error)
 	// Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn.
 	Confirm(ctx context.Context, in *ConfirmRequest, opts ...grpc.CallOption) (*SettledResponse, error)
-	// Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason.
+	// Releases unused numbers: they are drawn again, or stay gaps with a reason.
 	Release(ctx context.Context, in *ReleaseRequest, opts ...grpc.CallOption) (*SettledResponse, error)
 	// Makes a number a gap for good.
 	Void(ctx context.Context, in *VoidRequest, opts ...grpc.CallOption) (*SettledResponse, error)
@@ -379,7 +379,7 @@ type SequentialIDServiceServer interface {
 	Reserve(context.Context, *ReserveRequest) (*ReserveResponse, error)
 	// Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn.
 	Confirm(context.Context, *ConfirmRequest) (*SettledResponse, error)
-	// Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason.
+	// Releases unused numbers: they are drawn again, or stay gaps with a reason.
 	Release(context.Context, *ReleaseRequest) (*SettledResponse, error)
 	// Makes a number a gap for good.
 	Void(context.Context, *VoidRequest) (*SettledResponse, error)

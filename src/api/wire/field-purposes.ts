@@ -116,5 +116,5 @@ export const OWN_PURPOSES: Readonly<Record<string, Readonly<Record<string, strin
   exportRecords: { period: "Only this period, instead of from and to" },
   takeNumbersOver: { count: "How many numbers follow each other from this one on" },
   noteBackup: { index: "Where in the log the backup ends", bytes: "Its size" },
-  transferLeadership: { id: "The voter that shall lead; whichever is furthest if absent" },
+  transferLeadership: { id: "The new leader; by default the voter with the most complete log" },
 };

@@ -110,7 +110,7 @@ export class PlainCalls {
     return settledNumbersOf(response);
   }
 
-  /** Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason. */
+  /** Releases unused numbers: they are drawn again, or stay gaps with a reason. */
   async release(number: string | NumberName, options: ReleaseOptions = {}): Promise<SettledNumbers> {
     const request = releaseRequest(namedNumber(number, options), options);
     const response = await this.caller.run("release", request, settling(number, options));

@@ -81,7 +81,7 @@ export interface NumberName {
 }
 
 export interface ConfirmOptions extends CallOptions {
-  /** Whose the numbers of a reservation become, as if they had been drawn for it. */
+  /** The document that gets the reserved numbers, as if they had been drawn for it. */
   readonly documentRef?: string;
   readonly clientId?: string;
   readonly correlationId?: string;
@@ -261,13 +261,13 @@ export interface ConfigChange {
   /** The first and the last day that documents may have, YYYY-MM-DD; empty: any. */
   readonly validFrom?: string;
   readonly validUntil?: string;
-  /** How long a number of the type "suppressed" is held before it is released; 0: until somebody does it. */
+  /** How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it. */
   readonly suppressedSeconds?: number;
   /** What an authority gave the series when it was reported. */
   readonly seriesCode?: string;
   /** What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next). */
   readonly gapPolicy?: string;
-  /** Whose rules the numbers are held to, such as india; empty: nobody's. */
+  /** The numbering rules to enforce, such as india; empty for none. */
   readonly profile?: string;
   readonly description?: string;
   /** Draws without a document_ref are refused. */

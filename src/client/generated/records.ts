@@ -113,13 +113,13 @@ export interface SequenceConfig {
   /** The first and the last day that documents may have, YYYY-MM-DD; empty: any. */
   readonly validFrom: string;
   readonly validUntil: string;
-  /** How long a number of the type "suppressed" is held before it is released; 0: until somebody does it. */
+  /** How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it. */
   readonly suppressedSeconds: number;
   /** What an authority gave the series when it was reported. */
   readonly seriesCode: string;
   /** What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next). */
   readonly gapPolicy: string;
-  /** Whose rules the numbers are held to, such as india; empty: nobody's. */
+  /** The numbering rules to enforce, such as india; empty for none. */
   readonly profile: string;
   readonly description: string;
   /** Of an update: the version that it is meant for; refused if another one is in force. */
@@ -183,7 +183,7 @@ export interface SequenceStatus {
   readonly appliedIndex: number;
   /** Committed entries that the node which answers knows of and has not applied. */
   readonly lag: number;
-  /** How many numbers are left up to the maximum; absent where it has none that anybody will see. */
+  /** How many numbers are left up to the maximum; absent if the maximum is out of reach. */
   readonly remaining: number | undefined;
 }
 
@@ -270,7 +270,7 @@ export function settledNumbersOf(message: wire.SettledResponse): SettledNumbers 
   };
 }
 
-/** Numbers in a row of which the same is to be told. */
+/** Consecutive numbers with the same state and reason. */
 export interface Gap {
   readonly state: string;
   readonly period: string;
@@ -281,7 +281,7 @@ export interface Gap {
   /** Absent where they were never written. */
   readonly firstFullNumber: string | undefined;
   readonly lastFullNumber: string | undefined;
-  /** RFC 3339, UTC; absent where nobody knows. */
+  /** RFC 3339, UTC; absent if unknown. */
   readonly since: string | undefined;
   readonly reason: string;
   /** The command that made them so. */
@@ -585,10 +585,7 @@ export interface FolioEvent {
   readonly details: Readonly<Record<string, string>>;
   /** With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third number. */
   readonly numbers: readonly EventNumber[];
-  /**
-   * Of Watch: go on behind this event with it, as `after`. Unlike the message id it tells a cluster that was restored from its
-   * former self.
-   */
+  /** In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster. */
   readonly cursor: string;
 }
 

@@ -164,7 +164,7 @@ function Node({ node, cluster, onAction }: NodeProps) {
 }
 
 function removalOf({ id, kind }: Member, voters: number, isLeader: boolean): string {
-  const end = `Node ${id} stops serving, and its data are of no use to the cluster any more.`;
+  const end = `Node ${id} stops serving, and the cluster can no longer use its data.`;
   if (kind === "learner") return end;
   const left = voters - 1;
   const spare = Math.ceil(left / 2) - 1;

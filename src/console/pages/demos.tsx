@@ -32,7 +32,7 @@ const DEMOS = [
   {
     path: "failover",
     title: "Kill the leader",
-    about: "The node that leads is killed while numbers are drawn, and they go on. It needs an administrator's key.",
+    about: "The leader is killed while numbers are drawn, and they keep coming. It needs an administrator's key.",
   },
 ] as const;
 

@@ -190,7 +190,7 @@ export interface ConfirmRequest {
   documentType: string;
   /** The draw that the number must still belong to. With it, the call may be repeated whatever became of the first attempt. */
   messageId: string;
-  /** Whose the numbers of a reservation become, as if they had been drawn for it. */
+  /** The document that gets the reserved numbers, as if they had been drawn for it. */
   documentRef: string;
   clientId: string;
   correlationId: string;
@@ -262,7 +262,7 @@ export interface ListGapsResponse {
   next?: string | undefined;
 }
 
-/** Numbers in a row of which the same is to be told. */
+/** Consecutive numbers with the same state and reason. */
 export interface Gap {
   state: string;
   period: string;
@@ -275,7 +275,7 @@ export interface Gap {
   lastFullNumber?:
     | string
     | undefined;
-  /** RFC 3339, UTC; absent where nobody knows. */
+  /** RFC 3339, UTC; absent if unknown. */
   since?: string | undefined;
   reason: string;
   /** The command that made them so. */
@@ -390,7 +390,7 @@ export interface GetStatusResponse {
   /** Numbers of the series that were released, and those that wait to be confirmed. */
   released: bigint;
   reserved: bigint;
-  /** How many numbers are left up to the maximum; absent where it has none that anybody will see. */
+  /** How many numbers are left up to the maximum; absent if the maximum is out of reach. */
   remaining?: bigint | undefined;
 }
 
@@ -448,11 +448,11 @@ export interface ConfigInfo {
   validUntil?:
     | string
     | undefined;
-  /** Whose rules the numbers are held to, such as india; empty: nobody's. */
+  /** The numbering rules to enforce, such as india; empty for none. */
   profile?:
     | string
     | undefined;
-  /** How long a number of the type "suppressed" is held before it is released; 0: until somebody does it. */
+  /** How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it. */
   suppressedSeconds?:
     | number
     | undefined;
@@ -537,7 +537,7 @@ export interface ListClosingsRequest {
 }
 
 export interface ListClosingsResponse {
-  /** Ascending; what touches is one. */
+  /** Ascending; adjacent ranges are merged. */
   closings: Closing[];
 }
 
@@ -743,7 +743,7 @@ export interface Event {
   details: { [key: string]: string };
   /** With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third number. */
   numbers: Number[];
-  /** Of Watch: go on behind this event with it, as `after`. Unlike the message id it tells a cluster that was restored from its former self. */
+  /** In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster. */
   cursor: string;
 }
 
@@ -8590,7 +8590,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: SettledResponse): Buffer => Buffer.from(SettledResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SettledResponse => SettledResponse.decode(value),
   },
-  /** Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason. */
+  /** Releases unused numbers: they are drawn again, or stay gaps with a reason. */
   release: {
     path: "/sequentialid.SequentialIDService/Release" as const,
     requestStream: false as const,
@@ -8812,7 +8812,7 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   reserve: handleUnaryCall<ReserveRequest, ReserveResponse>;
   /** Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn. */
   confirm: handleUnaryCall<ConfirmRequest, SettledResponse>;
-  /** Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason. */
+  /** Releases unused numbers: they are drawn again, or stay gaps with a reason. */
   release: handleUnaryCall<ReleaseRequest, SettledResponse>;
   /** Makes a number a gap for good. */
   void: handleUnaryCall<VoidRequest, SettledResponse>;
@@ -8934,7 +8934,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
   ): ClientUnaryCall;
-  /** Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason. */
+  /** Releases unused numbers: they are drawn again, or stay gaps with a reason. */
   release(
     request: ReleaseRequest,
     callback: (error: ServiceError | null, response: SettledResponse) => void,

@@ -96,7 +96,7 @@ class NumberOptions(CallOptions, total=False):
 
 
 class ConfirmOptions(CallOptions, total=False):
-    #: Whose the numbers of a reservation become, as if they had been drawn for it.
+    #: The document that gets the reserved numbers, as if they had been drawn for it.
     document_ref: Optional[str]
     client_id: Optional[str]
     correlation_id: Optional[str]
@@ -277,13 +277,13 @@ class ConfigChange(TypedDict, total=False):
     #: The first and the last day that documents may have, YYYY-MM-DD; empty: any.
     valid_from: Optional[str]
     valid_until: Optional[str]
-    #: How long a number of the type "suppressed" is held before it is released; 0: until somebody does it.
+    #: How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
     suppressed_seconds: Optional[int]
     #: What an authority gave the series when it was reported.
     series_code: Optional[str]
     #: What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
     gap_policy: Optional[str]
-    #: Whose rules the numbers are held to, such as india; empty: nobody's.
+    #: The numbering rules to enforce, such as india; empty for none.
     profile: Optional[str]
     description: Optional[str]
     #: Draws without a document_ref are refused.

@@ -39,7 +39,7 @@ class PlainCalls:
         return self._run(calls.settle("Confirm", wire.ConfirmRequest(), given, records.settled_numbers_of))
 
     def release(self, **given: Unpack[options.ReleaseOptions]) -> records.SettledNumbers:
-        """Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason."""
+        """Releases unused numbers: they are drawn again, or stay gaps with a reason."""
         return self._run(calls.settle("Release", wire.ReleaseRequest(), given, records.settled_numbers_of))
 
     def void(self, *, reason: str, **given: Unpack[options.NumberOptions]) -> records.SettledNumbers:
@@ -143,7 +143,7 @@ class AsyncPlainCalls:
         return await self._run(calls.settle("Confirm", wire.ConfirmRequest(), given, records.settled_numbers_of))
 
     async def release(self, **given: Unpack[options.ReleaseOptions]) -> records.SettledNumbers:
-        """Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason."""
+        """Releases unused numbers: they are drawn again, or stay gaps with a reason."""
         return await self._run(calls.settle("Release", wire.ReleaseRequest(), given, records.settled_numbers_of))
 
     async def void(self, *, reason: str, **given: Unpack[options.NumberOptions]) -> records.SettledNumbers:

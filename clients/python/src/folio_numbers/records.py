@@ -125,13 +125,13 @@ class SequenceConfig:
     #: The first and the last day that documents may have, YYYY-MM-DD; empty: any.
     valid_from: str
     valid_until: str
-    #: How long a number of the type "suppressed" is held before it is released; 0: until somebody does it.
+    #: How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
     suppressed_seconds: int
     #: What an authority gave the series when it was reported.
     series_code: str
     #: What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
     gap_policy: str
-    #: Whose rules the numbers are held to, such as india; empty: nobody's.
+    #: The numbering rules to enforce, such as india; empty for none.
     profile: str
     description: str
     #: Of an update: the version that it is meant for; refused if another one is in force.
@@ -196,7 +196,7 @@ class SequenceStatus:
     applied_index: int
     #: Committed entries that the node which answers knows of and has not applied.
     lag: int
-    #: How many numbers are left up to the maximum; absent where it has none that anybody will see.
+    #: How many numbers are left up to the maximum; absent if the maximum is out of reach.
     remaining: Optional[int]
 
 
@@ -288,7 +288,7 @@ def settled_numbers_of(message: wire.SettledResponse) -> SettledNumbers:
 
 @dataclass(frozen=True)
 class Gap:
-    """Numbers in a row of which the same is to be told."""
+    """Consecutive numbers with the same state and reason."""
     state: str
     period: str
     scope_key: str
@@ -298,7 +298,7 @@ class Gap:
     #: Absent where they were never written.
     first_full_number: Optional[str]
     last_full_number: Optional[str]
-    #: RFC 3339, UTC; absent where nobody knows.
+    #: RFC 3339, UTC; absent if unknown.
     since: Optional[str]
     reason: str
     #: The command that made them so.
@@ -620,8 +620,7 @@ class Event:
     #: With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third
     #: number.
     numbers: tuple[EventNumber, ...]
-    #: Of Watch: go on behind this event with it, as `after`. Unlike the message id it tells a cluster that was restored
-    #: from its former self.
+    #: In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster.
     cursor: str = ""
 
 

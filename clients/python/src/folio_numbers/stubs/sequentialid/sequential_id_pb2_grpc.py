@@ -177,7 +177,7 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Release(self, request, context):
-        """Releases numbers that nobody uses: they are drawn again, or stay gaps with a reason.
+        """Releases unused numbers: they are drawn again, or stay gaps with a reason.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
