@@ -1,3 +1,5 @@
+import { LIST_FIELDS, type ListedProduct } from "../lists/product-list.js";
+import type { ShownProduct } from "../domain/inventory/product-fields.js";
 import { Command } from "commander";
 import { BYTE_ORDER_MARK, csvLine } from "../../api/wire/csv-table.js";
 import { workbookOf } from "../../api/wire/workbook-file.js";
@@ -7,11 +9,10 @@ import type { ConnectionOptions } from "../../cli/connection.js";
 import { exitCode } from "../../cli/exit-code.js";
 import { asCommandFailure } from "../../cli/file-failures.js";
 import { writeLine } from "../../cli/output.js";
-import type { ListedProduct } from "../lists/product-list.js";
 import { allotCommand, allotmentsCommand } from "./allotment-commands.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
 import { asksForStock, callList, connectToStock, eachListed } from "./stock-connection.js";
-import { readStockFile, type StockedProduct, stockFileOf } from "./stock-file.js";
+import { readStockFile, stockFileOf } from "./stock-file.js";
 import { SAMPLE_PRODUCTS } from "./stock-samples.js";
 
 const PRODUCTS_PER_CALL = 100;
@@ -131,10 +132,7 @@ async function exportProducts(
   }
 }
 
-const COLUMNS = [
-  ...["product_id", "name", "available", "price", "location", "supplier", "reorder_level"],
-  ...["version", "set_aside"],
-] as const;
+const COLUMNS = LIST_FIELDS.map(({ name }) => name);
 
 /** As they were at one moment, if nothing changes meanwhile; else it says so. */
 async function allProducts(options: ConnectionOptions, kind: string): Promise<string | Uint8Array> {
@@ -145,8 +143,8 @@ async function allProducts(options: ConnectionOptions, kind: string): Promise<st
     return newest === undefined ? 0 : newest.id + 1;
   };
   const before = await nextChange();
-  const products: StockedProduct[] = [];
-  for await (const product of eachListed<StockedProduct>(client, "/products")) products.push(product);
+  const products: ShownProduct[] = [];
+  for await (const product of eachListed<ShownProduct>(client, "/products")) products.push(product);
   const after = await nextChange();
   if (after !== before) {
     process.stderr.write(

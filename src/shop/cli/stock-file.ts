@@ -43,4 +43,3 @@ export function stockFileOf(products: readonly ShownProduct[], nextOffset: numbe
   return `${JSON.stringify({ products: Object.fromEntries(byId), metadata }, undefined, 2)}\n`;
 }
 
-export type StockedProduct = ShownProduct;

@@ -1,3 +1,4 @@
+import type { ShownProduct } from "../domain/inventory/product-fields.js";
 import { useEffect, useState } from "preact/hooks";
 import { useShared } from "../../console/state.js";
 import { count } from "../../console/words.js";
@@ -34,17 +35,7 @@ export interface Order {
   readonly user?: Pick<User, "id" | "email" | "name">;
 }
 
-export interface Product {
-  readonly product_id: string;
-  readonly name: string;
-  readonly available: number;
-  readonly price: number;
-  readonly version: number;
-  readonly location: string;
-  readonly supplier: string;
-  /** 0: none. */
-  readonly reorder_level: number;
-}
+export type Product = ShownProduct;
 
 /** One line of stock's history. */
 export interface StockChange {
