@@ -249,7 +249,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
     const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
     const submit = (name: string) => page.getByRole("dialog").getByRole("button", { name }).click();
-    await page.getByText("Nobody has ordered anything yet.").waitFor();
+    await page.getByText("No orders yet.").waitFor();
     await page.getByRole("link", { name: "New order" }).click();
     await press("New product");
     await fill("Product's number", "SKU-001");

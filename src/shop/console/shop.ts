@@ -31,7 +31,7 @@ export interface Order {
   readonly fully_credited?: boolean;
   readonly cancellation?: { readonly number_gone: boolean };
   readonly lines?: readonly { readonly line: number; readonly product_id: string; readonly quantity: number }[];
-  /** Not in lists, nor while nobody can be asked. */
+  /** Not in lists, nor while the user service is unreachable. */
   readonly user?: Pick<User, "id" | "email" | "name">;
 }
 
@@ -43,7 +43,7 @@ export interface StockChange {
   readonly time: string;
   readonly product_id: string;
   readonly kind: string;
-  /** How many more; null: nobody kept it. */
+  /** How many more; null: it was not recorded. */
   readonly pieces: number | null;
   readonly moved?: number;
   readonly from_store?: string;

@@ -176,7 +176,7 @@ interface CartLineProps {
 
 function CartLine({ line, onQuantity, onDrop }: CartLineProps) {
   const { product, quantity } = line;
-  // While somebody types it may be no quantity yet.
+  // While the user types it may be no quantity yet.
   const [typed, setTyped] = useState<string>();
   const type = (text: string): void => {
     setTyped(text);

@@ -77,7 +77,7 @@ function textOf(form: FormData, name: string): string {
 function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[]; readonly isFiltered: boolean }) {
   const names = useNames(orders.map((order) => order.user_id));
   if (orders.length === 0) {
-    return <Empty>{isFiltered ? "No order fits." : "Nobody has ordered anything yet."}</Empty>;
+    return <Empty>{isFiltered ? "No order fits." : "No orders yet."}</Empty>;
   }
   const columns: readonly Column<Order>[] = [
     {

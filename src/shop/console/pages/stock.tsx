@@ -125,7 +125,7 @@ function History({ productId, before }: { readonly productId: string; readonly b
       <ol class="log">
         {value?.data.map((change) => (
           <li key={change.id}>
-            <time>{instant(change.time)}</time> {told(change)}
+            <time>{instant(change.time)}</time> {sentenceOf(change)}
           </li>
         ))}
       </ol>
@@ -135,7 +135,7 @@ function History({ productId, before }: { readonly productId: string; readonly b
 }
 
 /** SKU-001 −2 (8 left), order 7, by Ada: broken */
-function told(change: StockChange): string {
+function sentenceOf(change: StockChange): string {
   const { product_id: id, kind, pieces, available, reference, reason, store_id: store, by, generated_by } = change;
   const moved = pieces === null || pieces === 0 ? wordOf(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;
   const who = by === "" && generated_by === "" ? "" : `by ${whoIs({ generated_by, principal: by })}`;

@@ -12,7 +12,7 @@ import type { List, User } from "../shop.js";
 const PAGE = 20;
 const EVERY_MS = 3000;
 
-/** Whoever orders: found by a part of the name or the address. */
+/** Customers, found by a part of the name or the address. */
 export function UsersPage({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
   const searched = query.get("search") ?? "";

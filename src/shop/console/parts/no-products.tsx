@@ -1,7 +1,7 @@
 import { Empty } from "../../../console/parts/feedback.js";
 import { useShared } from "../../../console/state.js";
 
-/** For whoever only wants to see how it goes. */
+/** Samples for trying things out. */
 const SAMPLES = [
   { product_id: "SKU-001", name: "Lamp", available: 10, price: 39.9 },
   { product_id: "SKU-002", name: "Teapot", available: 6, price: 24.5 },

@@ -28,8 +28,8 @@ export function StockForm({ task: { kind, product }, onClose, onSaved }: StockFo
   const save = async ({ pieces, reference, reason, generated_by }: Readonly<Record<string, string>>): Promise<void> => {
     const { product_id } = product;
     const changed = isCount ? { counted: Number(pieces) } : { pieces: Number(pieces) };
-    const told = Object.entries({ reference, reason, generated_by }).filter(([, text]) => text);
-    const body = { product_id, ...changed, ...Object.fromEntries(told) };
+    const given = Object.entries({ reference, reason, generated_by }).filter(([, text]) => text);
+    const body = { product_id, ...changed, ...Object.fromEntries(given) };
     const { data } = await connection.post<One<Changed>>("api/v1/stock/changes", { body, key });
     const held = data.held ? `, and ${count(data.held)} are held for orders` : "";
     tell(`${product.name}: ${count(data.available)} are available${held}`);

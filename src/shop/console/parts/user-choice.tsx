@@ -27,7 +27,7 @@ export function UserNumber({ onChoose }: { readonly onChoose: (user: Buyer | und
   );
 }
 
-/** For whom an order is: somebody who is found, or somebody new. */
+/** Chooses an order's customer: an existing user or a new one. */
 export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
   const { connection } = useShared();
   const [search, setSearch] = useState("");
@@ -45,7 +45,7 @@ export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
       <div class="search">
         <input
           type="search"
-          aria-label="Find whoever orders"
+          aria-label="Find a customer"
           placeholder="Name or e-mail"
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
@@ -56,7 +56,7 @@ export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
       </div>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && shown.length === 0 && (
-        <p class="aside">{wanted === "" ? "There are no customers yet: add one." : "Nobody is called that."}</p>
+        <p class="aside">{wanted === "" ? "There are no customers yet: add one." : "No user matches."}</p>
       )}
       {shown.map((user) => (
         <label key={user.id} class="check">

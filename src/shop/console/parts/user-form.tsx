@@ -51,7 +51,7 @@ export function UserForm({ user, onClose, onSaved }: UserFormProps) {
   );
 }
 
-/** What somebody else changed meanwhile stays. */
+/** Concurrent changes to other fields are kept. */
 function changesOf(user: User, given: Readonly<Record<string, unknown>>): object {
   return Object.fromEntries(Object.entries(given).filter(([field, value]) => user[field as keyof User] !== value));
 }

@@ -11,13 +11,13 @@ export interface Purchase {
 /**
  * Buys some of a product. Who was overtaken tries again with the version that the store names, under a new key; who got no answer
  * sends the same again, which can never buy twice.
- * @param told each step, for the buyer to see
+ * @param report each step, for the buyer to see
  */
 export async function buy(
   calls: Pick<StoreCalls, "sell">,
   { productId, version }: Pick<Product, "productId" | "version">,
   quantity: number,
-  told: (purchase: Purchase) => void,
+  report: (purchase: Purchase) => void,
 ): Promise<void> {
   let sale = { productId, delta: -quantity, version, idempotencyKey: newKey() };
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
@@ -27,19 +27,19 @@ export async function buy(
     });
     const { applied, newQuantity = 0, newVersion, errorType, errorMessage } = answer;
     if (applied === true)
-      return told({
+      return report({
         state: "bought",
         text: `Bought${attempt === 1 ? "" : ` at attempt ${attempt}`}; ${newQuantity} left.`,
       });
     if (errorType === "version_conflict" && newVersion !== undefined) {
-      told({ state: "under way", text: `Somebody was faster: ${newQuantity} left. Trying again (${attempt}).` });
+      report({ state: "under way", text: `Another buyer was faster: ${newQuantity} left. Trying again (${attempt}).` });
       sale = { ...sale, version: newVersion, idempotencyKey: newKey() };
     } else if (errorType === "timeout" || errorType === "internal_error" || errorType === undefined) {
-      told({ state: "under way", text: `No answer yet. Asking again (${attempt}).` });
-    } else return told({ state: "refused", text: errorMessage ?? errorType });
+      report({ state: "under way", text: `No answer yet. Asking again (${attempt}).` });
+    } else return report({ state: "refused", text: errorMessage ?? errorType });
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS * attempt));
   }
-  told({ state: "refused", text: "It did not work out. Look at what is left, and try again." });
+  report({ state: "refused", text: "It did not work out. Look at what is left, and try again." });
 }
 
 /** crypto.randomUUID is there on secure pages only, and a store's page may be plain HTTP. */
