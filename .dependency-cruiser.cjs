@@ -279,9 +279,9 @@ module.exports = {
     },
     {
       name: "shop-is-a-guest",
-      comment: "Only the mount points import the shop or its messages.",
+      comment: "Only the mount points import the shop or its messages. Tests and benchmarks are its callers.",
       severity: "error",
-      from: { path: "^(src|cluster|bench)/", pathNot: [shop, ...mountPoints.map(({ host }) => host)] },
+      from: { path: "^(src|cluster)/", pathNot: [shop, ...mountPoints.map(({ host }) => host)] },
       to: { path: shop },
     },
     ...mountPoints.map(({ host, entry }) => ({

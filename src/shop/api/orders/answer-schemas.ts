@@ -1,8 +1,7 @@
-import { type Static, type TSchema, Type } from "typebox";
+import { type TProperties, type Static, type TSchema, Type } from "typebox";
 import { MOVEMENT_KINDS } from "../../domain/inventory/history.js";
 import { byName } from "../../domain/inventory/product-fields.js";
 import { timeField } from "../wire/field-schemas.js";
-import type { Dialect } from "./dialects.js";
 
 /** What callers get; for documentation. */
 
@@ -152,7 +151,12 @@ function list(item: TSchema, place: TSchema = metaWithCursors): Readonly<Record<
   return { 200: success, 400: fault, 429: fault, 503: fault };
 }
 
-export function userAnswers({ answers: own }: Dialect) {
+export interface DialectAnswers {
+  /** The fields in which the dialects' answers differ. */
+  readonly answers: Readonly<Record<"user" | "userOfOrder" | "order", TProperties>>;
+}
+
+export function userAnswers({ answers: own }: DialectAnswers) {
   const whole = Type.Object({ ...user, ...own.user, ...times });
   return {
     one: answers(200, whole, [400, 404]),
@@ -161,7 +165,7 @@ export function userAnswers({ answers: own }: Dialect) {
   };
 }
 
-export function orderAnswers({ answers: own }: Dialect) {
+export function orderAnswers({ answers: own }: DialectAnswers) {
   const whole = { ...order, ...own.order, ...times, ...cart };
   const withUser = Type.Object({ ...whole, user: Type.Optional(Type.Object({ ...user, ...own.userOfOrder })) });
   return {

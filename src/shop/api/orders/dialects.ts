@@ -1,3 +1,4 @@
+import type { DialectAnswers } from "./answer-schemas.js";
 import { type TProperties, Type } from "typebox";
 import { creditedLines } from "../../domain/orders/credits.js";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
@@ -13,7 +14,7 @@ type Given = object;
  * The old services had two dialects, which differ in some fields of users and orders, and in whether callers have tokens. Fields that both
  * have stand in the routes.
  */
-export interface Dialect {
+export interface Dialect extends DialectAnswers {
   /** Whether callers log in first. */
   readonly hasTokens: boolean;
   /** Fields of requests, by where they stand. */
@@ -22,8 +23,6 @@ export interface Dialect {
   readonly instead: Readonly<Record<"user" | "order", Readonly<Record<string, string>>>>;
   /** What new records begin with. */
   readonly starts: Readonly<Record<"user" | "order", Readonly<Record<string, unknown>>>>;
-  /** Fields of answers; for documentation. */
-  readonly answers: Readonly<Record<"user" | "userOfOrder" | "order", TProperties>>;
   readonly activeIn: (given: Given) => boolean | undefined;
   readonly statusIn: (given: Given) => OrderStatus | undefined;
   /** Whether a list is to be that of what was deleted. */
