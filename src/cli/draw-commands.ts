@@ -7,29 +7,25 @@ import { list, property } from "./json-body.js";
 import { confirmNewPrefix } from "./new-prefix.js";
 import { count } from "./option-values.js";
 import { type OutputFormat, writeLine, writeListing, writeNumbers, writeRecord } from "./output.js";
+import { type ScopeOptions, takesScope } from "./scope-options.js";
 import { writeProperties, writeRows } from "./tables.js";
 
-interface DrawOptions extends ConnectionOptions {
+interface DrawOptions extends ConnectionOptions, ScopeOptions {
   readonly plain?: true;
   readonly clientId?: string;
   readonly generatedBy?: string;
   readonly correlationId?: string;
-  readonly site?: string;
-  readonly partition?: string;
-  readonly documentType?: string;
   readonly documentDate?: string;
   readonly documentRef?: string;
   readonly idempotencyKey?: string;
 }
 
 function draws(command: Command): Command {
-  return command
+  command
     .option("--client-id <text>", "the client that draws, for the audit trail")
     .option("--generated-by <text>", "the person it is for, for the audit trail")
-    .option("--correlation-id <text>", "your transaction's id, for the audit trail")
-    .option("--site <text>", "the site, if the sequence has a counter for each")
-    .option("--partition <text>", "the partition, if the sequence has a counter for each")
-    .option("--document-type <text>", "the document type, if the sequence has a counter for each")
+    .option("--correlation-id <text>", "your transaction's id, for the audit trail");
+  return takesScope(command)
     .option("--document-date <date>", "such as 2026-12-18 or 18.12.2026; decides the period; default: today", day)
     .option("--document-ref <text>", "your document's id: a retry gets the same number")
     .option("--idempotency-key <key>", "a retry with the same key gets the same answer; generated if omitted")
@@ -145,16 +141,13 @@ const OLDER_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "las
 export function statusCommand(): Command {
   const command = new Command("status")
     .description("show a sequence's next number and status")
-    .argument("<prefix>", "the sequence")
-    .option("--site <text>", "the site, if the sequence has a counter for each")
-    .option("--partition <text>", "the partition, if the sequence has a counter for each")
-    .option("--document-type <text>", "the document type, if the sequence has a counter for each")
-    .addOption(
-      new Option("--consistency <kind>", "linearizable, or local: as this node has it").choices([
-        "linearizable",
-        "local",
-      ]),
-    );
+    .argument("<prefix>", "the sequence");
+  takesScope(command).addOption(
+    new Option("--consistency <kind>", "linearizable, or local: as this node has it").choices([
+      "linearizable",
+      "local",
+    ]),
+  );
   return talksToServer(command, ["folio status SG", "folio status SG --consistency local -o json"]).action(
     async (prefix: string, options: DrawOptions & { readonly consistency?: string }) => {
       const body = await connect(options).call({

@@ -4,13 +4,11 @@ import { type ConnectionOptions, connect, talksToServer } from "./connection.js"
 import { list } from "./json-body.js";
 import { count } from "./option-values.js";
 import { type Listing, writeJson, writeLine, writeListing, writeNumbers, writeRecord } from "./output.js";
+import { type ScopeOptions, takesScope } from "./scope-options.js";
 import { writeProperties, writeRows } from "./tables.js";
 
-interface PreviewOptions extends ConnectionOptions {
+interface PreviewOptions extends ConnectionOptions, ScopeOptions {
   readonly count: number;
-  readonly site?: string;
-  readonly partition?: string;
-  readonly documentType?: string;
 }
 
 /** `folio preview PREFIX` */
@@ -18,10 +16,8 @@ export function previewCommand(): Command {
   const command = new Command("preview")
     .description("show the next numbers without drawing them")
     .argument("<prefix>", "the sequence")
-    .option("--count <count>", "how many", count, 10)
-    .option("--site <text>", "the site, if the sequence has a counter for each")
-    .option("--partition <text>", "the partition, if the sequence has a counter for each")
-    .option("--document-type <text>", "the document type, if the sequence has a counter for each");
+    .option("--count <count>", "how many", count, 10);
+  takesScope(command);
   return talksToServer(command, ["folio preview INV", "folio preview INV --count 3"]).action(
     async (prefix: string, options: PreviewOptions) => {
       const { count, site, partition, documentType } = options;

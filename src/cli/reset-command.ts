@@ -3,15 +3,13 @@ import { type ConnectionOptions, connect, talksToServer } from "./connection.js"
 import { period } from "./dates.js";
 import { counter, version } from "./option-values.js";
 import { writeRecord } from "./output.js";
+import { type ScopeOptions, takesScope } from "./scope-options.js";
 
-interface ResetOptions extends ConnectionOptions {
+interface ResetOptions extends ConnectionOptions, ScopeOptions {
   readonly reason: string;
   readonly force?: true;
   readonly expectedVersion?: number;
   readonly period?: string;
-  readonly site?: string;
-  readonly partition?: string;
-  readonly documentType?: string;
   readonly clientId?: string;
 }
 
@@ -24,11 +22,8 @@ export function resetCommand(): Command {
     .requiredOption("--reason <text>", "why, for the audit trail (required)")
     .option("--force", "allow repeating issued numbers")
     .option("--expected-version <version>", "only if this is still the definition's version", version)
-    .option("--period <period>", "such as 2026 or 2026-11; default: the current one", period)
-    .option("--site <text>", "the site, if the sequence has a counter for each")
-    .option("--partition <text>", "the partition, if the sequence has a counter for each")
-    .option("--document-type <text>", "the document type, if the sequence has a counter for each")
-    .option("--client-id <text>", "who resets it, for the audit trail");
+    .option("--period <period>", "such as 2026 or 2026-11; default: the current one", period);
+  takesScope(command).option("--client-id <text>", "who resets it, for the audit trail");
   return talksToServer(command, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio reset SG 1000 --reason "numbers up to 1000 were issued by the old system"',
     "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",

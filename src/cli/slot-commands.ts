@@ -7,6 +7,7 @@ import { list } from "./json-body.js";
 import { confirmNewPrefix } from "./new-prefix.js";
 import { count, counter, seconds } from "./option-values.js";
 import { writeLine, writeNumbers, writeRecord } from "./output.js";
+import { takesScope } from "./scope-options.js";
 
 interface AuthorOptions {
   readonly clientId?: string;
@@ -37,10 +38,7 @@ interface SettleOptions extends ConnectionOptions, AuthorOptions, PlaceOptions {
 }
 
 function names(command: Command): Command {
-  return command
-    .option("--site <text>", "the site, if the sequence has a counter for each")
-    .option("--partition <text>", "the partition, if the sequence has a counter for each")
-    .option("--document-type <text>", "the document type, if the sequence has a counter for each")
+  return takesScope(command)
     .option("--client-id <text>", "the client that asks, for the audit trail")
     .option("--generated-by <text>", "the person it is for, for the audit trail")
     .option("--correlation-id <text>", "your transaction's id, for the audit trail");

@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { type Static, Type } from "typebox";
+import { type Static, type TObject, Type } from "typebox";
 import type {
   GetNextBatchRequest,
   GetNextBatchResponse,
@@ -99,16 +99,7 @@ function draw(fields: DrawFields, caller: Caller, size: Pick<Draw, "count" | "ba
   };
 }
 
-interface DrawBody {
-  readonly client_id?: string;
-  readonly generated_by?: string;
-  readonly correlation_id?: string;
-  readonly site?: string;
-  readonly partition?: string;
-  readonly document_type?: string;
-  readonly document_date?: string;
-  readonly document_ref?: string;
-}
+type DrawBody = Static<TObject<typeof drawProperties>>;
 
 /** @throws Problem VALIDATION_ERROR if the Idempotency-Key was sent twice */
 function drawFieldsOf(prefix: string, body: DrawBody, request: FastifyRequest): DrawFields {

@@ -1,5 +1,3 @@
-import { LIST_FIELDS, type ListedProduct } from "../lists/product-list.js";
-import type { ShownProduct } from "../domain/inventory/product-fields.js";
 import { Command } from "commander";
 import { BYTE_ORDER_MARK, csvLine } from "../../api/wire/csv-table.js";
 import { workbookOf } from "../../api/wire/workbook-file.js";
@@ -9,6 +7,8 @@ import type { ConnectionOptions } from "../../cli/connection.js";
 import { exitCode } from "../../cli/exit-code.js";
 import { asCommandFailure } from "../../cli/file-failures.js";
 import { writeLine } from "../../cli/output.js";
+import type { ShownProduct } from "../domain/inventory/product-fields.js";
+import { LIST_FIELDS, type ListedProduct } from "../lists/product-list.js";
 import { allotCommand, allotmentsCommand } from "./allotment-commands.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
 import { asksForStock, callList, connectToStock, eachListed } from "./stock-connection.js";

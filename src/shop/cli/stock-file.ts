@@ -42,4 +42,3 @@ export function stockFileOf(products: readonly ShownProduct[], nextOffset: numbe
   };
   return `${JSON.stringify({ products: Object.fromEntries(byId), metadata }, undefined, 2)}\n`;
 }
-

@@ -1,7 +1,7 @@
-import type { ShownProduct } from "../domain/inventory/product-fields.js";
 import { useEffect, useState } from "preact/hooks";
 import { useShared } from "../../console/state.js";
 import { count } from "../../console/words.js";
+import type { ShownProduct } from "../domain/inventory/product-fields.js";
 
 /** What the calls for users, orders and products answer, as far as the pages read it. */
 

@@ -1,4 +1,4 @@
-import { type TProperties, type Static, type TSchema, Type } from "typebox";
+import { type Static, type TProperties, type TSchema, Type } from "typebox";
 import { MOVEMENT_KINDS } from "../../domain/inventory/history.js";
 import { byName } from "../../domain/inventory/product-fields.js";
 import { timeField } from "../wire/field-schemas.js";
