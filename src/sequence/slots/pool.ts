@@ -2,7 +2,7 @@ import type { Series } from "../state/series.js";
 import type { ChangePlace, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
 import { placeFrom, replaceSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { isClosedDay, NO_REUSE_LIMITS, type ReuseLimits } from "./reuse-limits.js";
+import { closeSameDays, isClosedDay, NO_REUSE_LIMITS, type ReuseLimits } from "./reuse-limits.js";
 import { stretchesOf } from "./slots.js";
 
 export type { Pool, PoolRange } from "../state/slot-mark.js";
@@ -49,7 +49,7 @@ export function lowestFree(state: SequenceState, series: Series, wanted: Wanted)
 /** The place of the first range that is free. What is passed over is remembered: it may be thousands, and the next draw comes soon. */
 function firstFree(pool: Pool, steadyTime: number, limits: ReuseLimits): number {
   const { ranges, earliest } = pool;
-  const isPassed = earliest !== undefined && steadyTime < earliest.until && earliest.closings === limits.closings;
+  const isPassed = earliest !== undefined && steadyTime < earliest.until && closeSameDays(earliest, limits);
   const begin = isPassed ? placeFrom(ranges, earliest.counter) : 0;
   let until = isPassed ? earliest.until : Number.POSITIVE_INFINITY;
   let place = begin;
@@ -59,7 +59,12 @@ function firstFree(pool: Pool, steadyTime: number, limits: ReuseLimits): number 
     if (freeAt <= steadyTime) break;
     if (freeAt < until) until = freeAt;
   }
-  pool.earliest = { counter: ranges[place]?.first ?? Number.POSITIVE_INFINITY, until, closings: limits.closings };
+  pool.earliest = {
+    counter: ranges[place]?.first ?? Number.POSITIVE_INFINITY,
+    until,
+    closings: limits.closings,
+    days: limits.days,
+  };
   return place;
 }
 

@@ -31,6 +31,11 @@ export function isClosedDay({ closings, days }: ReuseLimits, day: number | undef
   return closings.length > 0 && closingIn(closings, day === undefined ? days : { first: day, last: day }) !== undefined;
 }
 
+/** Whether `isClosedDay` answers alike for both. Closings are replaced, never changed in place. */
+export function closeSameDays(one: Omit<ReuseLimits, "floor">, other: ReuseLimits): boolean {
+  return one.closings === other.closings && one.days.first === other.days.first && one.days.last === other.days.last;
+}
+
 /** What the pool stores of a document's date. */
 export function pooledDay(day: number | undefined, level: number): number | undefined {
   return level < CLOSED_NUMBERS_LEVEL ? undefined : day;

@@ -1,4 +1,4 @@
-import type { Closing } from "../definition/closings.js";
+import type { Closing, Days } from "../definition/closings.js";
 import type { SlotRange } from "./slot-ranges.js";
 import type { MarkedState } from "./slot-states.js";
 
@@ -50,4 +50,5 @@ export interface EarliestFree {
   readonly until: number;
   /** It holds only while these are in force. */
   readonly closings: readonly Closing[];
+  readonly days: Days;
 }
