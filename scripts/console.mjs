@@ -13,10 +13,11 @@ const { metafile } = await build({
   entryPoints: {
     console: join(root, "src/console/main.tsx"),
     lists: join(root, "src/console/lists.ts"),
+    plot: join(root, "src/console/parts/plot.ts"),
     store: join(root, "src/shop/console/store/main.tsx"),
   },
-  // The page loads it from beside itself, when it needs it.
-  external: ["./lists.js"],
+  // The page loads them on demand.
+  external: ["./lists.js", "./plot.js"],
   absWorkingDir: root,
   outdir,
   tsconfig: join(root, "src/console/tsconfig.json"),

@@ -71,6 +71,12 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     await page.emulateMedia({ media: "screen" });
   });
 
+  await t.test("charts load with the page that shows them", async (t) => {
+    const [library] = await Promise.all([page.waitForResponse("**/plot.js"), page.goto(`${home}#/live`)]);
+    t.equal(library.status(), 200);
+    await page.locator(".chart canvas").first().waitFor();
+  });
+
   await t.test("a typo is deleted with one click, and the first key warns", async (t) => {
     world.entry([draw("REE"), draw("EVERX")]);
     await page.goto(`${home}#/cluster`);

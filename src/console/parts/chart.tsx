@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import UPlot from "uplot";
+import type UPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { clock } from "../words.js";
 
@@ -30,13 +30,18 @@ export function Chart({ label, times, values }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);
   const chart = useRef<UPlot>(undefined);
   const isDark = useIsDark();
+  // null: the node that served the page is gone.
+  const [library, setLibrary] = useState<typeof import("./plot.js") | null>();
+  useEffect(() => {
+    import("./plot.js").then(setLibrary, () => setLibrary(null));
+  }, []);
   useEffect(() => {
     const element = place.current;
-    if (element === null) return undefined;
+    if (element === null || !library) return undefined;
     const style = getComputedStyle(element);
     const axis = { stroke: style.getPropertyValue("--quiet"), grid: { stroke: style.getPropertyValue("--line") } };
     const accent = style.getPropertyValue("--accent");
-    const drawn = new UPlot(
+    const drawn = library.emptyPlot(
       {
         width: element.clientWidth,
         height: HEIGHT,
@@ -48,7 +53,6 @@ export function Chart({ label, times, values }: ChartProps) {
           { label, stroke: accent, fill: style.getPropertyValue("--soft"), width: 2, points: { show: false } },
         ],
       },
-      [[], []],
       element,
     );
     chart.current = drawn;
@@ -58,7 +62,8 @@ export function Chart({ label, times, values }: ChartProps) {
       observer.disconnect();
       drawn.destroy();
     };
-  }, [label, isDark]);
-  useEffect(() => chart.current?.setData([[...times], [...values]]), [times, values, isDark]);
+  }, [label, isDark, library]);
+  useEffect(() => chart.current?.setData([[...times], [...values]]), [times, values, isDark, library]);
+  if (library === null) return <p class="aside">The chart could not be loaded. Reload the page to see it.</p>;
   return <div ref={place} class="chart" role="img" aria-label={label} />;
 }
