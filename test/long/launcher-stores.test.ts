@@ -2,8 +2,8 @@ import { join } from "node:path";
 import t from "tap";
 import { centrePorts, localPorts, NODES_MOVE_BY, storePorts } from "../../cluster/ports.js";
 import { folio } from "../cli/command-line.js";
-import { folioCluster, freeOffset, host, next } from "./folio-cluster.js";
-import { until } from "./waiting.js";
+import { folioCluster, freeOffset, host, next } from "../cluster/folio-cluster.js";
+import { until } from "../cluster/waiting.js";
 
 t.test(
   "`folio cluster --stores` answers callers of the old system at its ports, and names one that is taken",

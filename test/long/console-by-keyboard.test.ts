@@ -3,8 +3,8 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { startNode } from "../../src/embedded/start-node.js";
 import { until } from "../cluster/waiting.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
-import { close, open, press, reach, requireAccessible, write } from "./keyboard.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../console/browser.js";
+import { close, open, press, reach, requireAccessible, write } from "../console/keyboard.js";
 
 const HOST = "127.0.0.1";
 const ADMIN_KEY = "a-key-of-administrators";
