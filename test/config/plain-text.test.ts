@@ -20,6 +20,7 @@ t.test("quotes, blanks and carriage returns around a value are no part of it, wh
     ...{
       KEEP_ALIVE_TIMEOUT_MS: "75000",
       REQUEST_DEADLINE_MS: "5000",
+      SHUTDOWN_DRAIN_MS: "6000",
       FRONT_PROCESSES: "1",
       ELECTION_TIMEOUT_MS: "1000",
       HEARTBEAT_MS: "100",

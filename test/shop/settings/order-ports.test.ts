@@ -14,6 +14,7 @@ t.test("users and orders have ports of their own, with limits under the old name
     invoicePrefix: "RE",
     sellsStockOnly: false,
     seller: "",
+    currency: "",
     login: undefined,
     userService: undefined,
   });
