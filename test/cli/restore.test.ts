@@ -1,6 +1,8 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
+import { FILL_LEVEL } from "../../src/sequence/slots/fills.js";
+import { until } from "../cluster/waiting.js";
 import { folio } from "./command-line.js";
 import { folioProcess } from "./own-process.js";
 import { backUp, draw, leave, soloNode } from "./solo-node.js";
@@ -52,6 +54,25 @@ t.test("a safety distance is skipped in every series, and said on the terminal w
   const { node } = await soloNode(dataDir);
   t.same(await draw(node, "SG", 1), [106]);
   await node.stop(1000);
+});
+
+t.test("the caller's full list brings back the numbers drawn after the backup", async (t) => {
+  const { file, folder, dataDir } = await backupOf(t, { SG: 3 });
+  const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
+  await folio(["restore", file, ...place, "--safety-distance", "10"]);
+  const { node, restPort } = await soloNode(dataDir, 1, "admin-key");
+  t.teardown(() => node.stop(1000));
+  const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}`, FOLIO_API_KEY: "admin-key" };
+  const [list, records] = [join(folder, "erp.csv"), join(folder, "SG.ndjson")];
+  writeFileSync(list, "counter,order\n1,\n2,\n3,\n4,\n5,b5\n14,");
+  t.same(await draw(node, "SG", 1), [14]);
+  await until(() => node.backend.cluster().level >= FILL_LEVEL);
+  const imported = await folio(["import", "SG", list, "--write", "--reason", "restore"], env);
+  t.match(JSON.parse(imported.stdout), { taken_over: 2, repeated: 4 });
+  t.equal((await folio("next SG --document-ref b5 --plain", env)).stdout, "SG000005\n");
+  t.match(JSON.parse((await folio("gaps SG", env)).stdout), { gaps: [{ first_counter: 6, last_counter: 13 }] });
+  await folio(["export", "SG", records], env);
+  t.match(await folio(["verify", records]), { code: 0 });
 });
 
 t.test("a folder that is not empty is refused, and stays as it is", async (t) => {
