@@ -50,12 +50,12 @@ const IN_UTC = /[\s_([]+(?:UTC|GMT)[)\]]?$/i;
 
 /** "Date (UTC)" */
 export function namesUtc(name: string): boolean {
-  return IN_UTC.test(name);
+  return IN_UTC.test(name.normalize("NFKC"));
 }
 
 /** What a column of that name holds; undefined: nothing that is known by its name. */
 export function roleOfName(name: string): ColumnRole | undefined {
-  const plain = plainName(name.replace(IN_UTC, ""));
+  const plain = plainName(name.normalize("NFKC").replace(IN_UTC, ""));
   return COLUMN_ROLES.find((role) => role !== "last" && NAMES[role].some((pattern) => pattern.test(plain)));
 }
 

@@ -56,8 +56,10 @@ export function chooseRows(list: ListSheet, question: RowQuestion): ChosenRows {
     );
   }
   const column = seriesColumn(list, question);
-  const isOpen = column !== undefined && !only.has(column) && !skip.has(column);
-  const series = isOpen ? ownSeries(list, column, valuesIn(list, column, isChosen), question) : undefined;
+  const isOpen = column !== undefined && !only.has(column);
+  const series = isOpen
+    ? ownSeries(list, column, valuesIn(list, column, isChosen), question, skip.has(column))
+    : undefined;
   const isKept = (cells: readonly string[]) => isChosen(cells) && (series === undefined || matches(series.own, cells));
   notes.push(...(series?.notes ?? []), ...voidHints(list, (cells) => isKept(cells) && !isVoid(cells)));
   if (voided.size > 0 && valuesIn(list, 0, isVoid).size === 0) notes.push("no row matches --void");
@@ -97,12 +99,16 @@ function seriesColumn({ found }: ListSheet, { example, showsType = false }: RowQ
   return [series, type].find((place) => !taken.includes(place));
 }
 
-/** @returns undefined if the column's values don't tell series apart */
+/**
+ * @param isAnswered the user has skipped values of the column, so there is no need to ask about the rest
+ * @returns undefined if the column's values don't tell series apart
+ */
 function ownSeries(
   { found }: ListSheet,
   column: number,
   counts: ReadonlyMap<string, number>,
   { prefix = "", example }: RowQuestion,
+  isAnswered: boolean,
 ): { readonly own: Conditions; readonly notes: readonly string[] } | undefined {
   const name = found.names[column] ?? "";
   const values = [...counts.keys()].filter((value) => value !== "");
@@ -117,7 +123,7 @@ function ownSeries(
   }
   const papers = values.filter((value) => roleOfName(value) === "number" || LIKE_PREFIX.test(value));
   const isDoubtful = SERIES.test(plainName(name)) ? values.length > 0 : values.length > 1 && papers.length > 0;
-  if (!isDoubtful || found.parts.includes(column)) return undefined;
+  if (!isDoubtful || isAnswered || found.parts.includes(column)) return undefined;
   const choice = argument(name, papers[0] ?? values[0] ?? "");
   throw new ListFault(
     `its column ${name} has ${shownOf(values)}: say which rows belong to this sequence, such as --only ${choice}, once for each value`,

@@ -46,6 +46,8 @@ t.test("lists as people have them", async (t) => {
     t.match(done.stdout, /1 row of other series is left out: Serie is NC/);
     t.same(await imported("A"), ["A-1..A-2"]);
     t.match(await run("reconcile", "A", file("Tipo,Folio\nA,1\nNC,2"), ...counters), { code: 4, stdout: /1 absent/ });
+    const three = file("Serie,Folio\nA,1\nA,2\nNC,900\nP,70");
+    t.match(await run("reconcile", "A", three, ...counters, "--skip", "Serie=NC"), { code: 0 });
     const others = file("Serie,Folio\nF,1\nF,2\nNC,900");
     t.match(await run("import", "A", others, ...counters), { code: 2, stderr: /Serie has F, NC.*--only Serie=F/ });
     t.match(await run("reconcile", "A", others, ...counters, "--only", "serie=f"), { code: 0 });
@@ -131,7 +133,7 @@ t.test("lists as people have them", async (t) => {
     const times = "1,2026-01-05T09:00:00Z\n1,2026-01-31T20:10:00Z\n2,2026-01-31 20:10\n1,2026-02-28 11:30:00.5-05";
     await run("import", "SG", file(`counter,created_at\n${times}`), ...WRITE);
     const sheet = [
-      ["counter", "Date (UTC)"],
+      ["counter", "Date（UTC）"],
       [1, { format: "yyyy-mm-dd hh:mm", value: 46_112.75 }],
     ];
     await run("import", "SG", file(workbook({ sheet })), ...WRITE);
