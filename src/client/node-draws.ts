@@ -39,7 +39,7 @@ export interface DrawAttempt {
 }
 
 interface Waiting {
-  /** undefined: it was not sent, or the node knows no StreamNext. */
+  /** undefined: it was not sent, the node did not read it, or the node has no StreamNext. */
   readonly resolve: (response: GetNextResponse | undefined) => void;
   readonly reject: (error: FolioError) => void;
   readonly timeout: NodeJS.Timeout;
@@ -213,7 +213,8 @@ class DrawStream {
     if (this.#waiting.size > 0 && !this.#hasAnswered && !this.#unanswered(ended, "").isUnreached) this.#isUseless();
     for (const requestId of [...this.#waiting.keys()]) {
       const waiting = this.#take(requestId);
-      if (ended?.code === status.UNIMPLEMENTED) waiting?.resolve(undefined);
+      // The node hasn't read the draw. The client chose the stream, so this must not cost the caller an attempt.
+      if (ended?.code === status.UNIMPLEMENTED || ended?.code === status.OK) waiting?.resolve(undefined);
       else waiting?.reject(this.#unanswered(ended, requestId));
     }
   }
