@@ -46,8 +46,8 @@ function drawBody(prefix: string, options: DrawOptions): Record<string, unknown>
   };
 }
 
-/** Numbers look alike, new or not: whoever gave two documents one id should notice. */
-function tellRepeat(body: unknown, { documentRef, output, plain }: DrawOptions): void {
+/** A replayed number looks like a new one. Say so, in case the user gave two documents the same id. */
+function noteReplay(body: unknown, { documentRef, output, plain }: DrawOptions): void {
   if (property(body, "replayed") !== true || (!plain && output === "json")) return;
   const whose = documentRef === undefined ? "this key" : `the document ${documentRef}`;
   process.stderr.write(`not a new number: ${whose} already had it\n`);
@@ -69,7 +69,7 @@ export function nextCommand(): Command {
       repeatability: "keyed",
       idempotencyKey: options.idempotencyKey,
     });
-    tellRepeat(body, options);
+    noteReplay(body, options);
     const isAtTerminal = options.output === "table" && command.getOptionValueSource("output") === "default";
     if (options.plain || isAtTerminal) writeLine(String(property(body, "full_number")));
     else writeRecord(options.output, body);
@@ -96,14 +96,14 @@ export function batchCommand(): Command {
         repeatability: "keyed",
         idempotencyKey: options.idempotencyKey,
       });
-      tellRepeat(body, options);
+      noteReplay(body, options);
       if (options.plain) for (const number of list(body, "full_numbers")) writeLine(String(number));
       else writeBatch(options.output, body);
     },
   );
 }
 
-/** The server lists single numbers up to this count and must be told that more is not expected to be listed. */
+/** The server lists at most this many numbers. Larger batches must ask for ranges only. */
 const LISTED_MAX = 10_000;
 
 function expansion(amount: number): { readonly expand?: false } {

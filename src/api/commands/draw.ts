@@ -117,12 +117,12 @@ function drawFieldsOf(prefix: string, body: DrawBody, request: FastifyRequest): 
   };
 }
 
-/** What whoever draws calls a field of the command. */
+/** The request's name for a field of the command. */
 function drawFieldName(field: string): string {
   return field === "idempotencyKey" ? KEY_HEADER : restName(field);
 }
 
-/** A draw is never a cache's to answer; a repeated one says so. */
+/** Draws must never be cached, and a replay gets its header. */
 function markDraw(drawn: Drawn, reply: FastifyReply): void {
   reply.header("cache-control", "no-store");
   if (drawn.replayed) reply.header("idempotency-replayed", "true");
