@@ -1,5 +1,5 @@
 import rateLimit, { type FastifyRateLimitStoreCtor } from "@fastify/rate-limit";
-import type { FastifyReply, FastifyRequest, onRequestHookHandler } from "fastify";
+import type { FastifyContextConfig, FastifyReply, FastifyRequest, onRequestHookHandler } from "fastify";
 import { ANONYMOUS, type Authorisation, type CallerAccess, tokenIn } from "../../access/api-keys.js";
 import { budgetKey } from "../../access/budget-key.js";
 import type { RateLimiter } from "../../access/rate-limit.js";
@@ -109,20 +109,21 @@ function problemOfHeld(
 
 function authorise(access: CallerAccess, needed: Role, request: FastifyRequest): Authorisation {
   const { "x-api-key": sent } = request.headers;
-  const isClient = request.routeOptions.config.takesClientCredentials === true;
+  // Read once: fastify builds `routeOptions` on each access.
+  const { config } = request.routeOptions;
+  const isClient = config.takesClientCredentials === true;
   const key = isClient ? (clientCredentialsOf(request).secret ?? sent) : sent;
-  return access.authorise(typeof key === "string" ? key : undefined, roleFor(needed, request), request.bearer);
+  return access.authorise(
+    typeof key === "string" ? key : undefined,
+    roleFor(needed, config, request.query),
+    request.bearer,
+  );
 }
 
-function roleFor(needed: Role, request: FastifyRequest): Role {
-  if (isOfDrawers(request)) return "drawer";
-  const isPreview = request.routeOptions.config.hasPreview === true && Object(request.query).preview === "true";
-  return isPreview ? "reader" : needed;
-}
-
-function isOfDrawers({ query, routeOptions: { config } }: FastifyRequest): boolean {
-  const { prefix = config.defaultPrefix } = Object(query);
-  return config.drawersPrefix !== undefined && prefix === config.drawersPrefix;
+function roleFor(needed: Role, config: FastifyContextConfig, query: unknown): Role {
+  const { prefix = config.defaultPrefix, preview } = Object(query);
+  if (config.drawersPrefix !== undefined && prefix === config.drawersPrefix) return "drawer";
+  return config.hasPreview === true && preview === "true" ? "reader" : needed;
 }
 
 const BASIC = /^Basic +(?<pair>[A-Za-z0-9+/=]{1,2000}) *$/i;

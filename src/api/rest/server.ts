@@ -116,11 +116,12 @@ function reportAnswers(app: RestApp, options: ServerOptions): void {
     } as const;
     const described = () => ({ request_id: id, caller: addressOf(request, options.proxies), url });
     log.answered(call, described, request.span);
+    if (problem === undefined) return done();
     const { access = "reader" } = request.routeOptions.config;
     // A caller with invalid credentials isn't anonymous.
     const isAnonymous = headers["x-api-key"] === undefined && headers.authorization === undefined;
     const who = request.principal === ANONYMOUS && !isAnonymous ? {} : { principal: request.principal };
-    if (problem !== undefined) log.refused(call, described, { role: access, problem, ...who });
+    log.refused(call, described, { role: access, problem, ...who });
     done();
   });
 }
