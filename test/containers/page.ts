@@ -64,7 +64,8 @@ class Reader {
     const started = Date.now();
     const isAsked = line.includes(" recover ");
     const child = this.#start(isAsked ? `script --quiet --return --command '${line}' /dev/null` : line);
-    child.stdin.end("yes\n");
+    if (isAsked) child.stdin.end("yes\n");
+    else child.stdin.destroy();
     const [output, [code]] = await Promise.all([text(child.stdout), once(child, "exit")]);
     this.#t.equal(code, 0, `${line} (${Math.round((Date.now() - started) / 1000)} s)`, { output });
     return output.trim();
@@ -135,7 +136,7 @@ async function upgrades(t: Test, reader: Reader, folder: string): Promise<void> 
 
 t.test("every command for containers is typed here", async (t) => {
   t.same([LEARNERS, ...Object.values(BLOCKS), GROWTH].flat().toSorted(), blocks.flat().toSorted());
-  t.match(readFileSync(join(root, PAGE), "utf8"), "| three nodes | `docker compose up --build` |");
+  t.match(readFileSync(join(root, PAGE), "utf8"), "three nodes with `docker compose up --build`");
 });
 
 const reason = await whyNotHere();
