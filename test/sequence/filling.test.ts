@@ -1,4 +1,5 @@
 import t from "tap";
+import { FILLS_MAX } from "../../src/sequence/slots/fills.js";
 import { batch, NOBODY, release, takeOver, voided, World } from "./world.js";
 
 const PLAIN = { template: "{PREFIX}-{SEQ}" } as const;
@@ -102,4 +103,16 @@ t.test("a number between two steps of a run is refused", async (t) => {
   t.match(world.refused(takeOver("A", 45, { count: 2 })).detail, /^A-55 lies between/);
   world.apply(takeOver("A", 20, { count: 2 }));
   t.same(await gapsOf(world), ["10-10 skipped", "40-40 skipped"]);
+});
+
+t.test("at the limit of filled ranges, only an import that adds a range is refused", async (t) => {
+  const world = new World();
+  world.configured("A", PLAIN);
+  world.reset("A", 100_000);
+  world.entry(Array.from({ length: FILLS_MAX }, (_, place) => takeOver("A", 2 * place + 1)));
+  await world.restart();
+  t.match(world.refused(takeOver("A", 90_000)), { code: "CONFLICT", detail: /at most 20000 separate ranges/ });
+  t.match(world.apply(takeOver("A", 2 * FILLS_MAX - 1)), { repeated: true });
+  t.match(world.apply(takeOver("A", 1, { count: 4 })), { count: 2 }, "2 and 4 extend the ranges before them");
+  t.equal(world.number("A"), "A-100001");
 });

@@ -3,7 +3,7 @@ import { periodStartDays } from "../definition/period.js";
 import { NOWHERE, type ScopeValues } from "../definition/template.js";
 import { numberRenderer } from "../format/number-renderer.js";
 import { invalid, type Refused, refused } from "../refusal.js";
-import { FILL_LEVEL, FILLS_MAX, isOfEpoch, PARTS_MAX, type Parts, partsOf } from "../slots/fills.js";
+import { FILL_LEVEL, FILLS_MAX, hasRoomFor, isOfEpoch, PARTS_MAX, type Parts, partsOf } from "../slots/fills.js";
 import { fillFrom, markOf, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
@@ -154,7 +154,7 @@ function fillProblem(
     const detail = `${written(old, first)} may have been issued before ${given.prefix} was redefined or reset by force`;
     return refused("CONFLICT", "first", detail);
   }
-  if (state.fills.of(found).length + fills.length <= FILLS_MAX) return undefined;
+  if (hasRoomFor(state, found, fills)) return undefined;
   return refused("CONFLICT", "first", `imports can fill at most ${FILLS_MAX} separate ranges of one series`);
 }
 

@@ -43,14 +43,25 @@ export function isOfEpoch(state: SequenceState, series: Series, counter: number,
   return counter >= start && state.fills.isSlotIndexed(series, start);
 }
 
+/** A run only grows at its end: its marks are stored by their distance from its first slot. */
+function continues(run: SlotRange | undefined, { first, step }: SlotRange): boolean {
+  return run?.step === step && run.last + step === first;
+}
+
+/** Whether the series stays within FILLS_MAX. Fills that extend a run take no room. */
+export function hasRoomFor(state: SequenceState, series: Series, fills: readonly SlotRange[]): boolean {
+  const runs = state.fills.of(series);
+  const added = fills.filter((fill) => !continues(runs[placeFrom(runs, fill.first) - 1], fill));
+  return runs.length + added.length <= FILLS_MAX;
+}
+
 /** Issues slots that no run has. The caller puts the series. */
 export function enterFill(state: SequenceState, series: Series, fill: SlotRange, entry: number): void {
   const { first, last, step } = fill;
   const fills = state.fills.of(series);
   const place = placeFrom(fills, first);
   const before = fills[place - 1];
-  // A run only grows at its end: its marks are stored by their distance from its first slot.
-  if (before?.step === step && before.last + step === first) fills[place - 1] = { ...before, last };
+  if (before !== undefined && continues(before, fill)) fills[place - 1] = { ...before, last };
   else fills.splice(place, 0, { first, last, step });
   series.hasFills = true;
   series.current = Math.max(series.current, last);
