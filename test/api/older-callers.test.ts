@@ -82,6 +82,7 @@ t.test("OpenAPI marks older paths and fields as deprecated, and not those that r
     if (value?.deprecated === true) marked.add(value.operationId ?? name);
     return value;
   });
-  const requests = ["getDefinition", "setDefinition", "admin_user", "create_if_not_exists", "set_to"];
+  const paths = ["getDefinition", "setDefinition", "drawNumberByGet", "getHealthLive", "getHealthReady"];
+  const requests = [...paths, "admin_user", "create_if_not_exists", "set_to"];
   t.same(marked, new Set([...requests, "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"]));
 });

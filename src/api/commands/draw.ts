@@ -151,7 +151,14 @@ function nextRoutes(app: RestApp, port: DrawPort): void {
     {
       config,
       exposeHeadRoute: false,
-      schema: { ...shared, operationId: "drawNumberByGet", summary, params: prefixParams, querystring },
+      schema: {
+        ...shared,
+        operationId: "drawNumberByGet",
+        summary,
+        deprecated: true,
+        params: prefixParams,
+        querystring,
+      },
     },
     (request, reply) =>
       drawOne(port, drawFieldsOf(prefixOf(request.params, request.query), request.query, request), request, reply),

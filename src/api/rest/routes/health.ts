@@ -21,7 +21,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   const live = Type.Object({ status: Type.String() });
   for (const path of LIVE_PATHS) {
     const summary = "200 while the process runs";
-    const schema = { ...OPEN, operationId: operationOf(path), summary, response: { 200: live, ...refusal } };
+    const schema = { ...OPEN, ...operationOf(path), summary, response: { 200: live, ...refusal } };
     app.get(path, { schema }, async () => ({ status: path === "/livez" ? "live" : "alive" }));
   }
 
@@ -35,15 +35,11 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   for (const path of READY_PATHS) {
     const summary = "200 while this node serves";
     const response = { 200: readiness, 503: readiness, ...refusal };
-    app.get(
-      path,
-      { schema: { ...OPEN, operationId: operationOf(path), summary, response } },
-      async (_request, reply) => {
-        const { ready, reason, warning } = backend.cluster();
-        reply.code(ready ? 200 : 503).header("cache-control", "no-store");
-        return { status: ready ? "ready" : "not ready", ready, reason, ...warned(warning) };
-      },
-    );
+    app.get(path, { schema: { ...OPEN, ...operationOf(path), summary, response } }, async (_request, reply) => {
+      const { ready, reason, warning } = backend.cluster();
+      reply.code(ready ? 200 : 503).header("cache-control", "no-store");
+      return { status: ready ? "ready" : "not ready", ready, reason, ...warned(warning) };
+    });
   }
 
   const health = Type.Object({
@@ -119,7 +115,8 @@ function warned(warning: string): { readonly warning?: string } {
   return warning === "" ? {} : { warning };
 }
 
-/** /health/live as getHealthLive. */
-function operationOf(path: string): string {
-  return `get${path.replace(/\/(.)/g, (_slash, letter: string) => letter.toUpperCase())}`;
+/** /health/live as getHealthLive. The older service's paths are deprecated. */
+function operationOf(path: string): { readonly operationId: string; readonly deprecated?: true } {
+  const operationId = `get${path.replace(/\/(.)/g, (_slash, letter: string) => letter.toUpperCase())}`;
+  return path.startsWith("/health/") ? { operationId, deprecated: true } : { operationId };
 }
