@@ -183,6 +183,12 @@ t.test("lists as people have them", async (t) => {
     t.same(await imported("W"), ["W-1 Men’s café 5€"]);
     t.match(await readProductList(bytes("sku;name\nM;Men\x92s caf\xe9 5\x80")), [{ name: "Men’s café 5€" }]);
     const cyrillic = bytes("\xcd\xee\xec\xe5\xf0;x\n\xd1-1;5");
+    await t.rejects(readProductList(cyrillic), /no column is named product_id.*--encoding/);
+    const hints: string[] = [];
+    for (const name of ["Tea", "\xd7\xe0\xe9"]) {
+      await readProductList(bytes(`sku;name\nT;${name}`), { onHint: (hint) => hints.push(hint) });
+    }
+    t.same(hints, ["Read as windows-1252: name the --encoding if letters look wrong."]);
     t.match((await run("import", "W", file(cyrillic))).stderr, /Íîìåð.*--encoding/);
     t.match((await run("import", "W", file(cyrillic), "--encoding", "windows-1251")).stderr, /Номер/);
   });

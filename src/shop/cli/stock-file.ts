@@ -11,7 +11,8 @@ export async function readStockFile(
   return aboutList(path, async () => {
     const file = await listFile(path);
     const products = productsOfOldSystem(file);
-    if (products === undefined) return readProductList(file, options);
+    const onHint = (hint: string) => process.stderr.write(`${hint}\n`);
+    if (products === undefined) return readProductList(file, { ...options, onHint });
     return products.length === 0 ? [] : readProductList(Buffer.from(JSON.stringify(products)));
   });
 }

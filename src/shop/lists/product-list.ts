@@ -1,5 +1,6 @@
 import { plainName } from "../../number-lists/column-names.js";
 import { ListFault, placeIn } from "../../number-lists/list-fault.js";
+import { encodingHint } from "../../number-lists/list-text.js";
 import { sheetsOf } from "../../number-lists/number-list.js";
 import { numberReading } from "../../number-lists/number-text.js";
 import { type Line, type Row, type Sheet, textsIn } from "../../number-lists/rows.js";
@@ -26,6 +27,8 @@ export type ListedProduct = { readonly product_id: string } & Readonly<Partial<R
 interface ListReading {
   readonly encoding?: string | undefined;
   readonly separator?: string | undefined;
+  /** Called if the encoding had to be guessed. */
+  readonly onHint?: (hint: string) => void;
 }
 
 /**
@@ -33,14 +36,17 @@ interface ListReading {
  * @throws ListFault for the first thing that is wrong or may mean two things: it names the line and what to do
  */
 export async function readProductList(file: Buffer, options: ListReading = {}): Promise<readonly ListedProduct[]> {
-  const { sheets } = await sheetsOf(file, options);
+  const { sheets, assumedEncoding } = await sheetsOf(file, options);
+  const hint = assumedEncoding === undefined ? undefined : encodingHint(assumedEncoding);
   const lists = sheets.flatMap((sheet) => {
     const columns = columnsOf(sheet);
     return columns === undefined ? [] : [{ sheet, columns }];
   });
   if (lists.length === 0) {
-    throw new ListFault("no column is named product_id, sku or the like: the first row must name the columns");
+    const fault = "no column is named product_id, sku or the like: the first row must name the columns";
+    throw new ListFault(hint === undefined ? fault : `${fault}. ${hint}`);
   }
+  if (hint !== undefined) options.onHint?.(hint);
   const lines = new Map<string, Line>();
   const products = lists.flatMap(({ sheet, columns }) =>
     productsIn(sheet, columns).map(({ line, product }) => {
