@@ -8,7 +8,7 @@ const NETWORK_BITS = 24;
 
 /** Its names, its volume, and a root that nobody writes to; then it holds them until it is ended. */
 const FURNISH = `
-  mount --bind "$1" /etc/hosts && mount --bind "$2" "$2" && mount -o remount,bind,ro / &&
+  mount --bind "$1" /etc/hosts && mount --rbind "$2" "$2" && mount -o remount,bind,ro / &&
   ip link set lo up && echo furnished && exec sleep infinity`;
 
 function ip(...parameters: readonly string[]): void {
