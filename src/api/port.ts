@@ -161,6 +161,7 @@ export interface Administration {
   /**
    * A consistent copy of this node's state, in the format of a backup file, read while it is iterated; to end the
    * iteration early lets go of it. Iterating throws OperatingFailure where it cannot be taken.
+   * @param consistency undefined: linearizable if the node catches up soon, otherwise local
    */
-  backup(): AsyncIterable<Uint8Array>;
+  backup(consistency?: Consistency): AsyncIterable<Uint8Array>;
 }

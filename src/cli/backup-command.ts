@@ -1,16 +1,19 @@
 import type { FileHandle } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
+import { FolioError } from "../client/error.js";
 import { shareRead } from "../machine/journal.js";
 import { readSnapshotFile } from "../storage/snapshot-file.js";
 import { BackupSeries } from "./backup-series.js";
 import { BackupTarget } from "./backup-target.js";
-import { type ConnectionOptions, connect, talksToServer } from "./connection.js";
+import { type ConnectionOptions, connect, isUnknownCall, talksToServer } from "./connection.js";
 import { asCommandFailure } from "./file-failures.js";
 import { endBy, stopSignals } from "./hang-up.js";
 import { count, period } from "./option-values.js";
 import { writeRecord } from "./output.js";
 import { Progress } from "./progress.js";
+
+const PATH = "/cluster/backup";
 
 interface BackupOptions extends ConnectionOptions {
   readonly force?: true;
@@ -51,7 +54,8 @@ function asFailure(error: unknown): never {
 async function backUpInto(folder: string, options: BackupOptions): Promise<void> {
   const series = new BackupSeries(folder);
   const report = await backup(series.pathAt(Date.now()), options).catch(asFailure);
-  const removed = options.keep === undefined ? [] : await series.keepNewest(options.keep).catch(asFailure);
+  const keep = report["may_be_stale"] === true ? undefined : options.keep;
+  const removed = keep === undefined ? [] : await series.keepNewest(keep).catch(asFailure);
   writeRecord(options.output, { ...report, removed: removed.length });
 }
 
@@ -79,14 +83,32 @@ function exitOnSignal(): void {
 async function backup(path: string, options: BackupOptions): Promise<Readonly<Record<string, unknown>>> {
   const target = await BackupTarget.open(path, options.force === true);
   try {
-    const { server, chunks } = await connect(options).download("/cluster/backup");
+    const { server, chunks, mayBeStale } = await newestState(options);
     const report = await receive(chunks, target.file, `backup from ${server}`);
     await target.keep();
-    await note(report, options);
-    return { file: path, server, ...report };
+    // An unreported backup leaves the alert for old backups armed.
+    if (mayBeStale) process.stderr.write(`folio: this backup may be stale: no node confirmed that it is up to date\n`);
+    else await note(report, options);
+    return { file: path, server, ...report, ...(mayBeStale ? { may_be_stale: true } : {}) };
   } catch (error) {
     await target.discard();
     throw error;
+  }
+}
+
+/** From a node that is up to date. After the loss of a majority there is none, and a backup matters most. */
+async function newestState(options: BackupOptions) {
+  const client = connect(options);
+  const download = (consistency: string) =>
+    client.download(PATH, { consistency }).catch((error: unknown) => {
+      if (!isUnknownCall(error)) throw error;
+      return client.download(PATH);
+    });
+  try {
+    return { ...(await download("linearizable")), mayBeStale: false };
+  } catch (error) {
+    if (!(error instanceof FolioError && error.code === "NOT_EXECUTED")) throw error;
+    return { ...(await download("local")), mayBeStale: true };
   }
 }
 

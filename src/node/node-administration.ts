@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Administration, MembershipChange, MembershipOutcome } from "../api/port.js";
+import type { Administration, Consistency, MembershipChange, MembershipOutcome } from "../api/port.js";
 import { OperatingFailure } from "../failure.js";
 import { type AskNode, askLeader, type LeaderAnswer } from "../joining/leader-calls.js";
 import type { Configuration } from "../raft/types.js";
@@ -179,9 +179,14 @@ export class NodeAdministration implements Administration {
     });
   };
 
-  async *backup(): AsyncIterable<Uint8Array> {
-    // A follower may lack numbers that callers already have. Without a majority, its own state is the best backup there is.
-    await this.#node.caughtUp(CATCH_UP_MS).catch(() => undefined);
+  async *backup(consistency?: Consistency): AsyncIterable<Uint8Array> {
+    try {
+      // A follower may lack numbers that callers already have.
+      if (consistency !== "local") await this.#node.caughtUp(CATCH_UP_MS);
+    } catch (error) {
+      // Without a majority, its own state is the best backup there is.
+      if (consistency === "linearizable") throw error;
+    }
     const answer = await new Promise<SnapshotAnswer>((resolve) => this.#node.openSnapshot(resolve));
     if ("refusal" in answer) throw new OperatingFailure("NOT_EXECUTED", `No backup now: ${answer.refusal}.`, 1000);
     try {

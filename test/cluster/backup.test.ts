@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
@@ -68,4 +68,26 @@ t.test("a backup taken under load, restored elsewhere, goes on behind every numb
   await last.ended;
   const [attempt] = last.attempts;
   t.equal(attempt?.counter, reached + 100_001, "with a safety distance, behind what was drawn later, too");
+});
+
+t.test("a backup comes from a node that is up to date, or says that it may be stale and replaces none", async (t) => {
+  const [current, cutOff] = await Promise.all([clusterHere(t), clusterHere(t)]);
+  for (const id of [2, 3]) await cutOff.kill(id, "SIGTERM");
+  const folder = t.testdir();
+  const backUp = (server: string, deadlineMs: number) =>
+    folio(["backup", folder, "--keep", "1", "--deadline", `${deadlineMs}`], {
+      FOLIO_SERVER: server,
+      FOLIO_API_KEY: ADMIN_KEY,
+    });
+
+  const good = await backUp(`${cutOff.rest(1)},${current.rest(1)}`, 60_000);
+  t.has(JSON.parse(good.stdout), { server: new URL(current.rest(1)).host });
+  t.notMatch(good.stdout + good.stderr, /may_be_stale|may be stale/);
+  // Two backups within a second would have the same name.
+  await rename(JSON.parse(good.stdout).file, join(folder, "folio-20200101T000000Z.backup"));
+
+  const stale = await backUp(cutOff.rest(1), 3000);
+  t.equal(stale.code, 0, stale.stderr);
+  t.has(JSON.parse(stale.stdout), { may_be_stale: true, removed: 0 });
+  t.match(stale.stderr, "this backup may be stale");
 });

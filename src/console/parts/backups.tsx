@@ -10,7 +10,7 @@ export function Backups({ last }: { readonly last: Cluster["last_backup"] }) {
   const { connection } = useShared();
   const save = async (): Promise<void> => {
     const day = new Date().toISOString().slice(0, "2026-12-18".length);
-    saveAs(await connection.file("api/v1/cluster/backup", {}), `folio-${day}.backup`);
+    saveAs(await connection.file("api/v1/cluster/backup", { consistency: "linearizable" }), `folio-${day}.backup`);
   };
   return (
     <section class="card">

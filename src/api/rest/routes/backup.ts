@@ -1,14 +1,21 @@
 import { Readable } from "node:stream";
 import type { Logger } from "pino";
 import { Type } from "typebox";
-import type { Administration } from "../../port.js";
+import type { Administration, Consistency } from "../../port.js";
 import { problemResponses } from "../../wire/answer-schemas.js";
 import { Problem } from "../../wire/problem.js";
+import { consistencyField } from "../../wire/request-fields.js";
 import { closed } from "../../wire/request-schemas.js";
 import { begun } from "../begun-stream.js";
 import type { RestApp } from "../edge.js";
 
 const MEDIA_TYPE = "application/octet-stream";
+const consistency = Type.Unsafe<Consistency>({
+  ...consistencyField,
+  description:
+    "linearizable: fails unless the node catches up with the leader within two seconds; local: the node's state as it is, " +
+    "which may be stale. By default the node tries the first, then falls back to the second",
+});
 
 /** GET /cluster/backup: a consistent copy of the asked node's state, as `folio restore` takes it. */
 export function backupRoutes(app: RestApp, administration: Administration, logger: Logger): void {
@@ -23,12 +30,12 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
         operationId: "downloadBackup",
         tags: ["administration"],
         summary: "A consistent, checksummed copy of this node's state, streamed while draws continue",
-        querystring: Type.Object({}, closed),
+        querystring: Type.Object({ consistency: Type.Optional(consistency) }, closed),
         response: { 200: file, ...problemResponses },
       },
     },
     async (request, reply) => {
-      const chunks = await begun(administration.backup(), (error) => {
+      const chunks = await begun(administration.backup(request.query.consistency), (error) => {
         logger.error({ request_id: request.id, err: error }, "a backup broke off");
       });
       if (chunks === undefined) throw new Problem("NOT_EXECUTED", "this node has no state to copy yet");
