@@ -36,12 +36,16 @@ export async function install(wanted) {
   const scope = workspaces.map((folder) => `--workspace=${folder}`);
   if (scope.length > 0) scope.push("--workspaces", "--include-workspace-root");
   // npm passes on the options of the command that runs this script, and `npm pack --dry-run` still has to install.
-  const settings = "--include=dev --no-save --no-dry-run --no-global --loglevel=error";
-  const outcome = await run(`npm install ${scope.join(" ")} ${settings}`, [], {
-    env: { ...process.env, FOLIO_PREPARING: "1" },
-    // On Windows npm is a script.
-    shell: true,
-  });
+  const settings = "--include=dev --no-save --no-dry-run --no-global";
+  const npmInstall = (options) =>
+    run(`npm install ${scope.join(" ")} ${settings} ${options}`, [], {
+      env: { ...process.env, FOLIO_PREPARING: "1" },
+      // On Windows npm is a script.
+      shell: true,
+    });
+  // Versions are locked, so npm needn't ask the registry about each cached package. This fails if a cached list of versions is too old.
+  if ((await npmInstall("--prefer-offline --fetch-retries=0 --loglevel=silent")) === 0) return;
+  const outcome = await npmInstall("--loglevel=error");
   if (outcome === 0) return;
   throw new PrepareError(
     `npm could not install them (${outcome}); its message is above. ` +
