@@ -271,7 +271,7 @@ t.test("a stream of events ends with the key that it began with", async (t) => {
   let told = "";
   while (!told.includes('"kind":"drawn"')) told += (await reader?.read())?.value ?? "";
   await asked("DELETE", "/keys/erp");
-  await asked("POST", "/reset/SG", { value: 7, reason: "not for erp" });
+  t.match(await asked("POST", "/reset/SG", { new_value: 7, reason: "not for erp" }), { status: 200 });
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) told += part.value;
   t.notMatch(told, "reset");
 });
