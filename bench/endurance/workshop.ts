@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { freePorts } from "../../cluster/free-ports.js";
 import { LocalCluster } from "../../cluster/launcher.js";
 import { describeExit } from "../../cluster/node-process.js";
+import type { LocalClusterOptions } from "../../cluster/options.js";
 import { localPorts, type NodePorts } from "../../cluster/ports.js";
 import { certified } from "./certified.js";
 import type { Findings, Parameters, Scenario, Workshop } from "./scenario.js";
@@ -32,7 +33,7 @@ export function portsFrom(offset: number): PortSource {
 /** Whatever nobody uses now: for short runs beside others. */
 export const anyPorts: PortSource = (nodes) => freePorts(nodes, HOST);
 
-export interface RunOptions {
+export interface RunOptions extends Pick<LocalClusterOptions, "run"> {
   readonly parameters: Partial<Parameters>;
   readonly ports: PortSource;
   readonly say: (text: string) => void;
@@ -41,7 +42,7 @@ export interface RunOptions {
 const PRESETS: Parameters = { clients: 16, thinkMs: 0, draws: 0, rounds: 1, seconds: 30, count: 1, seed: 1 };
 
 /** Runs a scenario from an empty folder to its end. If anything is wrong, the nodes' logs and data stay. */
-export async function runScenario(scenario: Scenario, { parameters, ports, say }: RunOptions): Promise<Findings> {
+export async function runScenario(scenario: Scenario, { parameters, ports, say, run }: RunOptions): Promise<Findings> {
   const folder = mkdtempSync(join(tmpdir(), `folio-${scenario.name}-`));
   const clusters: LocalCluster[] = [];
   const deaths: string[] = [];
@@ -62,6 +63,7 @@ export async function runScenario(scenario: Scenario, { parameters, ports, say }
           ...(typeof shape.env === "function" ? shape.env(id) : shape.env),
         }),
         ...(security === undefined ? {} : { ca: security.ca }),
+        ...(run === undefined ? {} : { run }),
         onUnexpectedExit: (exit) => deaths.push(describeExit(exit)),
         readyMs: READY_MS,
       });

@@ -3,15 +3,13 @@ import { connect as connectSocket } from "node:net";
 import t from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { faultsOf, startLoad } from "./load.js";
-import { ADMIN_KEY, agreedLeader, realCluster, statusOf } from "./real-cluster.js";
+import { ADMIN_KEY, agreedLeader, clusterHere, statusOf } from "./real-cluster.js";
 import { errorsOf, until } from "./waiting.js";
 
-/** Real nodes, real sockets: what a hostile or sloppy caller does, and what an integrator relies on while nodes die. */
+/** Real nodes, real sockets: what a hostile or sloppy caller does, and what an integrator relies on while nodes stop. */
 
 interface Answer {
   readonly status: number;
-  readonly replayed: boolean;
-  readonly text: string;
   readonly body: Readonly<Record<string, unknown>>;
 }
 
@@ -20,8 +18,6 @@ async function ask(url: string, init: RequestInit = {}): Promise<Answer> {
   const text = await response.text();
   return {
     status: response.status,
-    replayed: response.headers.get("idempotency-replayed") === "true",
-    text,
     body: text === "" ? {} : (JSON.parse(text) as Answer["body"]),
   };
 }
@@ -34,8 +30,8 @@ function post(
   return ask(url, { method: "POST", body: payload, headers: { "content-type": "application/json", ...headers } });
 }
 
-function draw(cluster: LocalCluster, id: number, payload: object, headers?: Record<string, string>): Promise<Answer> {
-  return post(`${cluster.rest(id)}/api/v1/next`, JSON.stringify(payload), headers);
+function draw(cluster: LocalCluster, id: number, payload: object): Promise<Answer> {
+  return post(`${cluster.rest(id)}/api/v1/next`, JSON.stringify(payload));
 }
 
 /** Sends raw bytes as one gRPC call; the gRPC status, or undefined if there was none. */
@@ -128,8 +124,8 @@ async function everythingWrong(cluster: LocalCluster, id: number): Promise<strin
   return faults;
 }
 
-t.test("callers and dying nodes", async (t) => {
-  const cluster = await realCluster(t, { env: { REQUEST_DEADLINE_MS: "1500" } });
+t.test("callers and stopping nodes", async (t) => {
+  const cluster = await clusterHere(t, { env: { REQUEST_DEADLINE_MS: "1500" } });
 
   await t.test("whatever is wrong is refused by every node; no counter moves and every node stays up", async (t) => {
     for (const id of cluster.ids) {
@@ -144,31 +140,6 @@ t.test("callers and dying nodes", async (t) => {
     }
     for (const id of cluster.ids) t.equal((await ask(`${cluster.rest(id)}/livez`)).status, 200);
     t.match((await draw(cluster, 1, { prefix: "BAD" })).body, { counter: 1 });
-  });
-
-  await t.test("one key is one number, at all nodes at once and after the leader died", async (t) => {
-    const key = (name: string) => ({ "idempotency-key": name });
-    const leader = await agreedLeader(cluster);
-    const others = cluster.ids.filter((id) => id !== leader);
-    const atOnce = await Promise.all(cluster.ids.map((id) => draw(cluster, id, { prefix: "KEY" }, key("first"))));
-    t.equal(new Set(atOnce.map(({ text }) => text)).size, 1);
-    t.equal(atOnce.filter(({ replayed }) => replayed).length, 2);
-    const names = Array.from({ length: 20 }, (_, place) => `order-${place}`);
-    const before = Promise.allSettled(names.map((name) => draw(cluster, leader, { prefix: "KEY" }, key(name))));
-    await cluster.kill(leader);
-    const after = await Promise.all(
-      names.map((name, place) => draw(cluster, others[place % 2] ?? 0, { prefix: "KEY" }, key(name))),
-    );
-    t.ok(after.every(({ status }) => status === 200));
-    const changed = (await before).filter(
-      (answer, place) => answer.status === "fulfilled" && answer.value.text !== after[place]?.text,
-    );
-    t.same(changed, []);
-    const again = await draw(cluster, others[0] ?? 0, { prefix: "KEY" }, key("first"));
-    t.equal(again.text, atOnce[0]?.text);
-    await cluster.restart(leader);
-    const { total_generated: total } = await statusOf(cluster, leader, "KEY");
-    t.equal(total, 1 + names.length, "21 keys, 21 numbers");
   });
 
   await t.test("SIGTERM of the leader under load: clients of the others see no error and no fault", async (t) => {
@@ -200,7 +171,7 @@ t.test("callers and dying nodes", async (t) => {
     };
     const clients = Array.from({ length: 20 }, (_, name) => client(name));
     await until(() => drawn.size > 60);
-    await Promise.all(others.map((id) => cluster.kill(id)));
+    await Promise.all(others.map((id) => cluster.kill(id, "SIGTERM")));
     await until(async () => (await ask(`${cluster.rest(leader)}/ready`)).status === 503);
     isOver = true;
     await Promise.all(clients);

@@ -85,6 +85,27 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
     },
   );
 
+  await t.test("one key is one number, at all nodes at once and after the leader died", async (t) => {
+    const draw = (id: number, key: string) => drawFrom(cluster.rest(id), key);
+    const leader = await agreedLeader(cluster);
+    const others = cluster.ids.filter((id) => id !== leader);
+    const atOnce = await Promise.all(cluster.ids.map((id) => draw(id, "first")));
+    t.equal(new Set(atOnce.map((answer) => answer?.text)).size, 1);
+    t.equal(atOnce.filter((answer) => answer?.isReplayed).length, 2);
+    const keys = Array.from({ length: 20 }, (_, place) => `order-${place}`);
+    const before = Promise.all(keys.map((key) => draw(leader, key).catch(() => undefined)));
+    await cluster.kill(leader, "SIGKILL");
+    const after = await Promise.all(keys.map((key, place) => draw(others[place % 2] ?? 0, key)));
+    t.notOk(after.includes(undefined));
+    const changed = (await before).filter(
+      (answer, place) => answer !== undefined && answer.text !== after[place]?.text,
+    );
+    t.same(changed, []);
+    t.equal((await draw(others[0] ?? 0, "first"))?.text, atOnce[0]?.text);
+    await cluster.restart(leader);
+    t.equal((await statusOf(cluster, leader, "SG")).total_generated, 1 + keys.length, "21 keys, 21 numbers");
+  });
+
   await t.test(
     "kill -9 of all nodes under load: every acknowledged number is there, and the next one follows",
     async (t) => {
@@ -166,6 +187,7 @@ const LONG = "€".repeat(200);
 interface Draw {
   readonly key: string;
   readonly counter: number;
+  readonly text: string;
   readonly isReplayed: boolean;
 }
 
@@ -177,6 +199,7 @@ async function drawFrom(origin: string, key: string): Promise<Draw | undefined> 
     body: JSON.stringify({ prefix: "SG", client_id: LONG, generated_by: LONG, correlation_id: LONG }),
   }).catch(() => undefined);
   if (response?.ok !== true) return undefined;
-  const { counter } = (await response.json()) as { readonly counter: number };
-  return { key, counter, isReplayed: response.headers.get("idempotency-replayed") === "true" };
+  const text = await response.text();
+  const { counter } = JSON.parse(text) as { readonly counter: number };
+  return { key, counter, text, isReplayed: response.headers.get("idempotency-replayed") === "true" };
 }

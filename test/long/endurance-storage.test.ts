@@ -2,11 +2,12 @@ import t from "tap";
 import { backup } from "../../bench/endurance/backup.js";
 import { bounded } from "../../bench/endurance/bounded.js";
 import { endures } from "../cluster/endurance.js";
+import { NodeHere } from "../cluster/node-here.js";
 
 t.test("the log and the memory of nodes stay bounded while numbers are drawn", (t) =>
   endures(t, bounded, { seconds: 1, count: 100 }),
 );
 
 t.test("a backup taken under load goes on elsewhere without a repeated number", (t) =>
-  endures(t, backup, { clients: 3, draws: 30 }),
+  endures(t, backup, { clients: 3, draws: 30 }, { run: NodeHere.start }),
 );

@@ -1,12 +1,15 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { nodeCommand } from "../../cluster/node-process.js";
+import { NodeProcess, type NodeProcessOptions, type NodeRun, nodeCommand } from "../../cluster/node-process.js";
 import { NEWEST_LEVEL } from "../../src/machine/levels.js";
+import { folio } from "../cli/command-line.js";
 import { startClientLoad } from "../cluster/client-load.js";
 import { commandOfVersion, EARLIER_LEVELS, hasCommit } from "../cluster/earlier-version.js";
 import { faultsOf } from "../cluster/load.js";
+import { NodeHere } from "../cluster/node-here.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "../cluster/real-cluster.js";
 import { errorsOf, until } from "../cluster/waiting.js";
 
@@ -59,6 +62,11 @@ async function storedIn(cluster: LocalCluster): Promise<unknown[]> {
   return stored;
 }
 
+/** This version's nodes are only stopped in order, so they need no process unless they get options. */
+function run(options: NodeProcessOptions): Promise<NodeRun> {
+  return isDeepStrictEqual(options.command, nodeCommand()) ? NodeHere.start(options) : NodeProcess.start(options);
+}
+
 for (const { commit, level } of EARLIER_LEVELS) {
   const skip = hasCommit(commit) ? false : `this checkout has no history: git fetch --unshallow brings ${commit}`;
   t.test(
@@ -66,9 +74,18 @@ for (const { commit, level } of EARLIER_LEVELS) {
     { skip },
     async (t: Test) => {
       let command = commandOfVersion(commit);
-      const { cluster, dataDir } = await realClusterIn(t, { command: () => command });
+      const { cluster, dataDir } = await realClusterIn(t, { command: () => command, run });
       await use(cluster);
       const before = await storedIn(cluster);
+      const backup = await folio([
+        "backup",
+        join(dataDir, "folio.backup"),
+        "--server",
+        cluster.rest(1),
+        "--api-key",
+        ADMIN_KEY,
+      ]);
+      t.equal(backup.code, 0, "this version's command backs it up first", backup);
       const load = startClientLoad(
         "SG",
         cluster.ids.map((id) => cluster.grpc(id)),
@@ -83,7 +100,7 @@ for (const { commit, level } of EARLIER_LEVELS) {
         const { drawn } = load;
         await until(() => load.drawn > drawn + 30);
       };
-      if (commit === EARLIER_LEVELS.at(-1)?.commit) {
+      if (level === NEWEST_LEVEL - 1) {
         const hold = join(dataDir, "hold.env");
         await writeFile(hold, "HOLD_LEVEL=true\n");
         for (const id of cluster.ids) await restart(id, [...nodeCommand(), "--env", hold]);
