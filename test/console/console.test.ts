@@ -16,17 +16,22 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
   const browser = await openBrowser(t);
   const complaints: string[] = [];
 
+  // One tab for all tests: each new one starts several browser processes.
+  const tab = await browser.newPage();
+  tab.setDefaultTimeout(STEP_TIMEOUT_MS);
+  tab.on("pageerror", (error) => complaints.push(error.message));
+  tab.on("console", (message) => {
+    if (message.type() === "error" && !REFUSED.test(message.text())) complaints.push(message.text());
+  });
+
   const open = async (t: Test, path: string, node = 1): Promise<Page> => {
-    const context = await browser.newContext();
-    context.setDefaultTimeout(STEP_TIMEOUT_MS);
-    t.teardown(() => context.close());
-    const page = await context.newPage();
-    page.on("pageerror", (error) => complaints.push(error.message));
-    page.on("console", (message) => {
-      if (message.type() === "error" && !REFUSED.test(message.text())) complaints.push(message.text());
+    t.teardown(async () => {
+      await tab.evaluate("sessionStorage.clear()");
+      await tab.goto("about:blank");
+      await tab.unrouteAll();
     });
-    await page.goto(`${cluster.rest(node)}/console/${path}`);
-    return page;
+    await tab.goto(`${cluster.rest(node)}/console/${path}`);
+    return tab;
   };
   const signIn = async (page: Page): Promise<void> => {
     await page.getByLabel("Key", { exact: true }).fill(ADMIN_KEY);
