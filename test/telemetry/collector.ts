@@ -26,7 +26,7 @@ interface Sent {
 }
 
 /** Takes OTLP over HTTP, as JSON. */
-export async function collector(t: Test) {
+export async function collector(t: Test, port = 0) {
   const sent: Sent[] = [];
   const server = createServer(async (request, response) => {
     const chunks: Buffer[] = [];
@@ -34,10 +34,9 @@ export async function collector(t: Test) {
     sent.push(JSON.parse(Buffer.concat(chunks).toString()) as Sent);
     response.setHeader("content-type", "application/json").end("{}");
   });
-  server.listen(0, "127.0.0.1");
+  server.listen(port, "127.0.0.1");
   await once(server, "listening");
   const close = async (): Promise<void> => {
-    if (!server.listening) return;
     const closed = once(server, "close");
     server.close();
     server.closeAllConnections();
@@ -59,5 +58,5 @@ export async function collector(t: Test) {
     const [first] = sent.flatMap(({ resourceSpans = [] }) => resourceSpans);
     return Object.fromEntries(first?.resource.attributes.map(({ key, value }) => [key, value.stringValue]) ?? []);
   };
-  return { endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, spans, metrics, resource, close };
+  return { endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, spans, metrics, resource, sent };
 }

@@ -2,9 +2,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
+import { freePorts } from "../../cluster/free-ports.js";
 import { RequestLog } from "../../src/api/request-log.js";
 import { startOpenTelemetry } from "../../src/telemetry/open-telemetry.js";
 import { openTelemetrySettings } from "../../src/telemetry/open-telemetry-settings.js";
+import { until } from "../cluster/waiting.js";
 import { collector } from "./collector.js";
 
 /** With variables in the environment, where OpenTelemetry's libraries look for them. */
@@ -92,11 +94,13 @@ t.test("OTEL_SDK_DISABLED sends nothing, and a sampler that keeps nothing passes
 });
 
 t.test("a node does not wait for a collector that is gone", async (t) => {
-  const { endpoint, close } = await collector(t);
-  await close();
-  const tracing = started(t, endpoint);
+  const { rest: port } = (await freePorts(1, "127.0.0.1"))(1);
+  const tracing = started(t, `http://127.0.0.1:${port}`);
   tracing?.begin("call", undefined).end({});
   // The exporter itself gives up after ten seconds.
   const stopped = tracing?.stop().then(() => "stopped");
   t.equal(await Promise.race([stopped, pause(5000, "waited", { ref: false })]), "stopped");
+  // Ends the retries for spans and metrics, which would keep this process alive.
+  const { sent } = await collector(t, port);
+  await until(() => sent.length === 2);
 });

@@ -10,11 +10,13 @@ import { connect, forward, type Site, Witness } from "./witness.js";
 class MemoryWorld implements World {
   readonly network: MemoryNetwork;
   readonly #sites: Site[] = [];
+  readonly #timeouts: NodeJS.Timeout[] = [];
 
   constructor(filter?: (from: number, to: number, messages: readonly PeerMessage[]) => readonly PeerMessage[]) {
     const defer = (callback: () => void): void => void setImmediate(callback);
     const timer = (delayMs: number, callback: () => void) => {
       const timeout = setTimeout(callback, delayMs);
+      this.#timeouts.push(timeout);
       return () => clearTimeout(timeout);
     };
     const clocks = { wall: () => Date.now(), timer };
@@ -36,6 +38,7 @@ class MemoryWorld implements World {
 
   async end(): Promise<void> {
     for (const { transport } of this.#sites) await transport.stop();
+    for (const timeout of this.#timeouts) clearTimeout(timeout);
   }
 }
 
