@@ -53,13 +53,17 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   process.on(signal, () => process.exit(128 + constants.signals[signal]));
 }
 
+// Every machine tests the same nodes, however many cores it has. Tests of front processes ask for some.
+const env: NodeJS.ProcessEnv = { FRONT_PROCESSES: "0", ...process.env, TAP_GREP: options.grep };
+// Each new process would spend 0.1 s on reading them. Only suites such as test/package/installed.ts reach a registry.
+if (files.every((file) => file.endsWith(".test.ts"))) delete env["NODE_EXTRA_CA_CERTS"];
+
 const results: FileResult[] = [];
 process.stdout.write("TAP version 14\n");
 await runFiles(files.map(compiledOf), {
   jobs: options.jobs,
   timeoutSeconds: options.timeout,
-  // Every machine tests the same nodes, however many cores it has. Tests of front processes ask for some.
-  env: { FRONT_PROCESSES: "0", ...process.env, TAP_GREP: options.grep },
+  env,
   onResult(result) {
     results.push(result);
     process.stdout.write(describeFile(result, results.length, options.verbose ?? false));

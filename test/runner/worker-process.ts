@@ -16,8 +16,10 @@ const HAS_PROCESS_GROUPS = process.platform !== "win32";
 /** V8's background threads take CPU time from the other workers, and most test code doesn't run long enough to repay it. */
 const V8_FLAGS = [
   ...["--min-semi-space-size=32", "--max-semi-space-size=32", "--single-threaded-gc"],
+  // A later file will call the same functions.
+  "--no-flush-bytecode",
   // Optimizes later. Newer versions of Node don't have this flag.
-  ...(process.version.startsWith("v20.") ? ["--interrupt-budget=1500000"] : []),
+  ...(process.version.startsWith("v20.") ? ["--interrupt-budget=400000"] : []),
 ];
 const CLEAN_EXIT = "the process exited with 0";
 
