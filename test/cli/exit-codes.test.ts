@@ -226,7 +226,7 @@ t.test("where nobody reads what is said, as before `head`, it ends well", async 
   const { url } = await restNode(t);
   for (const line of [
     [cliEntry, "members", "--server", url],
-    [simulator, "--seeds", "1"],
+    [simulator, "--seeds", "1", "--nodes", "1"],
   ]) {
     const child = spawn(process.execPath, line, { stdio: ["ignore", "pipe", "pipe"] });
     child.stdout.destroy();

@@ -1,5 +1,6 @@
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { stringify } from "yaml";
@@ -131,6 +132,8 @@ t.test("every panel shows something, and alerts come when nodes are gone", { ski
       const samples = await prometheus.query(expression);
       if (samples.some(({ value }) => Number.isFinite(Number(value[1])))) unseen.delete(name);
     }
+    // Nothing new shows before the next scrape.
+    await pause(500);
   }
   t.same([...unseen], [], "every panel has data");
   t.same(await firing(prometheus), [], "nobody is called for a cluster that is well");

@@ -4,7 +4,7 @@ import { NodeTime } from "./engine/node-time.js";
 import type { Plan } from "./engine/plan.js";
 import { planRun } from "./engine/plan-run.js";
 import { type RunOutcome, runPlan, runSeed } from "./run.js";
-import { asSeedResult, runnerInThread, runSeeds, type SeedResult } from "./seed-runs.js";
+import { asSeedResult, runnerHere, runnerInThread, runSeeds, type SeedResult } from "./seed-runs.js";
 import { shrink } from "./shrink.js";
 
 /** .ci/run and `npm run simulate` run more. */
@@ -55,7 +55,7 @@ t.test("a late word of a stream that has ended is no heartbeat that waits to be 
 
 t.test("a seed is the same run in another thread, and with or without a trace", async (t) => {
   const bySeed = new Map<number, SeedResult>();
-  const runners = [runnerInThread(), runnerInThread()];
+  const runners = [runnerInThread(), runnerHere(runSeed)];
   const runs = await runSeeds(runners, {
     from: 1,
     nodeCount: undefined,

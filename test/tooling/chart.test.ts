@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -61,12 +61,17 @@ function resourcesIn(text: string): readonly Resource[] {
 const read = (...path: readonly string[]) => readFileSync(join(...path), "utf8");
 
 /** With Go's templates, which are Helm's. */
+const renderer = join(root, ".tap/render-chart.exe");
+if (hasGo) {
+  const env = { ...process.env, GO111MODULE: "off", GOFLAGS: "" };
+  execFileSync("go", ["build", "-o", renderer, join(root, "test/tooling/render-chart.go")], { env });
+}
+
 function render(values: object, release = "folio"): readonly Resource[] {
   const preset = parse(read(chart, "values.yaml")) as object;
   const files = readdirSync(join(chart, "templates")).map((name) => join(chart, "templates", name));
-  const { status, stdout, stderr } = spawnSync("go", ["run", join(root, "test/tooling/render-chart.go"), ...files], {
+  const { status, stdout, stderr } = spawnSync(renderer, files, {
     input: JSON.stringify({ Values: { ...preset, ...values }, Release: { Name: release } }),
-    env: { ...process.env, GO111MODULE: "off", GOFLAGS: "" },
     encoding: "utf8",
   });
   if (status !== 0) throw new Error(stderr);
