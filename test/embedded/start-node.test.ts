@@ -1,4 +1,4 @@
-import { execFile, spawn } from "node:child_process";
+import { execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -104,7 +104,10 @@ t.test(
   },
 );
 
-t.test("a node that can write no more says so, and the program can start it again", async (t) => {
+// The program lifts its limit before the restart. Otherwise the first checkpoint may hit it again.
+const skip = spawnSync("prlimit", ["--version"]).status === 0 ? false : "prlimit(1) of util-linux is missing";
+
+t.test("a node that can write no more says so, and the program can start it again", { skip }, async (t) => {
   const { path } = await program(
     t,
     `const folio = await startNode({ dataDir, onFailure: ({ message }) => console.log("failed:", message) });
@@ -113,13 +116,14 @@ t.test("a node that can write no more says so, and the program can start it agai
      while (error === undefined) await folio.nextBatch("INV", 1, { clientId: "x".repeat(200) }).then(() => drawn++, (reason) => { error = reason; });
      console.log(error.name, error.code);
      await folio.close();
+     (await import("node:child_process")).execFileSync("prlimit", ["--pid=" + process.pid, "--fsize=unlimited"]);
      const again = await startNode({ dataDir });
      console.log((await again.next("INV")).counter - drawn);`,
   );
   // Files may not grow beyond that many blocks.
   const { stdout } = await promisify(execFile)("sh", [
     "-c",
-    `trap "" XFSZ; ulimit -f 64; exec "${process.execPath}" "${path}"`,
+    `trap "" XFSZ; ulimit -S -f 64; exec "${process.execPath}" "${path}"`,
   ]);
   t.match(stdout, /^failed: .+\nFolioError (OUTCOME_UNKNOWN|NOT_EXECUTED)\n[12]\n$/);
 });
