@@ -177,7 +177,7 @@ t.test("with TLS a node sees its own key alone, and gets a renewed one without a
   mkdirSync(join(folder, "tls"));
   /** What the container runs, on folders of this machine, and with less patience. */
   const script = (container: Container | undefined) =>
-    (container?.command?.at(-1) ?? "").replaceAll(/(?<= )\/(?=certificates|tls)/g, `${folder}/`).replace("20", "0.1");
+    (container?.command?.at(-1) ?? "").replace("20", "0.1").replaceAll(/(?<= )\/(?=certificates|tls)/g, `${folder}/`);
   const env = { ...process.env, NODE_ID: "2" };
   const [first] = voter?.pod.spec.initContainers ?? [];
   t.equal(spawnSync("sh", ["-c", script(first)], { env }).status, 0);
