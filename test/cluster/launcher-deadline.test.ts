@@ -17,8 +17,8 @@ t.test("the wait for a node that never serves ends at its deadline, whatever is 
   });
   t.teardown(() => cluster.killAll());
   const collect = garbageCollector();
-  const collecting = setTimeout(collect, 300);
-  t.teardown(() => clearTimeout(collecting));
+  const collecting = setInterval(collect, 300);
+  t.teardown(() => clearInterval(collecting));
   await t.rejects(cluster.start(), {
     name: "LaunchError",
     message: /^node 1 does not serve: /,
