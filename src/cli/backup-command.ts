@@ -53,7 +53,8 @@ function asFailure(error: unknown): never {
 /** One more backup in the folder; older ones go only once it is good. */
 async function backUpInto(folder: string, options: BackupOptions): Promise<void> {
   const series = new BackupSeries(folder);
-  const report = await backup(series.pathAt(Date.now()), options).catch(asFailure);
+  const { good, stale } = series.pathsAt(Date.now());
+  const report = await backup(good, options, stale).catch(asFailure);
   const keep = report["may_be_stale"] === true ? undefined : options.keep;
   const removed = keep === undefined ? [] : await series.keepNewest(keep).catch(asFailure);
   writeRecord(options.output, { ...report, removed: removed.length });
@@ -80,16 +81,21 @@ function exitOnSignal(): void {
   for (const signal of stopSignals) process.on(signal, end);
 }
 
-async function backup(path: string, options: BackupOptions): Promise<Readonly<Record<string, unknown>>> {
+async function backup(
+  path: string,
+  options: BackupOptions,
+  pathIfStale = path,
+): Promise<Readonly<Record<string, unknown>>> {
   const target = await BackupTarget.open(path, options.force === true);
   try {
     const { server, chunks, mayBeStale } = await newestState(options);
     const report = await receive(chunks, target.file, `backup from ${server}`);
-    await target.keep();
+    const file = mayBeStale ? pathIfStale : path;
+    await target.keep(file);
     // An unreported backup leaves the alert for old backups armed.
     if (mayBeStale) process.stderr.write(`folio: this backup may be stale: no node confirmed that it is up to date\n`);
     else await note(report, options);
-    return { file: path, server, ...report, ...(mayBeStale ? { may_be_stale: true } : {}) };
+    return { file, server, ...report, ...(mayBeStale ? { may_be_stale: true } : {}) };
   } catch (error) {
     await target.discard();
     throw error;

@@ -2,7 +2,8 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 /** Sorted, they are in the order of their times. */
-const NAME = /^folio-\d{8}T\d{6}Z\.backup$/;
+const NAME = /^folio-\d{8}T\d{6}Z(\.stale)?\.backup$/;
+const STALE = ".stale.backup";
 
 /** A folder of backups that are named by when they were begun. */
 export class BackupSeries {
@@ -13,15 +14,17 @@ export class BackupSeries {
   }
 
   /** @param time ms since the epoch */
-  pathAt(time: number): string {
+  pathsAt(time: number): { readonly good: string; readonly stale: string } {
     const [seconds = ""] = new Date(time).toISOString().replace(/[-:]/g, "").split(".");
-    return join(this.#folder, `folio-${seconds}Z.backup`);
+    const stem = join(this.#folder, `folio-${seconds}Z`);
+    return { good: `${stem}.backup`, stale: stem + STALE };
   }
 
-  /** Removes the oldest ones beyond so many; whatever else is in the folder stays. @returns their names */
+  /** Removes backups older than the newest `count` good ones. Other files stay. @returns their names */
   async keepNewest(count: number): Promise<readonly string[]> {
     const names = (await readdir(this.#folder)).filter((name) => NAME.test(name)).sort();
-    const old = names.slice(0, Math.max(0, names.length - count));
+    const oldestKept = names.filter((name) => !name.endsWith(STALE)).at(-count) ?? "";
+    const old = names.filter((name) => name < oldestKept);
     for (const name of old) await rm(join(this.#folder, name), { force: true });
     return old;
   }

@@ -49,14 +49,14 @@ export class BackupTarget {
     return new BackupTarget(file, { path, partial, replaces });
   }
 
-  /** Durably, under its name. @throws CommandFailure if another file has it by now, which stays */
-  async keep(): Promise<void> {
+  /** Durably, under its name or another in that folder. @throws CommandFailure if another file has it by now, which stays */
+  async keep(path = this.#path): Promise<void> {
     await this.file.sync();
     await this.file.close();
-    if (this.#replaces) await rename(this.#partial, this.#path);
-    else await this.#takeName();
+    if (this.#replaces) await rename(this.#partial, path);
+    else await this.#takeName(path);
     this.#forgetSignals();
-    await syncDirectory(dirname(this.#path));
+    await syncDirectory(dirname(path));
   }
 
   /** Leaves nothing behind. */
@@ -67,16 +67,16 @@ export class BackupTarget {
   }
 
   /** A rename would overwrite a file created in the meantime. */
-  async #takeName(): Promise<void> {
+  async #takeName(path: string): Promise<void> {
     try {
-      await link(this.#partial, this.#path).catch(async (error: NodeJS.ErrnoException) => {
+      await link(this.#partial, path).catch(async (error: NodeJS.ErrnoException) => {
         if (!NO_LINKS.includes(error.code)) throw error;
         // Claim the name with an exclusively created empty file, then replace that.
-        await (await open(this.#path, "wx", 0o600)).close();
-        await rename(this.#partial, this.#path);
+        await (await open(path, "wx", 0o600)).close();
+        await rename(this.#partial, path);
       });
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "EEXIST") throw exists(this.#path);
+      if ((error as NodeJS.ErrnoException).code === "EEXIST") throw exists(path);
       throw error;
     }
     await rm(this.#partial, { force: true });

@@ -1,6 +1,6 @@
-import { mkdtemp, rename, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { LocalCluster } from "../../cluster/launcher.js";
@@ -75,7 +75,7 @@ t.test("a backup comes from a node that is up to date, or says that it may be st
   for (const id of [2, 3]) await cutOff.kill(id, "SIGTERM");
   const folder = t.testdir();
   const backUp = (server: string, deadlineMs: number) =>
-    folio(["backup", folder, "--keep", "1", "--deadline", `${deadlineMs}`], {
+    folio(["backup", folder, "--keep", "2", "--deadline", `${deadlineMs}`], {
       FOLIO_SERVER: server,
       FOLIO_API_KEY: ADMIN_KEY,
     });
@@ -84,10 +84,21 @@ t.test("a backup comes from a node that is up to date, or says that it may be st
   t.has(JSON.parse(good.stdout), { server: new URL(current.rest(1)).host });
   t.notMatch(good.stdout + good.stderr, /may_be_stale|may be stale/);
   // Two backups within a second would have the same name.
-  await rename(JSON.parse(good.stdout).file, join(folder, "folio-20200101T000000Z.backup"));
+  const earlier = "folio-20200103T000000Z.backup";
+  await rename(JSON.parse(good.stdout).file, join(folder, earlier));
+  const expired = [
+    "folio-20200102T000000Z.stale.backup",
+    "folio-20200101T000000Z.backup",
+    "folio-20190101T000000Z.backup",
+  ];
+  for (const name of expired) await writeFile(join(folder, name), "");
 
   const stale = await backUp(cutOff.rest(1), 3000);
   t.equal(stale.code, 0, stale.stderr);
   t.has(JSON.parse(stale.stdout), { may_be_stale: true, removed: 0 });
   t.match(stale.stderr, "this backup may be stale");
+
+  const next = await backUp(current.rest(1), 60_000);
+  const names = [stale, next].map(({ stdout }) => basename(JSON.parse(stdout).file));
+  t.same(new Set(await readdir(folder)), new Set([earlier, ...names]), "only good backups count toward --keep");
 });
