@@ -27,6 +27,9 @@ export function Backups({ last }: { readonly last: Cluster["last_backup"] }) {
             The file has every number, record and setting. It is not checked until you restore it, so it doesn't count
             as the last backup.
           </p>
+          <p>
+            The download needs a majority of the nodes. Without one, use <code>folio backup FILE</code>.
+          </p>
         </DialogButton>
       </div>
     </section>
