@@ -93,7 +93,7 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
     t.equal(new Set(atOnce.map((answer) => answer?.text)).size, 1);
     t.equal(atOnce.filter((answer) => answer?.isReplayed).length, 2);
     const keys = Array.from({ length: 20 }, (_, place) => `order-${place}`);
-    const before = Promise.all(keys.map((key) => draw(leader, key).catch(() => undefined)));
+    const before = Promise.all(keys.map((key) => draw(leader, key)));
     await cluster.kill(leader, "SIGKILL");
     const after = await Promise.all(keys.map((key, place) => draw(others[place % 2] ?? 0, key)));
     t.notOk(after.includes(undefined));
@@ -133,7 +133,7 @@ t.test("a disk that is full ends the node; every acknowledged number is there wh
   const drawn: Draw[] = [];
   const client = async (name: number): Promise<void> => {
     for (let call = 0; ; call++) {
-      const draw = await drawFrom(origin, `${name}-${call}`);
+      const draw = await drawFrom(origin, `${name}-${call}`).catch(() => undefined);
       if (draw === undefined) return;
       drawn.push(draw);
     }
@@ -191,15 +191,16 @@ interface Draw {
   readonly isReplayed: boolean;
 }
 
-/** @returns undefined when the call failed */
+/** @returns undefined if the node is gone. An error response throws. */
 async function drawFrom(origin: string, key: string): Promise<Draw | undefined> {
   const response = await fetch(`${origin}/api/v1/next`, {
     method: "POST",
     headers: { "content-type": "application/json", "idempotency-key": key },
     body: JSON.stringify({ prefix: "SG", client_id: LONG, generated_by: LONG, correlation_id: LONG }),
   }).catch(() => undefined);
-  if (response?.ok !== true) return undefined;
-  const text = await response.text();
+  const text = await response?.text().catch(() => undefined);
+  if (response === undefined || text === undefined) return undefined;
+  if (!response.ok) throw new Error(`${response.status}: ${text}`);
   const { counter } = JSON.parse(text) as { readonly counter: number };
   return { key, counter, text, isReplayed: response.headers.get("idempotency-replayed") === "true" };
 }
