@@ -16,10 +16,11 @@ import { FolioRestClient } from "../client/rest-client.js";
 import { misspeltVariables, nodeEnvironment, variableNames } from "../config/config.js";
 import { FolderFailure } from "../storage/durable-directory.js";
 import { LineOutput, lineDescriptor } from "../telemetry/line-output.js";
+import { adminKey, banner, counted, row } from "./cluster-banner.js";
 import { exitCode } from "./exit-code.js";
 import { stopSignals } from "./hang-up.js";
 import { property } from "./json-body.js";
-import { OWN_CALL, quotedWord } from "./own-call.js";
+import { OWN_CALL } from "./own-call.js";
 
 /** Of `folio cluster`. */
 export interface ClusterOptions {
@@ -36,7 +37,6 @@ export interface ClusterOptions {
 /** More nodes than a local cluster ever has. */
 const STORE_NODES = 50;
 
-export const adminKey = "admin-demo";
 const NODES_CERTIFIED = 20;
 /** Three folders above dist/src/cli, and above dist/bin/folio. */
 const samples = fileURLToPath(new URL("../../../cluster/sequences.yaml", import.meta.url));
@@ -308,10 +308,6 @@ If its data is damaged or lost, replace the node. Its folder is kept:
   }
 }
 
-function counted(nodes: number): string {
-  return nodes === 1 ? "1 node" : `${nodes} nodes`;
-}
-
 function leftOut(id: number, dataDir: string): string {
   return (
     `Node ${id} is no longer a member of the cluster (after folio recover or folio members remove). It is not started any more, and ` +
@@ -319,23 +315,11 @@ function leftOut(id: number, dataDir: string): string {
   );
 }
 
-function row(cluster: LocalCluster, id: number): string {
-  return `  node ${id}   REST ${cluster.rest(id)}   gRPC ${cluster.grpc(id)}   log ${cluster.logPath(id)}`;
-}
-
 /** The cluster's actual time zone. TIME_ZONE only applies to a new cluster. */
 async function timeZoneOf(servers: readonly string[], ca: string | undefined): Promise<string> {
   const client = new FolioRestClient({ servers, apiKey: adminKey, ...(ca === undefined ? {} : { ca }) });
   const cluster = await client.call({ method: "GET", path: "/cluster", repeatability: "read" });
   return String(property(cluster, "time_zone")) || "UTC (default; set TIME_ZONE for a new cluster to change it)";
-}
-
-interface Standing {
-  readonly serving: readonly number[];
-  readonly timeZone: string;
-  /** Where the authority is; undefined: nodes speak without TLS. */
-  readonly certs: string | undefined;
-  readonly services: ServicePorts;
 }
 
 function securityOf(id: number, certified: Certified | undefined): NodeJS.ProcessEnv {
@@ -355,51 +339,4 @@ function stockOf(id: number, { stores, stockOffset }: PlacedOptions): NodeJS.Pro
   if (stores === 0 || id !== 1) return {};
   const { stock, metrics } = centrePorts(stockOffset);
   return { INVENTORY_PORT: String(stock), INVENTORY_METRICS_PORT: String(metrics) };
-}
-
-function stockRows({ stores, stockOffset }: PlacedOptions): string {
-  if (stores === 0) return "";
-  const at = (port: number) => `http://127.0.0.1:${port}`;
-  const { stock, metrics } = centrePorts(stockOffset);
-  const rows = Array.from({ length: stores }, (_, place) => {
-    const { store, page } = storePorts(place + 1, stockOffset);
-    return `  store s${place + 1}            ${at(page)}/   calls ${at(store)}/v1/store/\n`;
-  });
-  return `
-  Stock               ${at(stock)}/v1/inventory   metrics ${at(metrics)}/metrics
-${rows.join("")}  Sample products     ${OWN_CALL} stock import --samples --server ${at(stock)} --api-key ${adminKey}
-`;
-}
-
-function banner(
-  cluster: LocalCluster,
-  { serving, timeZone, certs, services }: Standing,
-  options: PlacedOptions,
-): string {
-  const { dataDir } = options;
-  const rows = serving.map((id) => row(cluster, id) + services.description(id));
-  const [first, second = first] = serving.map((id) => cluster.rest(id));
-  const members = cluster.ids.length;
-  const [curl, trust] = certs === undefined ? ["curl", ""] : [`curl --cacert ${certs}/ca.crt`, ` --ca ${certs}/ca.crt`];
-  const json = `-H ${quotedWord("Content-Type: application/json")} -d`;
-  const canFailOver = serving.length >= 3 && !/false|0/i.test(process.env["DEMO_ENABLED"] ?? "");
-  const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/demos?key=${adminKey}\n`;
-  return `
-Folio is up: ${serving.length < members ? `${serving.length} of ` : ""}${counted(members)}, one cluster. Ctrl-C stops it. Your data is kept in ${dataDir}.
-
-  Console             ${first}/console/
-
-${rows.join("\n")}
-${stockRows(options)}
-  API documentation   ${first}/swagger
-  Keys                calls that draw need ${nodeEnvironment(process.env)["API_KEYS"] ? "a key of API_KEYS" : "none"}; administrators send X-API-Key: ${adminKey}
-  Reached from        this machine only; to allow others, see docs/security.md
-  Time zone           ${timeZone}
-
-Try:
-  ${curl} -X POST ${first}/api/v1/next ${json} ${quotedWord('{"prefix":"INV","document_ref":"invoice-4711"}')}
-  ${curl} -X POST ${second}/api/v1/batch ${json} ${quotedWord('{"prefix":"INV","count":3}')}
-  ${OWN_CALL} members --server ${first}${trust}
-  ${OWN_CALL} cluster add --data-dir ${dataDir}
-${canFailOver ? demo : ""}`;
 }

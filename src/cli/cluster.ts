@@ -2,7 +2,8 @@ import { Command, type HelpConfiguration, InvalidArgumentError, Option } from "c
 import { askLauncher, type ControlRequest } from "../../cluster/control.js";
 import { LaunchError, NoSuchNode } from "../../cluster/launch-error.js";
 import { NODES_MOVE_BY } from "../../cluster/ports.js";
-import { adminKey, type ClusterOptions, runCluster } from "./cluster-run.js";
+import { adminKey } from "./cluster-banner.js";
+import { type ClusterOptions, runCluster } from "./cluster-run.js";
 import { exitCode } from "./exit-code.js";
 import { CLUSTER_FOLDER } from "./local-cluster.js";
 import { nodeId } from "./option-values.js";
