@@ -23,7 +23,6 @@ export interface RefusedChange {
 }
 
 interface Window {
-  readonly endsAt: number;
   lines: number;
   leftOut: number;
 }
@@ -55,22 +54,26 @@ export class RefusalLog {
 
   refused(change: RefusedChange): void {
     const { role } = change;
-    const now = performance.now();
-    let window = this.#windows.get(role);
-    if (window === undefined || now >= window.endsAt) {
-      window = { endsAt: now + this.#windowMs, lines: 0, leftOut: 0 };
-      this.#windows.set(role, window);
-    }
+    const window = this.#windows.get(role) ?? this.#open(role);
     if (window.lines < LINES_PER_WINDOW) {
       window.lines++;
       this.#logger.warn(change, "change refused");
       return;
     }
     window.leftOut++;
-    if (window.leftOut === 1) setTimeout(() => this.#logLeftOut(role, window), window.endsAt - now).unref();
   }
 
-  #logLeftOut(role: Role, { leftOut }: Window): void {
+  /** One timer ends the window and logs its count, so no refusal can fall between the two. */
+  #open(role: Role): Window {
+    const window = { lines: 0, leftOut: 0 };
+    this.#windows.set(role, window);
+    setTimeout(() => this.#close(role, window), this.#windowMs).unref();
+    return window;
+  }
+
+  #close(role: Role, { leftOut }: Window): void {
+    this.#windows.delete(role);
+    if (leftOut === 0) return;
     this.#logger.warn({ role, left_out: leftOut }, "more changes refused than are logged individually");
   }
 }

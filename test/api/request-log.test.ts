@@ -133,6 +133,9 @@ t.test("who may not make a change has a line that says who, what and why; who ma
 t.test("a flood of refusals is counted, and hides none of another kind", async (t) => {
   const lines: { readonly role?: string; readonly left_out?: number }[] = [];
   const logger = pino({ level: "warn" }, { write: (line) => lines.push(JSON.parse(line)) });
+  // A timer can fire before the clock shows that its time is up.
+  const now = performance.now();
+  t.capture(performance, "now", () => now);
   const log = new RefusalLog(logger, 100);
   const refused = { caller: "10.0.0.9", request_id: "r", method: "POST", code: "FORBIDDEN", detail: "why" };
   for (let call = 0; call < 1000; call++) log.refused({ ...refused, role: "drawer" });
