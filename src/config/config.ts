@@ -157,7 +157,7 @@ const environmentSchema = Type.Object({
     Type.Optional(Type.Integer({ minimum: 0, maximum: 1_000_000_000 })),
     "a whole number from 0 to 1000000000",
   ),
-  // A chunk may be a single row of a mebibyte, and a receiver gives up after ten seconds without one: at less than this,
+  // A chunk may be a single row of a mebibyte, and a receiver gives up after 15 seconds without one: at less than this,
   // two snapshots and two backups at once would come too close to that.
   SNAPSHOT_BYTES_PER_SECOND: integer(mebibyte, 2 ** 40, 32 * mebibyte),
   SCRUB_INTERVAL_HOURS: integer(0, 500, 24),

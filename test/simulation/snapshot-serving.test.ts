@@ -1,7 +1,9 @@
 import t from "tap";
 import type { ReplicaOptions } from "../../src/replica/options.js";
+import { clusterOf } from "../replica/away.js";
 import { type Answer, VirtualCluster, type VirtualNode } from "../replica/virtual-cluster.js";
 import { damageRow } from "./engine/disk-damage.js";
+import { SNAPSHOT_RATE_MIN } from "./engine/plan-run.js";
 import { Random } from "./engine/random.js";
 
 /** A cluster with a node that was away for longer than the log reaches back. */
@@ -63,4 +65,24 @@ t.test("a voter gets its snapshot before learners do (seed 20076)", async (t) =>
     "while a learner still waits for its own",
   );
   cluster.untilReady();
+});
+
+t.test("two nodes fetch rows of a megabyte at the slowest simulated rate without a retry (seed 857202)", async (t) => {
+  const cluster = await clusterOf(5, {
+    logEntriesMax: 20,
+    logTailEntries: 0,
+    snapshotBytesPerSecond: SNAPSHOT_RATE_MIN,
+  });
+  const stragglers = cluster.followers.slice(0, 2);
+  for (const node of stragglers) await node.crash();
+  for (let draw = 0; draw < 60; draw++) {
+    cluster.leader.propose(`${draw}`.padEnd(draw < 3 ? 1_000_000 : 0));
+    cluster.time.advance(50);
+  }
+  for (const node of stragglers) await node.start();
+  cluster.time.until(() => stragglers.every(({ snapshots }) => snapshots.length > 0), 120_000);
+  t.same(
+    stragglers.map(({ snapshots }) => snapshots[0]?.failure),
+    [undefined, undefined],
+  );
 });

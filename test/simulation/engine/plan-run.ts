@@ -10,6 +10,11 @@ import type { FaultStep, OperationStep, Plan } from "./plan.js";
 import { planImports } from "./plan-import.js";
 import { Random } from "./random.js";
 
+/**
+ * Bytes per second. Lower than a node's configuration allows, so that faults hit the transfer of a small state. It must still
+ * carry three rows of a mebibyte before a receiver gives up: one for each of two transfers, and one of an abandoned transfer.
+ */
+export const SNAPSHOT_RATE_MIN = 220_000;
 const CLIENTS = 6;
 const SIZES = [
   { nodes: 3, weight: 12 },
@@ -141,7 +146,9 @@ function planLog(random: Random): Plan["log"] {
     logEntriesMax: random.chance(0.75) ? random.integer(8, 90) : DEFAULTS.logEntriesMax,
     logBytesMax: random.chance(0.2) ? random.integer(2000, 50_000) : DEFAULTS.logBytesMax,
     logTailEntries: random.chance(0.3) ? 0 : random.integer(1, 40),
-    snapshotBytesPerSecond: random.chance(0.5) ? DEFAULTS.snapshotBytesPerSecond : random.integer(80_000, 600_000),
+    snapshotBytesPerSecond: random.chance(0.5)
+      ? DEFAULTS.snapshotBytesPerSecond
+      : random.integer(SNAPSHOT_RATE_MIN, 600_000),
     rowsDigestIntervalEntries: random.chance(0.5) ? random.integer(10, 100) : DEFAULTS.rowsDigestIntervalEntries,
   };
 }
