@@ -8,6 +8,17 @@ import type { ReportViolation } from "./violation.js";
 /** What the part before this one came to, in its machine. */
 type EffectAt = (index: number, ordinal: number) => Effect | undefined;
 
+/** For this long, a key sent with another version is a retry (docs/reference/older-services.md). */
+const ANY_VERSION_MS = 120_000;
+
+/** Of an idempotency key. */
+interface FirstUse {
+  readonly text: string;
+  readonly version: number;
+  readonly time: number;
+  readonly expires: number;
+}
+
 interface Place {
   readonly text: string;
   readonly index: number;
@@ -22,7 +33,7 @@ export class JointModel {
   readonly #report: ReportViolation;
   readonly #effectAt: EffectAt;
   readonly #places = new Map<string, string>();
-  readonly #keys = new Map<string, { readonly text: string; readonly expires: number }>();
+  readonly #keys = new Map<string, FirstUse>();
   readonly #numbers = new Set<string>();
   #product: { readonly available: number; readonly version: number } | undefined;
 
@@ -54,14 +65,15 @@ export class JointModel {
     const expires = context.steadyTime + (isLong ? CHANGE_KNOWN_MS : body.value.keyRetentionMs);
     const earlier = this.#keys.get(change.idempotencyKey);
     if (earlier === undefined || earlier.expires <= context.steadyTime) {
-      this.#keys.set(change.idempotencyKey, { text, expires });
+      this.#keys.set(change.idempotencyKey, { text, version: change.version, time: context.steadyTime, expires });
       this.#changed(change, outcome, { text: key, index, ordinal });
       return;
     }
     if (this.#drawnAt(index, ordinal - 1) !== undefined) {
       this.#report("both or neither", `${key} draws a number, and its key ${change.idempotencyKey} was used before`);
     }
-    if (earlier.text !== text) this.#report("one key, one result", `${earlier.text} was repeated at ${key} as ${text}`);
+    if (!isRightRetry(earlier, { version: change.version, time: context.steadyTime, text }, outcome))
+      this.#report("one key, one result", `${earlier.text} was repeated at ${key} as ${text}`);
   }
 
   #created({ refusal, quantity, version }: Outcome, place: string): void {
@@ -94,4 +106,9 @@ export class JointModel {
     const result = this.#effectAt(index, ordinal)?.result;
     return result?.kind === "drawn" ? result.ranges[0]?.first : undefined;
   }
+}
+
+function isRightRetry(first: FirstUse, retry: Omit<FirstUse, "expires">, { refusal }: Outcome): boolean {
+  const isOtherRequest = retry.version !== first.version && retry.time - first.time >= ANY_VERSION_MS;
+  return isOtherRequest ? refusal === "invalid_idempotency_key" : retry.text === first.text;
 }

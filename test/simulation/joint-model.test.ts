@@ -1,0 +1,36 @@
+import t from "tap";
+import type { CommandContext } from "../../src/machine/machine.js";
+import type { StockCommand } from "../../src/shop/domain/inventory/command.js";
+import { KEYED_REQUEST_LEVEL } from "../../src/shop/domain/inventory/keyed-request.js";
+import { type Outcome, refused } from "../../src/shop/domain/inventory/outcome.js";
+import { JointModel } from "./checkers/joint-model.js";
+
+const SOLD: Outcome = { ...refused("", ""), quantity: 9, version: 2, documentNumber: "NOTES000001" };
+const REJECTED = refused("invalid_idempotency_key", "another version");
+
+/** Whether the checker accepts this outcome for the retry of a sale made at version 1 and time 0. */
+function accepts(retry: { readonly version: number; readonly steadyTime: number }, outcome: Outcome): boolean {
+  const findings: string[] = [];
+  const model = new JointModel(
+    () => undefined,
+    (checker) => findings.push(checker),
+  );
+  for (const [index, { version, steadyTime }] of [{ version: 1, steadyTime: 0 }, retry].entries()) {
+    const changes = [{ productId: "SKU-1", delta: -1, version, idempotencyKey: "key" }];
+    const command: StockCommand = {
+      author: undefined,
+      body: { $case: "update", value: { changes, keyRetentionMs: 2000 } },
+    };
+    const context = { index, ordinal: 1, level: KEYED_REQUEST_LEVEL, steadyTime } as CommandContext;
+    model.applied(1, command, context, [index === 0 ? SOLD : outcome]);
+  }
+  return !findings.includes("one key, one result");
+}
+
+t.test("a key with another version must be rejected after two minutes, and only then (seed 857512)", async (t) => {
+  const accepted = (version: number, steadyTime: number) =>
+    [SOLD, REJECTED].filter((outcome) => accepts({ version, steadyTime }, outcome));
+  t.same(accepted(2, 119_999), [SOLD]);
+  t.same(accepted(2, 120_000), [REJECTED]);
+  t.same(accepted(1, 120_000), [SOLD]);
+});
