@@ -88,3 +88,15 @@ t.test("a failing run is made smaller: what is left out was not needed for the s
   t.ok(small.plan.chaosMs < plan.chaosMs, "in less time");
   t.ok(small.runs < 100, `${small.runs} runs`);
 });
+
+t.test("a follower whose heartbeats were lost is not blamed for asking for votes (seed 101201)", async (t) => {
+  for (let seed = 1; seed <= 3; seed++) {
+    const plan = planRun({ seed });
+    const weather = { ...plan.weather, loss: 0.3, reordering: true };
+    const { violation } = await runPlan(
+      { ...plan, weather, faults: [], operations: [], chaosMs: 3000 },
+      { isTraced: false },
+    );
+    t.equal(violation, undefined);
+  }
+});

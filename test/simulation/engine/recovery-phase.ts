@@ -178,7 +178,11 @@ async function drawUntilAnswered(
  * left of the time before settles: an outsider with a higher term is caught up with once (section 9.6).
  */
 async function stayWithLeader(simulation: Simulation, quorum: readonly SimulatedNode[], forMs: number): Promise<void> {
-  const { nodes } = simulation;
+  const { nodes, network } = simulation;
+  // Even a calm link can lose or delay several heartbeats in a row, and then a follower is right to ask for votes.
+  for (const from of quorum) {
+    for (const to of quorum) Object.assign(network.weather(from.id, to.id), { loss: 0, reordering: false });
+  }
   await simulation.runUntil(simulation.queue.nowMs + forMs);
   const leader = quorum.find((node) => node.isLeader && node.core?.hasQuorum === true);
   const term = leader?.core?.term;
