@@ -105,7 +105,8 @@ t.test(
 );
 
 // The program lifts its limit before the restart. Otherwise the first checkpoint may hit it again.
-const skip = spawnSync("prlimit", ["--version"]).status === 0 ? false : "prlimit(1) of util-linux is missing";
+const hasPrlimit = spawnSync("prlimit", ["--version"]).status === 0;
+const skip = hasPrlimit || process.env["FOLIO_TEST_ALL"] === "1" ? false : "prlimit(1) of util-linux is missing";
 
 t.test("a node that can write no more says so, and the program can start it again", { skip }, async (t) => {
   const { path } = await program(
