@@ -129,6 +129,14 @@ export class SimulatedNetwork {
     this.#calm = { ...this.#calm, loss: 0 };
   }
 
+  /** Ends loss and reordering in one direction. @returns whether there was any */
+  makeReliable(from: NodeId, to: NodeId): boolean {
+    const weather = this.weather(from, to);
+    const wasUnreliable = weather.loss > 0 || weather.reordering;
+    Object.assign(weather, { loss: 0, reordering: false });
+    return wasUnreliable;
+  }
+
   /** Every direction as it was at first; streams that lost a hello begin anew. */
   calmDown(from: NodeId, to: NodeId): void {
     Object.assign(this.#link(from, to).weather, this.#calm);

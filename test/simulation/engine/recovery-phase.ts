@@ -178,11 +178,7 @@ async function drawUntilAnswered(
  * left of the time before settles: an outsider with a higher term is caught up with once (section 9.6).
  */
 async function stayWithLeader(simulation: Simulation, quorum: readonly SimulatedNode[], forMs: number): Promise<void> {
-  const { nodes, network } = simulation;
-  // Even a calm link can lose or delay several heartbeats in a row, and then a follower is right to ask for votes.
-  for (const from of quorum) {
-    for (const to of quorum) Object.assign(network.weather(from.id, to.id), { loss: 0, reordering: false });
-  }
+  const { nodes } = simulation;
   await simulation.runUntil(simulation.queue.nowMs + forMs);
   const leader = quorum.find((node) => node.isLeader && node.core?.hasQuorum === true);
   const term = leader?.core?.term;
@@ -196,19 +192,25 @@ async function stayWithLeader(simulation: Simulation, quorum: readonly Simulated
   if (followers.some((node) => node.core?.leader !== leader.id)) return;
   if (nodes.some((node) => (node.core?.term ?? 0) > term)) return;
   const handovers = countHandovers(nodes);
-  const preVotesBefore = followers.map(({ preVoteCount }) => preVoteCount);
-  await simulation.runUntil(simulation.queue.nowMs + forMs);
-  // Its clock was wrong until just now: to hand over is its own will.
-  if (simulation.violation !== undefined || countHandovers(nodes) !== handovers) return;
-  const restless = followers.find((node, place) => node.preVoteCount !== preVotesBefore[place] && isServed(node));
-  if (!leader.isLeader || leader.core?.term !== term) {
-    simulation.report("undisturbed leader", `leader ${leader.name} of the healthy quorum lost term ${term}`);
-  } else if (restless !== undefined) {
-    simulation.report(
-      "undisturbed leader",
-      `${restless.name} asked for votes, though it can hear its leader ${leader.name}`,
-    );
-  }
+  const watch = async (): Promise<void> => {
+    const preVotesBefore = followers.map(({ preVoteCount }) => preVoteCount);
+    await simulation.runUntil(simulation.queue.nowMs + forMs);
+    // Its clock was wrong until just now: to hand over is its own will.
+    if (simulation.violation !== undefined || countHandovers(nodes) !== handovers) return;
+    const restless = followers.find((node, place) => node.preVoteCount !== preVotesBefore[place] && isServed(node));
+    if (!leader.isLeader || leader.core?.term !== term) {
+      simulation.report("undisturbed leader", `leader ${leader.name} of the healthy quorum lost term ${term}`);
+    } else if (restless !== undefined && simulation.network.makeReliable(leader.id, restless.id)) {
+      // Even a calm link can lose or delay several heartbeats in a row. Watch again without that excuse.
+      await watch();
+    } else if (restless !== undefined) {
+      simulation.report(
+        "undisturbed leader",
+        `${restless.name} asked for votes, though it can hear its leader ${leader.name}`,
+      );
+    }
+  };
+  await watch();
 }
 
 function countHandovers(nodes: readonly SimulatedNode[]): number {
