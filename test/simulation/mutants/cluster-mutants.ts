@@ -134,7 +134,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "wiped voter",
-    name: "whoever runs under a member's id counts, a wiped node as well",
+    name: "any node with a member's id counts, even a wiped one",
     patches: [
       {
         file: "src/replica/membership/identities.js",

@@ -166,7 +166,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "15a",
-    name: "a PreVote's refusal with a higher term teaches nothing: whoever is behind asks for ever",
+    name: "a node ignores the higher term in a PreVote rejection and retries forever",
     patches: [
       {
         file: "src/raft/core.js",
