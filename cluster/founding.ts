@@ -1,6 +1,6 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { makeFolders } from "../src/storage/durable-directory.js";
+import { makeFolders } from "../src/raft/storage/durable-directory.js";
 import { LaunchError } from "./launch-error.js";
 
 /** The settings a local cluster was created with. They can't change, because its log holds the founders' addresses. */

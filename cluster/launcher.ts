@@ -1,9 +1,9 @@
 import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { fileStamp } from "../src/data-directory/file-stamp.js";
-import { majority } from "../src/raft/quorum.js";
-import { makeFolders } from "../src/storage/durable-directory.js";
+import { fileStamp } from "../src/node/data-dir/timestamp.js";
+import { majority } from "../src/raft/core/quorum.js";
+import { makeFolders } from "../src/raft/storage/durable-directory.js";
 import { belongingOf, isOut } from "./belonging.js";
 import { foundersOf, type Members } from "./founding.js";
 import { LaunchError, NoSuchNode } from "./launch-error.js";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { frontCountFor, ownProcessors } from "../src/config/front-count.js";
+import { frontCountFor, ownProcessors } from "../src/node/config/worker-count.js";
 import { foundersOf } from "./founding.js";
 import { foreignEnvironment } from "./node-process.js";
 import type { LocalClusterOptions } from "./options.js";

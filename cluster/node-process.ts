@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { variableNames } from "../src/config/config.js";
+import { variableNames } from "../src/node/config/config.js";
 import { reasonIn } from "./last-words.js";
 import { rotateIfFull } from "./log-rotation.js";
 

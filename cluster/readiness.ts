@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { trustedFetch } from "../src/client/trusted-fetch.js";
+import { trustedFetch } from "../src/client/rest/fetch.js";
 import { LaunchError } from "./launch-error.js";
 import { describeExit, type NodeRun } from "./node-process.js";
 

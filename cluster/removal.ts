@@ -1,7 +1,7 @@
-import { askLeader } from "../src/joining/leader-calls.js";
-import { majority } from "../src/raft/quorum.js";
-import { PeerClient } from "../src/transport/peer-client.js";
-import { peersOf } from "../src/transport/peer-security.js";
+import { askLeader } from "../src/node/join/leader-client.js";
+import { majority } from "../src/raft/core/quorum.js";
+import { PeerClient } from "../src/raft/transport/grpc/client.js";
+import { peersOf } from "../src/raft/transport/grpc/tls.js";
 import { LaunchError } from "./launch-error.js";
 import type { KnownCluster, KnownMember } from "./readiness.js";
 

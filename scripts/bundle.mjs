@@ -41,7 +41,9 @@ const folderIn = (library, folder) => joinPath(pathOfUrl(new URL("libraries", im
 const [entry, folder = "dist/bin/folio"] = process.argv.slice(2);
 /** The command, and the thread of a node that runs in somebody's program. Earlier versions have the command only. */
 const entryPoints =
-  entry === undefined ? { main: "src/cli/main.ts", "node-thread": "src/embedded/node-thread.ts" } : { main: entry };
+  entry === undefined
+    ? { main: "src/cli/main.ts", "node-thread": "src/node/embedded/node-thread.ts" }
+    : { main: entry };
 const outdir = join(root, folder);
 
 /** Lets libraries find their files beside the bundle. */

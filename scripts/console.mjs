@@ -12,8 +12,8 @@ rmSync(outdir, { recursive: true, force: true });
 const { metafile } = await build({
   entryPoints: {
     console: join(root, "src/console/main.tsx"),
-    lists: join(root, "src/console/lists.ts"),
-    plot: join(root, "src/console/parts/plot.ts"),
+    lists: join(root, "src/console/import/lists.ts"),
+    plot: join(root, "src/console/components/plot.ts"),
     store: join(root, "src/shop/console/store/main.tsx"),
   },
   // The page loads them on demand.
@@ -24,9 +24,9 @@ const { metafile } = await build({
   bundle: true,
   loader: { ".md": "text" },
   // The reading of lists was written for Node.
-  inject: [join(root, "src/console/buffer.ts")],
+  inject: [join(root, "src/console/import/buffer.ts")],
   alias: {
-    "node:buffer": join(root, "src/console/buffer.ts"),
+    "node:buffer": join(root, "src/console/import/buffer.ts"),
     "csv-parse": "csv-parse/browser/esm/sync",
     "csv-parse/sync": "csv-parse/browser/esm/sync",
   },

@@ -17,9 +17,9 @@ const environment = ["process", "Intl", "localeCompare", "toLocaleString", "toLo
  * arithmetic on a given time (`new Date(time)`, `Date.UTC`) but never asks what time it is.
  */
 const rules = [
-  { folders: ["src/raft/", "src/replica/"], banned: [...timers, ...randomness, ...environment, "Date"] },
+  { folders: ["src/raft/core/", "src/raft/replica/"], banned: [...timers, ...randomness, ...environment, "Date"] },
   {
-    folders: ["src/machine/", "src/sequence/", "src/shop/domain/"],
+    folders: ["src/raft/state-machine/", "src/sequence/", "src/shop/domain/"],
     banned: [...timers, ...randomness, ...environment, "Date.now", "Date()"],
   },
 ];

@@ -7,7 +7,7 @@ export const about =
   "materials has what comes with it";
 
 export function run() {
-  const tested = runTests("test/tooling/deployment.test.ts", 10);
+  const tested = runTests("test/deploy/deployment.test.ts", 10);
   const names = new Set(billOfMaterials().components.map((component) => component.name));
   // Installed beside folio, inside its bundle, and inside the console's.
   const missing = ["level", "fastify", "preact"].filter((library) => !names.has(library));

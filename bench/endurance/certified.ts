@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { certifyNodes } from "../../src/tls/certified-nodes.js";
+import { certifyNodes } from "../../src/lib/tls/issue-certificates.js";
 import { runAgain } from "./again.js";
 
 /** Names the folder of the certificates to the process that runs the scenarios. */

@@ -1,9 +1,9 @@
 import { EventEmitter, once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { pino } from "pino";
-import { loadConfig } from "../../src/config/config.js";
+import { loadConfig } from "../../src/node/config/config.js";
 import { startNode } from "../../src/node/node.js";
-import { StorageFailure } from "../../src/storage/log-store.js";
+import { StorageFailure } from "../../src/raft/storage/log-store.js";
 import type { Facts, ProbeAnswer, ProbeQuestion } from "./probe.js";
 
 /** Runs one node after the other in this process, for whoever forked it (probe.ts). */

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { FolioRestClient } from "../../src/client/rest-client.js";
-import { readSnapshotFile } from "../../src/storage/snapshot-file.js";
+import { FolioRestClient } from "../../src/client/rest/client.js";
+import { readSnapshotFile } from "../../src/raft/storage/snapshot/file.js";
 import { readMetrics } from "../metrics.js";
 import { until } from "./asking.js";
 import { ADMIN_KEY } from "./workshop.js";

@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 import { readFileSync } from "node:fs";
-import { FRONT_MARK } from "../front/messages.js";
-import { exitOnClosedOutput } from "./closed-output.js";
-import { exitCode } from "./exit-code.js";
-import { outliveStops, outliveTerminal } from "./hang-up.js";
+import { exitCode } from "../admin/exit-code.js";
+import { FRONT_MARK } from "../node/workers/messages.js";
+import { outliveStops, outliveTerminal } from "./base/signals.js";
+import { exitOnClosedOutput } from "./output/broken-pipe.js";
 
 /** package.json is three folders above dist/src/cli, and above dist/bin/folio. */
 const packagePath = new URL("../../../package.json", import.meta.url);
@@ -17,7 +17,7 @@ if (parameters.length === 1 && parameters[0] === "--version") {
   // Answered at once: nothing of what the commands need is loaded.
   process.stdout.write(`${version}\n`);
 } else {
-  const { runFolio } = await import("./folio-program.js");
+  const { runFolio } = await import("./commands.js");
   const code = await runFolio(version, parameters);
   // A command that ran well may have set a code of its own.
   if (code !== exitCode.ok) process.exitCode = code;

@@ -1,10 +1,10 @@
 import { Command, CommanderError } from "commander";
+import { CommandFailure } from "../admin/errors.js";
+import { exitCode, exitCodeHelp, exitCodeOf } from "../admin/exit-code.js";
 import { FolioError } from "../client/error.js";
-import { visibleText } from "../telemetry/visible-text.js";
-import { CommandFailure } from "./command-failure.js";
-import { exitCode, exitCodeHelp, exitCodeOf } from "./exit-code.js";
-import { OWN_CALL } from "./own-call.js";
-import { withHint, withoutDanger } from "./unknown-command.js";
+import { visibleText } from "../lib/escape-invisible.js";
+import { OWN_CALL } from "./base/program-name.js";
+import { withHint, withoutDanger } from "./base/unknown-command.js";
 
 /** The `folio` command around the given subcommands. */
 export function buildProgram(version: string, subcommands: readonly Command[]): Command {

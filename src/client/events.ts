@@ -1,9 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type * as wire from "../generated/sequentialid/sequential_id.js";
-import type { Responses } from "./caller.js";
 import { FolioError } from "./error.js";
 import type { EventsOptions as EventFilter } from "./generated/options.js";
 import { eventOf, type FolioEvent } from "./generated/records.js";
+import type { Responses } from "./transport.js";
 
 /** `deadlineMs` is how long no node may answer before the iteration fails. */
 export interface EventsOptions extends EventFilter {

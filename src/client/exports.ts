@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type * as wire from "../generated/sequentialid/sequential_id.js";
-import type { Responses } from "./caller.js";
 import { FolioError } from "./error.js";
 import { REOPEN_MS } from "./events.js";
+import type { Responses } from "./transport.js";
 
 /**
  * One record after the other, however often the stream breaks off.

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
+import type { Rotation, Turn } from "./balancer.js";
 import { FolioError, isLateTurn, withStartHint } from "./error.js";
-import type { Rotation, Turn } from "./rotation.js";
 
 /**
  * Whether a call can be retried after an unknown outcome.

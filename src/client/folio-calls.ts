@@ -1,4 +1,3 @@
-import type { Caller } from "./caller.js";
 import { type EventsOptions, followEvents } from "./events.js";
 import { exportedRecords } from "./exports.js";
 import { PlainCalls } from "./generated/calls.js";
@@ -6,9 +5,10 @@ import type { ExportOptions, ImportOptions, OldNumber } from "./generated/option
 import type { FolioEvent, ImportedNumbers } from "./generated/records.js";
 import { eventsRequest, exportRecordsRequest } from "./generated/requests.js";
 import { importInCalls } from "./imports.js";
+import type { Caller } from "./transport.js";
 
 /**
- * All calls to Folio, wherever it runs: over gRPC (folio-client.ts), or in this very program (src/embedded). Each rejects with
+ * All calls to Folio, wherever it runs: over gRPC (folio-client.ts), or in this very program (src/node/embedded). Each rejects with
  * FolioError only (error.ts).
  */
 export class FolioCalls extends PlainCalls {

@@ -1,5 +1,5 @@
 import { FolioCalls } from "./folio-calls.js";
-import { type FolioClientOptions, GrpcCaller } from "./grpc-caller.js";
+import { type FolioClientOptions, GrpcCaller } from "./grpc/transport.js";
 
 /**
  * Folio over gRPC. Every call rejects with FolioError only (error.ts), after the retries that are safe for it: reads and

@@ -18,7 +18,6 @@ export {
   type Product,
   type User,
 } from "../shop/client/folio-orders.js";
-export type { CallOptions } from "./caller.js";
 export { FolioError, type FolioErrorCode, type FolioErrorDetails } from "./error.js";
 export type { EventsOptions } from "./events.js";
 export type { RetryLimits } from "./failover.js";
@@ -73,6 +72,7 @@ export type {
   SettledNumbers,
   Validation,
 } from "./generated/records.js";
-export type { FolioClientOptions } from "./grpc-caller.js";
-export type { FolioRestClientOptions } from "./rest-client.js";
-export type { TlsOptions } from "./tls.js";
+export type { TlsOptions } from "./grpc/tls.js";
+export type { FolioClientOptions } from "./grpc/transport.js";
+export type { FolioRestClientOptions } from "./rest/client.js";
+export type { CallOptions } from "./transport.js";

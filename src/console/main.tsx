@@ -6,10 +6,10 @@ import "./style/forms.css";
 import "./style/table.css";
 import "./style/report.css";
 import { render } from "preact";
+import { Connection } from "./api/connection.js";
 import { App } from "./app.js";
-import { Connection } from "./connection.js";
-import { keepKeyForTab } from "./tab-key.js";
-import { showHiddenCharacters } from "./visible-vnodes.js";
+import { showHiddenCharacters } from "./escape-invisible.js";
+import { keepKeyForTab } from "./session-key.js";
 
 showHiddenCharacters();
 // The page stands at …/console/: the API is beside it, below whatever path a proxy has put the node.

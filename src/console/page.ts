@@ -1,6 +1,6 @@
 import type { ComponentChild } from "preact";
-import type { Address } from "./address.js";
-import type { Cluster } from "./answers.js";
+import type { Cluster } from "./api/types.js";
+import type { Address } from "./router.js";
 
 /** An entry of the navigation: the console's own, or a guest's. */
 export interface Page {

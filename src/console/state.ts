@@ -1,7 +1,7 @@
 import { createContext } from "preact";
 import { useCallback, useContext, useEffect, useRef, useState } from "preact/hooks";
-import type { Cluster } from "./answers.js";
-import type { Connection } from "./connection.js";
+import type { Connection } from "./api/connection.js";
+import type { Cluster } from "./api/types.js";
 
 /** What every page may use. */
 export interface Shared {

@@ -1,9 +1,9 @@
-import type { ClusterKeys } from "../access/api-keys.js";
-import { type KeyRing, keyIdOf } from "../sequence/state/key-ring.js";
+import type { ClusterKeys } from "../api/auth/api-keys.js";
+import { type KeyRing, keyIdOf } from "../sequence/state/api-keys.js";
 
 /**
  * The keys that the cluster holds, for this node's edges. If this copy is stale, apply still rejects a revoked key
- * (key-ring.ts).
+ * (sequence/state/api-keys.ts).
  */
 export class HeldKeys implements ClusterKeys {
   readonly #ring: () => KeyRing;

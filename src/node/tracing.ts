@@ -1,9 +1,9 @@
-import type { Replica } from "../replica/replica.js";
+import type { Tracing } from "../api/observability/spans.js";
+import type { Replica } from "../raft/replica/replica.js";
+import { systemClock } from "../raft/system-clock.js";
 import type { SequenceMachine } from "../sequence/machine/sequence-machine.js";
-import { systemClock } from "../system-ports.js";
-import type { NodeMetrics } from "../telemetry/metrics.js";
-import type { Tracing } from "../telemetry/tracing.js";
-import type { NodeOptions } from "./node-replica.js";
+import type { NodeOptions } from "./replica.js";
+import type { NodeMetrics } from "./telemetry/metrics/registry.js";
 
 interface TracedParts {
   readonly metrics: Pick<NodeMetrics, "registry">;
@@ -18,7 +18,7 @@ export async function startTracing(
 ): Promise<Tracing | undefined> {
   const { tracesEndpoint: endpoint, nodeId } = config;
   if (endpoint === "") return undefined;
-  const { startOpenTelemetry } = await import("../telemetry/open-telemetry.js");
+  const { startOpenTelemetry } = await import("./telemetry/open-telemetry.js");
   const warn = (sentence: string) => logger.warn(sentence);
   const tracing = startOpenTelemetry({ endpoint, nodeId, version, registry: metrics.registry, warn });
   if (tracing !== undefined) traceAtLeader(machine, tracing, () => replica.view().leader === nodeId);

@@ -7,7 +7,7 @@ export interface CommandPlace {
   readonly time: number;
 }
 
-/** The only clock there is is the entry's; `level` is what the whole cluster decides by (src/machine/levels.ts). */
+/** The only clock there is is the entry's; `level` is what the whole cluster decides by (src/raft/state-machine/feature-levels.ts). */
 export interface CommandContext extends CommandPlace {
   /** As `time`, but it never goes back: idempotency keys expire by it. */
   readonly steadyTime: number;

@@ -1,10 +1,10 @@
 import type * as stored from "../generated/folio/sequence/v1/sequence.js";
 import type { CommandContext, CommandPlace } from "./apply-context.js";
 import type { Definition } from "./definition/definition.js";
-import type { NumberRenderers } from "./format/number-renderer.js";
-import type { Refused } from "./refusal.js";
+import type { NumberRenderers } from "./format/render.js";
+import type { Refused } from "./rejection.js";
 import type { EarlierPrincipals } from "./state/draw-request.js";
-import type { NormalForms } from "./state/equal-text.js";
+import type { NormalForms } from "./state/normalize.js";
 import type { Provenance } from "./state/provenance.js";
 import type { NumberRange } from "./state/series.js";
 import type { SequenceState } from "./state/state.js";
@@ -60,7 +60,7 @@ export interface CommandKind<
   readonly result: Result["kind"];
 
   /**
-   * The cluster's level from which on it may be given (src/machine/levels.ts): members that run an earlier version could not
+   * The cluster's level from which on it may be given (src/raft/state-machine/feature-levels.ts): members that run an earlier version could not
    * read it. A new command has the newest level.
    */
   readonly level: number;

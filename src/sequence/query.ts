@@ -1,17 +1,17 @@
 import type { AuditKind, AuditRecord } from "./audit-trail.js";
 import type { Checkpoint } from "./checkpoint-text.js";
 import type { Configure, Configured } from "./commands/configure.js";
-import type { TakenOver, TakeOver } from "./commands/take-over.js";
+import type { TakenOver, TakeOver } from "./commands/import.js";
 import type { CivilDate } from "./definition/civil-date.js";
-import type { Closing } from "./definition/closings.js";
+import type { Closing } from "./definition/closed-periods.js";
 import type { Definition } from "./definition/definition.js";
-import type { SharedNumber } from "./definition/numbers-in-use.js";
-import type { ScopeValues } from "./definition/template.js";
-import type { NumberSlot } from "./format/number-reading.js";
-import type { Refused } from "./refusal.js";
+import type { SharedNumber } from "./definition/overlap-index.js";
+import type { ScopeValues } from "./definition/template/template.js";
+import type { NumberSlot } from "./format/parse.js";
+import type { Refused } from "./rejection.js";
 import type { GapsAnswer, GapsQuery, ValidationAnswer, ValidationQuery } from "./slot-query.js";
+import type { KeyHoldersAnswer } from "./state/api-keys.js";
 import type { Drawn } from "./state/draw-request.js";
-import type { KeyHoldersAnswer } from "./state/key-ring.js";
 import type { SlotState } from "./state/slot-states.js";
 
 export type { AuditKind, AuditRecord } from "./audit-trail.js";

@@ -1,7 +1,7 @@
 import t from "tap";
-import type { MemberView } from "../../src/api/port.js";
-import { definition, drawn, resetDone, statusAnswer } from "../api-grpc/scripted-backend.js";
-import { folio, restNode } from "./command-line.js";
+import type { MemberView } from "../../src/api/backend.js";
+import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
+import { folio, restNode } from "./harness/command-line.js";
 
 t.test("next draws a number and prints the server's answer", async (t) => {
   const { backend, url } = await restNode(t);

@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
-import { folio } from "./command-line.js";
+import { folio } from "./harness/command-line.js";
 
 /** What is typed, and a word that Tab then offers. */
 const TYPED = [

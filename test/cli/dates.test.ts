@@ -1,5 +1,5 @@
 import t from "tap";
-import { day, from, period, until } from "../../src/cli/dates.js";
+import { day, from, period, until } from "../../src/cli/base/dates.js";
 
 t.test("a day is understood however people write it", (t) => {
   for (const text of [

@@ -4,12 +4,12 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
-import { OperatingFailure } from "../../src/failure.js";
+import { OperatingFailure } from "../../src/lib/errors.js";
 import type { RefusalCode } from "../../src/sequence/result.js";
 import { lonelyNode } from "../client/lonely-node.js";
-import { cliEntry } from "../cluster/folio-cluster.js";
-import { folio, restNode } from "./command-line.js";
-import { folioProcess } from "./own-process.js";
+import { cliEntry } from "../cluster/harness/folio-cluster.js";
+import { folio, restNode } from "./harness/command-line.js";
+import { folioProcess } from "./harness/subprocess.js";
 
 /** A server that is not Folio, or not well. */
 async function oddServer(t: Test, listener: RequestListener): Promise<string> {

@@ -4,10 +4,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
-import { asideOrder, requireEmpty, requireStores, requireUnused, setAside } from "../../src/cli/data-folder.js";
-import { makeFolders } from "../../src/storage/durable-directory.js";
-import { cliEntry } from "../cluster/folio-cluster.js";
-import { backUp, leave } from "./solo-node.js";
+import { asideOrder, requireEmpty, requireStores, requireUnused, setAside } from "../../src/cli/base/data-dir.js";
+import { makeFolders } from "../../src/raft/storage/durable-directory.js";
+import { cliEntry } from "../cluster/harness/folio-cluster.js";
+import { backUp, leave } from "./harness/single-node.js";
 
 /** Below it mkdir says that there is no such folder, though there is one. */
 const noPlace = "/proc/folio-test/node-1";

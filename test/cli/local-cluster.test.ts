@@ -1,9 +1,9 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { localServers } from "../../src/cli/local-cluster.js";
-import { restNode } from "./command-line.js";
-import { folioProcess } from "./own-process.js";
+import { localServers } from "../../src/cli/base/local-cluster.js";
+import { restNode } from "./harness/command-line.js";
+import { folioProcess } from "./harness/subprocess.js";
 
 t.test("without --server a command goes to the local cluster that runs here, with whatever ports", async (t) => {
   const { backend, url } = await restNode(t);

@@ -1,6 +1,6 @@
 import t from "tap";
-import { withoutDanger } from "../../src/cli/unknown-command.js";
-import { folio } from "./command-line.js";
+import { withoutDanger } from "../../src/cli/base/unknown-command.js";
+import { folio } from "./harness/command-line.js";
 
 t.test("a mistyped command never leads to one that changes what was", async (t) => {
   for (const typed of [

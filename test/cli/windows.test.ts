@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
 import { send } from "../../cluster/node-process.js";
-import { endBy } from "../../src/cli/hang-up.js";
-import { quotedWord } from "../../src/cli/own-call.js";
-import { syncDirectory } from "../../src/storage/durable-directory.js";
-import { takeForItself } from "../../src/storage/level-lock.js";
-import { lineDescriptor } from "../../src/telemetry/line-output.js";
+import { quotedWord } from "../../src/cli/base/program-name.js";
+import { endBy } from "../../src/cli/base/signals.js";
+import { lineDescriptor } from "../../src/node/telemetry/log-writer.js";
+import { syncDirectory } from "../../src/raft/storage/durable-directory.js";
+import { takeForItself } from "../../src/raft/storage/leveldb/lock.js";
 
 // What Windows answers, as a cluster met it there.
 

@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
 import { FolioError, type FolioErrorCode } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
-import type { FolioClientOptions } from "../../src/client/grpc-caller.js";
-import { StallingProxy } from "../stalling-proxy.js";
+import type { FolioClientOptions } from "../../src/client/grpc/transport.js";
+import { StallingProxy } from "../support/stalling-proxy.js";
 import { deadAddress, type ScriptedNode, type Step, scriptedNode } from "./scripted-node.js";
 
 interface World {

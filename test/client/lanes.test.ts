@@ -1,10 +1,10 @@
 import { setImmediate as settled } from "node:timers/promises";
 import t from "tap";
-import { snakeCase } from "../../src/api/wire/problem.js";
+import { snakeCase } from "../../src/api/schema/problem.js";
+import { Rotation } from "../../src/client/balancer.js";
 import { FolioError } from "../../src/client/error.js";
 import { withFailover } from "../../src/client/failover.js";
-import { Lanes } from "../../src/client/lanes.js";
-import { Rotation } from "../../src/client/rotation.js";
+import { Lanes } from "../../src/client/idempotency-lanes.js";
 import { draw, fullNumbers, World } from "../sequence/world.js";
 import { Random } from "../simulation/engine/random.js";
 

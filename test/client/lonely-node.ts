@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pino } from "pino";
 import type { Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { loadConfig } from "../../src/config/config.js";
+import { loadConfig } from "../../src/node/config/config.js";
 import { startNode } from "../../src/node/node.js";
 
 const HOST = "127.0.0.1";

@@ -1,9 +1,9 @@
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
+import { RequestMetrics } from "../../src/api/observability/request-metrics.js";
 import { FolioClient } from "../../src/client/folio-client.js";
-import { RequestMetrics } from "../../src/telemetry/request-metrics.js";
-import { domainBackend } from "../api/domain-backend.js";
-import { startEdge } from "../api-grpc/edge.js";
+import { domainBackend } from "../api/harness/domain-backend.js";
+import { startEdge } from "../api/harness/grpc.js";
 import { World } from "../sequence/world.js";
 import { scriptedNode } from "./scripted-node.js";
 

@@ -3,8 +3,8 @@ import { credentials, Metadata } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
-import { NodeConnection } from "../../src/client/node-connection.js";
-import { StallingProxy } from "../stalling-proxy.js";
+import { NodeConnection } from "../../src/client/grpc/connection.js";
+import { StallingProxy } from "../support/stalling-proxy.js";
 import { scriptedNode } from "./scripted-node.js";
 
 /** A connection that is there. */

@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { type Client, Metadata } from "@grpc/grpc-js";
 import t from "tap";
-import { NodeDraws } from "../../src/client/node-draws.js";
+import { NodeDraws } from "../../src/client/grpc/draw-stream.js";
 import {
   GetNextRequest,
   GetNextResponse,

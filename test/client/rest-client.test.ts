@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
 import { FolioError, type FolioErrorCode } from "../../src/client/error.js";
-import { FolioRestClient, type RestCall } from "../../src/client/rest-client.js";
-import { OperatingFailure } from "../../src/failure.js";
-import { type RestNode, restNode } from "../cli/command-line.js";
+import { FolioRestClient, type RestCall } from "../../src/client/rest/client.js";
+import { OperatingFailure } from "../../src/lib/errors.js";
+import { type RestNode, restNode } from "../cli/harness/command-line.js";
 
 /** The client against the real edge, over a backend that does as the test says. */
 async function world(t: Test): Promise<RestNode & { readonly client: FolioRestClient }> {

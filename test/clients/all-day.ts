@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { agreedLeader, realCluster, statusOf } from "../cluster/real-cluster.js";
+import { agreedLeader, realCluster, statusOf } from "../cluster/harness/real-cluster.js";
 import { go } from "./go.js";
 import { type Driver, type Fields, folderFor } from "./language.js";
 import { python } from "./python.js";

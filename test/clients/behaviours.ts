@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse } from "yaml";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { clusterHere, realCluster } from "../cluster/real-cluster.js";
+import { clusterHere, realCluster } from "../cluster/harness/real-cluster.js";
 import { go } from "./go.js";
 import { drawsInLanes } from "./lanes.js";
 import { type Driver, folderFor, outputOf, type Workbench } from "./language.js";

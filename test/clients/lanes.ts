@@ -1,9 +1,9 @@
 import type { Test } from "tap";
-import type { Backend } from "../../src/api/port.js";
-import { OperatingFailure } from "../../src/failure.js";
+import type { Backend } from "../../src/api/backend.js";
+import { OperatingFailure } from "../../src/lib/errors.js";
 import type { Draw } from "../../src/sequence/command.js";
-import { domainBackend } from "../api/domain-backend.js";
-import { startEdge } from "../api-grpc/edge.js";
+import { domainBackend } from "../api/harness/domain-backend.js";
+import { startEdge } from "../api/harness/grpc.js";
 import { draw, seed, World } from "../sequence/world.js";
 import type { Driver, Fields } from "./language.js";
 

@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { deadAddress } from "../client/scripted-node.js";
-import { ADMIN_KEY } from "../cluster/real-cluster.js";
+import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
 import type { Driver, Fields, Outcome } from "./language.js";
 import { type Certificate, type Way, type WayOptions, wayTo } from "./way.js";
 

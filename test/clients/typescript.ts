@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
-import type { FolioClientOptions } from "../../src/client/grpc-caller.js";
+import type { FolioClientOptions } from "../../src/client/grpc/transport.js";
 import type { AuditOptions, CheckpointOptions, EventsOptions, ExportOptions } from "../../src/client/index.js";
 import type { Driver, Fields } from "./language.js";
 

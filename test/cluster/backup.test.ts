@@ -4,12 +4,12 @@ import { basename, join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { LocalCluster } from "../../cluster/launcher.js";
-import { folio } from "../cli/command-line.js";
-import { startClientLoad } from "./client-load.js";
-import { faultsOf, startLoad } from "./load.js";
-import { NodeHere } from "./node-here.js";
-import { ADMIN_KEY, clusterHere, statusOf } from "./real-cluster.js";
-import { errorsOf, until } from "./waiting.js";
+import { folio } from "../cli/harness/command-line.js";
+import { startClientLoad } from "./harness/client-load.js";
+import { NodeHere } from "./harness/in-process-node.js";
+import { faultsOf, startLoad } from "./harness/load.js";
+import { ADMIN_KEY, clusterHere, statusOf } from "./harness/real-cluster.js";
+import { errorsOf, until } from "./harness/wait.js";
 
 const HOST = "127.0.0.1";
 

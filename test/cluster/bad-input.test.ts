@@ -2,9 +2,9 @@ import { connect, constants } from "node:http2";
 import { connect as connectSocket } from "node:net";
 import t from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { faultsOf, startLoad } from "./load.js";
-import { ADMIN_KEY, agreedLeader, clusterHere, statusOf } from "./real-cluster.js";
-import { errorsOf, until } from "./waiting.js";
+import { faultsOf, startLoad } from "./harness/load.js";
+import { ADMIN_KEY, agreedLeader, clusterHere, statusOf } from "./harness/real-cluster.js";
+import { errorsOf, until } from "./harness/wait.js";
 
 /** Real nodes, real sockets: what a hostile or sloppy caller does, and what an integrator relies on while nodes stop. */
 

@@ -3,12 +3,12 @@ import { once } from "node:events";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { foreignEnvironment } from "../../cluster/node-process.js";
-import { leave, soloNode } from "../cli/solo-node.js";
-import { startClientLoad } from "./client-load.js";
-import { cliEntry, host } from "./folio-cluster.js";
-import { faultsOf, startLoad } from "./load.js";
-import { ADMIN_KEY, agreedLeader, realCluster, statusOf } from "./real-cluster.js";
-import { errorsOf, until } from "./waiting.js";
+import { leave, soloNode } from "../cli/harness/single-node.js";
+import { startClientLoad } from "./harness/client-load.js";
+import { cliEntry, host } from "./harness/folio-cluster.js";
+import { faultsOf, startLoad } from "./harness/load.js";
+import { ADMIN_KEY, agreedLeader, realCluster, statusOf } from "./harness/real-cluster.js";
+import { errorsOf, until } from "./harness/wait.js";
 
 t.test("nodes that are handed leadership, stopped and killed under load", async (t) => {
   const cluster = await realCluster(t);

@@ -1,6 +1,6 @@
 import t from "tap";
 import { draws } from "../../bench/endurance/draws.js";
-import { endures } from "./endurance.js";
+import { endures } from "./harness/endurance.js";
 
 t.test(
   "64 callers over all nodes: no number twice, none missing, in real-time order, all of it in the audit trail",

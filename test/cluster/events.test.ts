@@ -1,8 +1,8 @@
 import t from "tap";
 import { FolioClient } from "../../src/client/folio-client.js";
-import { startClientLoad } from "./client-load.js";
-import { agreedLeader, getJson, realCluster } from "./real-cluster.js";
-import { until } from "./waiting.js";
+import { startClientLoad } from "./harness/client-load.js";
+import { agreedLeader, getJson, realCluster } from "./harness/real-cluster.js";
+import { until } from "./harness/wait.js";
 
 /** What a reader has seen; it goes on until it is stopped. */
 interface Reader {

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import type { NodePorts } from "../../cluster/ports.js";
-import { NodeHere } from "./node-here.js";
-import { until } from "./waiting.js";
+import { NodeHere } from "./harness/in-process-node.js";
+import { until } from "./harness/wait.js";
 
 const host = "::1";
 const found = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);

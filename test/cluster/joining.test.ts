@@ -5,13 +5,13 @@ import { NodeProcess } from "../../cluster/node-process.js";
 import type { NodePorts } from "../../cluster/ports.js";
 import { isVoter, poll, serves } from "../../cluster/readiness.js";
 import { FolioClient } from "../../src/client/folio-client.js";
-import { folio } from "../cli/command-line.js";
-import { startClientLoad } from "./client-load.js";
-import { cliEntry } from "./folio-cluster.js";
-import { faultsOf } from "./load.js";
-import { NodeHere } from "./node-here.js";
-import { ADMIN_KEY, getJson, realClusterIn } from "./real-cluster.js";
-import { errorsOf, until } from "./waiting.js";
+import { folio } from "../cli/harness/command-line.js";
+import { startClientLoad } from "./harness/client-load.js";
+import { cliEntry } from "./harness/folio-cluster.js";
+import { NodeHere } from "./harness/in-process-node.js";
+import { faultsOf } from "./harness/load.js";
+import { ADMIN_KEY, getJson, realClusterIn } from "./harness/real-cluster.js";
+import { errorsOf, until } from "./harness/wait.js";
 
 const host = "127.0.0.1";
 

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import t from "tap";
-import { idOf, learnersOf, nextAt, removed, scale } from "./learners.js";
-import { getJson } from "./real-cluster.js";
+import { idOf, learnersOf, nextAt, removed, scale } from "./harness/learners.js";
+import { getJson } from "./harness/real-cluster.js";
 
 t.test(
   "learners with ids from the cluster open front doors, come back as themselves, and leave on SIGTERM",

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import type { NodePorts } from "../../cluster/ports.js";
-import { folio } from "../cli/command-line.js";
-import { NodeHere } from "./node-here.js";
-import { ADMIN_KEY, HOST as host } from "./real-cluster.js";
-import { until } from "./waiting.js";
+import { folio } from "../cli/harness/command-line.js";
+import { NodeHere } from "./harness/in-process-node.js";
+import { ADMIN_KEY, HOST as host } from "./harness/real-cluster.js";
+import { until } from "./harness/wait.js";
 
 // What docs/operations.md tells operators to do, step by step, with nodes of this process in the place of containers: there, PEERS stay in the
 // environment of every founder.

@@ -1,12 +1,12 @@
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { folio } from "../cli/command-line.js";
-import { damageLog } from "./damaged-log.js";
-import { faultsOf, startLoad } from "./load.js";
-import { NodeHere } from "./node-here.js";
-import { agreedLeader, realClusterIn, statusOf } from "./real-cluster.js";
-import { errorsOf } from "./waiting.js";
+import { folio } from "../cli/harness/command-line.js";
+import { damageLog } from "./harness/corrupt-log.js";
+import { NodeHere } from "./harness/in-process-node.js";
+import { faultsOf, startLoad } from "./harness/load.js";
+import { agreedLeader, realClusterIn, statusOf } from "./harness/real-cluster.js";
+import { errorsOf } from "./harness/wait.js";
 
 t.test("a node with a damaged file refuses to start; repair --rejoin lets it begin anew as a voter", async (t) => {
   const ended: number[] = [];

@@ -1,6 +1,6 @@
 import t from "tap";
-import { collector } from "../telemetry/collector.js";
-import { agreedLeader, realCluster } from "./real-cluster.js";
+import { collector } from "../node/telemetry/collector.js";
+import { agreedLeader, realCluster } from "./harness/real-cluster.js";
 
 t.test("a trace goes on from the caller over the node that it called to the leader", async (t) => {
   const { endpoint, spans, metrics } = await collector(t);

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import t from "tap";
-import { readCheckpoints } from "../../src/proof/signed-checkpoint.js";
-import { keyedEdge } from "../api/keyed-edge.js";
+import { readCheckpoints } from "../../src/admin/verify/checkpoint.js";
+import { keyedEdge } from "../api/harness/rest-with-keys.js";
 import { draw, voided } from "../sequence/world.js";
 import { noBrowser, openBrowser } from "./browser.js";
 import { requireAccessible } from "./keyboard.js";

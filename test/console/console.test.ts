@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import type { Page, Response } from "playwright-core";
 import t, { type Test } from "tap";
-import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/real-cluster.js";
-import { until } from "../cluster/waiting.js";
+import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/harness/real-cluster.js";
+import { until } from "../cluster/harness/wait.js";
 import { centreWith, openStore } from "../shop/backend/lone-store.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 

@@ -1,6 +1,6 @@
 import t from "tap";
 import { FolioOrders } from "../../src/shop/client/folio-orders.js";
-import { ADMIN_KEY, clusterHere } from "../cluster/real-cluster.js";
+import { ADMIN_KEY, clusterHere } from "../cluster/harness/real-cluster.js";
 import { noBrowser, openBrowser } from "./browser.js";
 
 t.test(

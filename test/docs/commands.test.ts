@@ -21,7 +21,7 @@ const STEPS = { test: "test/cluster/operators-steps.test.ts", word: "members(" }
 const ELSEWHERE: readonly Elsewhere[] = [
   // They install, need the network or take long.
   { page: "README.md", line: /^git clone /, test: "test/package/installed.ts", word: "git clone" },
-  { page: "README.md", line: /^npm start /, test: "test/cluster/launcher-command.test.ts", word: "folioCluster(" },
+  { page: "README.md", line: /^npm start /, test: "test/cluster/launcher/command.test.ts", word: "folioCluster(" },
   { page: "README.md", line: /^npm test /, test: "test/main.ts", word: "npm test" },
   { page: "", line: /^(npm install|folio cluster|npx tsx) /, test: "test/package/installed.ts", word: "install" },
   { page: "clients/go/", line: /^go mod /, test: "test/clients/go.ts", word: "GOPATH" },
@@ -32,30 +32,45 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/audit.md" },
   { page: "docs/documents.md", line: / (find|release) INV /, test: "test/docs/recipes.test.ts", word: "release INV" },
   // Without an end, or lsof, which not every system has.
-  { page: "docs/api.md", line: /^curl -N /, test: "test/api/events.test.ts", word: "text/event-stream" },
-  { page: "docs/start.md", line: /^kill /, test: "test/cluster/launcher-command.test.ts", word: "SIGKILL" },
+  { page: "docs/api.md", line: /^curl -N /, test: "test/api/events/routes.test.ts", word: "text/event-stream" },
+  { page: "docs/start.md", line: /^kill /, test: "test/cluster/launcher/command.test.ts", word: "SIGKILL" },
   // Several machines, containers, and disks and clocks that fail.
   { page: "", line: /^[A-Z_]+=.* folio node$/, ...STEPS },
   {
     page: "docs/operations/containers.md",
     line: /^(docker|chmod) /,
-    test: "test/containers/page.ts",
+    test: "test/deploy/containers/page.ts",
     word: "commandBlocksOf(PAGE)",
   },
   {
     page: "docs/operations/containers.md",
     line: /^sudo /,
-    test: "test/tooling/systemd.test.ts",
+    test: "test/deploy/systemd.test.ts",
     word: "systemd-analyze",
   },
   { page: "docs/operations.md", line: /^folio members (add|remove) /, ...STEPS },
-  { page: "docs/operations.md", line: /^folio repair /, test: "test/cli/repair.test.ts", word: "--rejoin" },
-  { page: "docs/operations.md", line: /^folio recover /, test: "test/cli/recover.test.ts", word: "--new-cluster" },
-  { page: "docs/operations.md", line: /^folio clock /, test: "test/api/clock.test.ts", word: "clock set-back" },
-  { page: "docs/operations.md", line: /refresh-zones /, test: "test/node/zone-tables.test.ts", word: "refresh-zones" },
+  { page: "docs/operations.md", line: /^folio repair /, test: "test/cli/backup/repair.test.ts", word: "--rejoin" },
+  {
+    page: "docs/operations.md",
+    line: /^folio recover /,
+    test: "test/cli/backup/recover.test.ts",
+    word: "--new-cluster",
+  },
+  { page: "docs/operations.md", line: /^folio clock /, test: "test/api/cluster/clock.test.ts", word: "clock set-back" },
+  {
+    page: "docs/operations.md",
+    line: /refresh-zones /,
+    test: "test/node/tasks/time-zone-check.test.ts",
+    word: "refresh-zones",
+  },
   // With a secret that all nodes know, and a key that nobody else does.
-  { page: "docs/security.md", line: /\/token /, test: "test/api/key-tokens.test.ts", word: "client_credentials" },
-  { page: "docs/monitoring.md", line: /^docker /, test: "test/monitoring/compose.test.ts", word: "monitoring" },
+  {
+    page: "docs/security.md",
+    line: /\/token /,
+    test: "test/api/auth/token-issuer.test.ts",
+    word: "client_credentials",
+  },
+  { page: "docs/monitoring.md", line: /^docker /, test: "test/deploy/monitoring/compose.test.ts", word: "monitoring" },
 ];
 
 /** What a page takes for granted. */

@@ -1,10 +1,10 @@
 import pg from "pg";
 import t from "tap";
 import { FolioClient } from "../../src/client/folio-client.js";
-import { startClientLoad } from "../cluster/client-load.js";
-import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/real-cluster.js";
-import { until } from "../cluster/waiting.js";
-import { postgres, withoutPostgres } from "../postgres.js";
+import { startClientLoad } from "../cluster/harness/client-load.js";
+import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/harness/real-cluster.js";
+import { until } from "../cluster/harness/wait.js";
+import { postgres, withoutPostgres } from "../support/postgres.js";
 import { exampleOf, programOf } from "./page.js";
 
 type CopyNumbers = (signal: AbortSignal) => Promise<void>;

@@ -6,8 +6,8 @@ import type pg from "pg";
 import t, { type Test } from "tap";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { outputOf } from "../clients/language.js";
-import { ADMIN_KEY, clusterHere } from "../cluster/real-cluster.js";
-import { postgres, withoutPostgres } from "../postgres.js";
+import { ADMIN_KEY, clusterHere } from "../cluster/harness/real-cluster.js";
+import { postgres, withoutPostgres } from "../support/postgres.js";
 import { blocksOf, exampleOf, programOf, root } from "./page.js";
 
 const PAGE = "docs/documents.md";

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
-import { runHere } from "../cli/run-here.js";
+import { runHere } from "../cli/harness/in-process.js";
 
 // A process that runs `folio` for the shells of the pages, one command after the other.
 // It is asked by a socket: the working directory, FOLIO_SERVER, FOLIO_API_KEY, where the output goes, and the parameters.

@@ -1,8 +1,8 @@
 import type { Page } from "playwright-core";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { startNode } from "../../src/embedded/start-node.js";
-import { until } from "../cluster/waiting.js";
+import { startNode } from "../../src/node/embedded/start-node.js";
+import { until } from "../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../console/browser.js";
 import { close, open, press, reach, requireAccessible, write } from "../console/keyboard.js";
 

@@ -1,8 +1,8 @@
 import t from "tap";
 import { backup } from "../../bench/endurance/backup.js";
 import { bounded } from "../../bench/endurance/bounded.js";
-import { endures } from "../cluster/endurance.js";
-import { NodeHere } from "../cluster/node-here.js";
+import { endures } from "../cluster/harness/endurance.js";
+import { NodeHere } from "../cluster/harness/in-process-node.js";
 
 t.test("the log and the memory of nodes stay bounded while numbers are drawn", (t) =>
   endures(t, bounded, { seconds: 1, count: 100 }),

@@ -1,5 +1,5 @@
 import t from "tap";
-import { ADMIN_KEY, agreedLeader, realCluster } from "../cluster/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, realCluster } from "../cluster/harness/real-cluster.js";
 
 t.test("the leader is killed while numbers are drawn, whichever node is asked", async (t) => {
   const killed: number[] = [];

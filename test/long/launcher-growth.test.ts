@@ -5,11 +5,11 @@ import { askLauncher } from "../../cluster/control.js";
 import { NodeProcess, nodeCommand } from "../../cluster/node-process.js";
 import { localPorts } from "../../cluster/ports.js";
 import { serves } from "../../cluster/readiness.js";
-import { readClaim } from "../../src/data-directory/identity-claim.js";
-import { certifyNodes } from "../../src/tls/certified-nodes.js";
-import { damageLog } from "../cluster/damaged-log.js";
-import { folioCluster, freeOffset, host, next } from "../cluster/folio-cluster.js";
-import { until } from "../cluster/waiting.js";
+import { certifyNodes } from "../../src/lib/tls/issue-certificates.js";
+import { readClaim } from "../../src/node/data-dir/identity.js";
+import { damageLog } from "../cluster/harness/corrupt-log.js";
+import { folioCluster, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
+import { until } from "../cluster/harness/wait.js";
 
 /** With what `folio certs --joiners` makes for it, at the ports of node 5. */
 async function startLearner(dataDir: string, offset: number): Promise<NodeProcess> {

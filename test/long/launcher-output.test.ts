@@ -4,8 +4,8 @@ import { mkdirSync, openSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { localPorts } from "../../cluster/ports.js";
-import { cliEntry, freeOffset, host, next } from "../cluster/folio-cluster.js";
-import { until } from "../cluster/waiting.js";
+import { cliEntry, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
+import { until } from "../cluster/harness/wait.js";
 
 t.test(
   "`folio cluster` serves, and stops when told, though the disk of all logs is full",

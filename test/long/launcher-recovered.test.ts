@@ -2,9 +2,9 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { localPorts } from "../../cluster/ports.js";
-import { folio } from "../cli/command-line.js";
-import { damageLog } from "../cluster/damaged-log.js";
-import { folioCluster, freeOffset, host, next } from "../cluster/folio-cluster.js";
+import { folio } from "../cli/harness/command-line.js";
+import { damageLog } from "../cluster/harness/corrupt-log.js";
+import { folioCluster, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
 
 t.test(
   "after `folio recover` the cluster starts beside founders whose data are damaged or lost: they are said and left out",

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import t from "tap";
 import { centrePorts, localPorts, NODES_MOVE_BY, storePorts } from "../../cluster/ports.js";
-import { folio } from "../cli/command-line.js";
-import { folioCluster, freeOffset, host, next } from "../cluster/folio-cluster.js";
-import { until } from "../cluster/waiting.js";
+import { folio } from "../cli/harness/command-line.js";
+import { folioCluster, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
+import { until } from "../cluster/harness/wait.js";
 
 t.test(
   "`folio cluster --stores` answers callers of the old system at its ports, and names one that is taken",

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { readClaim, writeClaim } from "../../src/data-directory/identity-claim.js";
-import { idOf, learnersOf, nextAt, scale } from "../cluster/learners.js";
-import { until } from "../cluster/waiting.js";
+import { readClaim, writeClaim } from "../../src/node/data-dir/identity.js";
+import { idOf, learnersOf, nextAt, scale } from "../cluster/harness/learners.js";
+import { until } from "../cluster/harness/wait.js";
 
 t.test(
   "a learner that dies while it leaves, or before it knows its id, begins anew without leaving a member behind",

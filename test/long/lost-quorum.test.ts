@@ -8,8 +8,8 @@ import type { Members } from "../../cluster/founding.js";
 import { freePorts } from "../../cluster/free-ports.js";
 import { LocalCluster } from "../../cluster/launcher.js";
 import type { LocalClusterOptions } from "../../cluster/options.js";
-import { next } from "../cluster/folio-cluster.js";
-import { until } from "../cluster/waiting.js";
+import { next } from "../cluster/harness/folio-cluster.js";
+import { until } from "../cluster/harness/wait.js";
 
 /** Three nodes that may grow by one; they and their folder end with the test. */
 async function ownCluster(t: Test, options: Partial<LocalClusterOptions>): Promise<LocalCluster> {

@@ -4,14 +4,14 @@ import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { NodeProcess, type NodeProcessOptions, type NodeRun, nodeCommand } from "../../cluster/node-process.js";
-import { NEWEST_LEVEL } from "../../src/machine/levels.js";
-import { folio } from "../cli/command-line.js";
-import { startClientLoad } from "../cluster/client-load.js";
-import { commandOfVersion, EARLIER_LEVELS, hasCommit } from "../cluster/earlier-version.js";
-import { faultsOf } from "../cluster/load.js";
-import { NodeHere } from "../cluster/node-here.js";
-import { ADMIN_KEY, getJson, realClusterIn } from "../cluster/real-cluster.js";
-import { errorsOf, until } from "../cluster/waiting.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { folio } from "../cli/harness/command-line.js";
+import { startClientLoad } from "../cluster/harness/client-load.js";
+import { commandOfVersion, EARLIER_LEVELS, hasCommit } from "../cluster/harness/earlier-version.js";
+import { NodeHere } from "../cluster/harness/in-process-node.js";
+import { faultsOf } from "../cluster/harness/load.js";
+import { ADMIN_KEY, getJson, realClusterIn } from "../cluster/harness/real-cluster.js";
+import { errorsOf, until } from "../cluster/harness/wait.js";
 
 interface ClusterBody {
   /** Versions before levels do not tell any. */

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t from "tap";
-import { draw, soloNode } from "../cli/solo-node.js";
-import { serves, until } from "../cluster/waiting.js";
+import { draw, soloNode } from "../cli/harness/single-node.js";
+import { serves, until } from "../cluster/harness/wait.js";
 
 const YEAR_MS = 365 * 86_400_000;
 

@@ -3,8 +3,8 @@ import fc from "fast-check";
 import t, { type Test } from "tap";
 import { type ChangeStockResponse, StockServiceClient } from "../../src/generated/stock/stock.js";
 import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
-import { startEdge } from "../api-grpc/edge.js";
-import { until } from "../cluster/waiting.js";
+import { startEdge } from "../api/harness/grpc.js";
+import { until } from "../cluster/harness/wait.js";
 import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { centreWith, openStore } from "../shop/backend/lone-store.js";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import t from "tap";
 import { codeIn, programsIn } from "../clients/language.js";
-import { freeOffset } from "../cluster/folio-cluster.js";
+import { freeOffset } from "../cluster/harness/folio-cluster.js";
 import { bundles, compiles, TOOLS } from "./build-tools.js";
 import { type Guide, OwnProject } from "./own-project.js";
 

@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import type { Test } from "tap";
 import { outputOf } from "../clients/language.js";
-import { freeOffset } from "../cluster/folio-cluster.js";
+import { freeOffset } from "../cluster/harness/folio-cluster.js";
 
 /** The commands that a page shows for a project of one's own, and the program that they run. */
 export interface Guide {

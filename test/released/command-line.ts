@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { folioProgram } from "../../src/cli/folio-program.js";
+import { folioProgram } from "../../src/cli/commands.js";
 import type { Surface, Trait } from "./surface.js";
 
 /** The commands of `folio`, with their arguments and options. */

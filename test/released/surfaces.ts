@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Test } from "tap";
-import type { RestApp } from "../../src/api/rest/edge.js";
+import type { RestApp } from "../../src/api/rest/types.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
-import { startEdge } from "../api/rest-edge.js";
+import { startEdge } from "../api/harness/rest.js";
 import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { commandLineSurface } from "./command-line.js";

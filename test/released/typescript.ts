@@ -1,7 +1,7 @@
 import ts from "typescript";
 import type { Surface, Trait } from "./surface.js";
 
-const ENTRIES = ["src/client/index.ts", "src/embedded/start-node.ts", "src/embedded/testing.ts"];
+const ENTRIES = ["src/client/index.ts", "src/node/embedded/start-node.ts", "src/node/embedded/testing.ts"];
 
 type Direction = "takes" | "gives";
 

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 
 export const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
-/** @returns the source of a test file, relative to the checkout: test/raft/log.test.ts */
+/** @returns the source of a test file, relative to the checkout: test/raft/core/log.test.ts */
 export function sourceOf(path: string): string {
   const name = relative(ROOT, resolve(ROOT, path)).split(sep).join("/");
   return name.startsWith("dist/") ? name.slice("dist/".length).replace(/\.js$/, ".ts") : name;

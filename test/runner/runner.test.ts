@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { whyPortIsTaken } from "../../cluster/ports.js";
-import { until } from "../cluster/waiting.js";
+import { until } from "../cluster/harness/wait.js";
 import { compiledOf, testsAt } from "./files.js";
 import { slowestFirst } from "./slow-files.js";
 import { WorkerProcess } from "./worker-process.js";

@@ -1,6 +1,9 @@
 import { Batch, Group } from "../../src/generated/folio/log/v1/log.js";
-import { Journal } from "../../src/machine/journal.js";
-import { NEWEST_LEVEL } from "../../src/machine/levels.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { Journal } from "../../src/raft/state-machine/journal.js";
+import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
+import type { StateRow, StateStore } from "../../src/raft/storage/state-store.js";
 import type {
   ClosePeriod,
   Command,
@@ -16,15 +19,12 @@ import type {
   Void,
 } from "../../src/sequence/command.js";
 import type { DefinitionChange } from "../../src/sequence/definition/definition.js";
-import { numberRenderer } from "../../src/sequence/format/number-renderer.js";
-import { encodeCommand } from "../../src/sequence/machine/command-codec.js";
-import { SequenceQueries } from "../../src/sequence/machine/queries.js";
+import { numberRenderer } from "../../src/sequence/format/render.js";
+import { encodeCommand } from "../../src/sequence/machine/codec/commands.js";
+import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID, SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
 import type { Query, QueryAnswer } from "../../src/sequence/query.js";
 import type { CommandResult, Configured, Drawn, Refused, ResetDone } from "../../src/sequence/result.js";
-import { MemoryDisk } from "../../src/storage/memory-disk.js";
-import { openMemoryStateStore } from "../../src/storage/memory-state-store.js";
-import type { StateRow, StateStore } from "../../src/storage/state-store.js";
 
 export const NOBODY: Provenance = {
   principal: "anonymous",

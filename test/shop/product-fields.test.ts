@@ -2,9 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { NEWEST_LEVEL } from "../../src/machine/levels.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { byName, changeOf, PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
-import { folio } from "../cli/command-line.js";
+import { folio } from "../cli/harness/command-line.js";
 import { LoneReplica, startStockEdge, stockOf } from "./api/inventory/stock-edge.js";
 
 /** These tests follow the table, so they cover a new field without a change. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { VirtualCluster } from "../replica/virtual-cluster.js";
+import { VirtualCluster } from "../raft/replica/harness/virtual-cluster.js";
 
 t.test(
   "a first leader that is cut off before anybody hears its founding entry finds its way back (seed 319)",

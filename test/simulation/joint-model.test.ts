@@ -1,9 +1,9 @@
 import t from "tap";
-import type { CommandContext } from "../../src/machine/machine.js";
+import type { CommandContext } from "../../src/raft/state-machine/state-machine.js";
 import type { StockCommand } from "../../src/shop/domain/inventory/command.js";
 import { KEYED_REQUEST_LEVEL } from "../../src/shop/domain/inventory/keyed-request.js";
 import { type Outcome, refused } from "../../src/shop/domain/inventory/outcome.js";
-import { JointModel } from "./checkers/joint-model.js";
+import { JointModel } from "./checkers/models/transaction.js";
 
 const SOLD: Outcome = { ...refused("", ""), quantity: 9, version: 2, documentNumber: "NOTES000001" };
 const REJECTED = refused("invalid_idempotency_key", "another version");

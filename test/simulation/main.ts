@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { exitOnClosedOutput } from "../../src/cli/closed-output.js";
+import { exitOnClosedOutput } from "../../src/cli/output/broken-pipe.js";
 import { commitName } from "./commit.js";
 import { MUTANTS } from "./mutants/catalogue.js";
 import { type RunModule, withMutant } from "./mutants/mirror.js";

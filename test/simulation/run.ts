@@ -1,7 +1,7 @@
 import { judge } from "../../bench/history/judge.js";
 import type { Violation } from "./checkers/violation.js";
-import type { Plan } from "./engine/plan.js";
-import { planRun } from "./engine/plan-run.js";
+import type { Plan } from "./engine/plan/plan.js";
+import { planRun } from "./engine/plan/plan-run.js";
 import { runRecovery } from "./engine/recovery-phase.js";
 import { Simulation } from "./engine/simulation.js";
 

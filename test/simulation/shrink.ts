@@ -1,4 +1,4 @@
-import type { Plan } from "./engine/plan.js";
+import type { Plan } from "./engine/plan/plan.js";
 import type { RunModule } from "./mutants/mirror.js";
 
 export interface Shrunk {

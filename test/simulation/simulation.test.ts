@@ -1,8 +1,8 @@
 import t from "tap";
 import { EventQueue } from "./engine/event-queue.js";
 import { NodeTime } from "./engine/node-time.js";
-import type { Plan } from "./engine/plan.js";
-import { planRun } from "./engine/plan-run.js";
+import type { Plan } from "./engine/plan/plan.js";
+import { planRun } from "./engine/plan/plan-run.js";
 import { type RunOutcome, runPlan, runSeed } from "./run.js";
 import { asSeedResult, runnerHere, runnerInThread, runSeeds, type SeedResult } from "./seed-runs.js";
 import { shrink } from "./shrink.js";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { VirtualCluster } from "../replica/virtual-cluster.js";
+import { VirtualCluster } from "../raft/replica/harness/virtual-cluster.js";
 
 t.test(
   "a leader whose clock strays hands over to a node that hears it, not to one that is deaf (seed 900)",

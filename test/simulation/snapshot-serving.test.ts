@@ -1,9 +1,9 @@
 import t from "tap";
-import type { ReplicaOptions } from "../../src/replica/options.js";
-import { clusterOf } from "../replica/away.js";
-import { type Answer, VirtualCluster, type VirtualNode } from "../replica/virtual-cluster.js";
+import type { ReplicaOptions } from "../../src/raft/replica/options.js";
+import { clusterOf } from "../raft/replica/harness/lagging-node.js";
+import { type Answer, VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
 import { damageRow } from "./engine/disk-damage.js";
-import { SNAPSHOT_RATE_MIN } from "./engine/plan-run.js";
+import { SNAPSHOT_RATE_MIN } from "./engine/plan/plan-run.js";
 import { Random } from "./engine/random.js";
 
 /** A cluster with a node that was away for longer than the log reaches back. */

@@ -1,5 +1,5 @@
 import { performance } from "node:perf_hooks";
-import { type DemoNumbers, PLACES, type Place } from "./demo-numbers.js";
+import { type DemoNumbers, PLACES, type Place } from "./drawer.js";
 import { countOf, type DemoReport, judge, verdictText } from "./report.js";
 
 /** Names and order of the steps are those that pages of the older service show. */

@@ -1,15 +1,15 @@
 import type { Metadata, ServerUnaryCall } from "@grpc/grpc-js";
-import { type Authorisation, type CallerAccess, tokenIn } from "../../access/api-keys.js";
-import { budgetKey } from "../../access/budget-key.js";
-import type { RateLimiter } from "../../access/rate-limit.js";
-import type { Role } from "../../access/roles.js";
-import type { Bearer } from "../../access/tokens.js";
-import type { TrustedProxies } from "../../access/trusted-proxies.js";
-import { heldProblem, reservedPrefix } from "../held-callers.js";
-import type { ProposeOptions } from "../port.js";
-import type { Caller } from "../wire/authors.js";
-import { invalidField, ownBudgetSpent, Problem, refusedCall } from "../wire/problem.js";
-import type { Rpc } from "../wire/rpc.js";
+import { type Authorisation, type CallerAccess, tokenIn } from "../auth/api-keys.js";
+import type { Bearer } from "../auth/jwt.js";
+import type { RateLimiter } from "../auth/rate-limit.js";
+import { budgetKey } from "../auth/rate-limit-key.js";
+import type { Role } from "../auth/roles.js";
+import type { TrustedProxies } from "../auth/trusted-proxies.js";
+import type { ProposeOptions } from "../backend.js";
+import { heldProblem, reservedPrefix } from "../endpoint/restricted-keys.js";
+import type { Rpc } from "../endpoint/rpc.js";
+import type { Caller } from "../schema/caller.js";
+import { invalidField, ownBudgetSpent, Problem, refusedCall } from "../schema/problem.js";
 
 /** Who may call, and how often. */
 export interface Gate {

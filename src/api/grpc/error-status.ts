@@ -1,6 +1,6 @@
 import { Metadata, type StatusObject, status } from "@grpc/grpc-js";
 import type { StreamedFailure } from "../../generated/sequentialid/sequential_id.js";
-import type { Problem } from "../wire/problem.js";
+import type { Problem } from "../schema/problem.js";
 import { encodeRpcStatus } from "./rpc-status.js";
 
 /** Trailers must stay well below what HTTP/2 peers accept (8 KiB is usual); details may quote the caller. */

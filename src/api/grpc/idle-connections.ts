@@ -1,7 +1,7 @@
 import type { Http2Server, ServerHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
 import type { Server } from "@grpc/grpc-js";
-import type { IdleSince } from "../connection-cap.js";
+import type { IdleSince } from "../../lib/net/connection-limit.js";
 
 interface Activity {
   calls: number;

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type ListenOptions, type Server, type Socket } from "node:net";
-import { bindEverywhere, type Lookup } from "../bindings.js";
-import type { ConnectionCap } from "../connection-cap.js";
+import type { ConnectionCap } from "../../lib/net/connection-limit.js";
+import { bindEverywhere, type Lookup } from "../../lib/net/listen-all.js";
 import type { IdleConnections } from "./idle-connections.js";
 
 /** A session that lives answers a ping every half minute (server-options.ts). */

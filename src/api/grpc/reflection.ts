@@ -3,7 +3,7 @@ import { ReflectionService } from "@grpc/reflection";
 import { service as healthService } from "grpc-health-check";
 import { fileDescriptor as olderFileDescriptor } from "../../generated/sequential_id/sequential_id.descriptor.js";
 import { fileDescriptor } from "../../generated/sequentialid/sequential_id.descriptor.js";
-import type { GuestProtocol } from "./definition.js";
+import type { GuestProtocol } from "./service-definitions.js";
 
 const METHOD = "ServerReflectionInfo";
 const SERVICES = ["grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"] as const;

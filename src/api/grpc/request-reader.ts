@@ -1,7 +1,7 @@
 import type { Static, TObject } from "typebox";
-import { fieldCheck } from "../wire/field-check.js";
-import { invalidFields } from "../wire/problem.js";
-import { fieldsOf } from "../wire/wire-fields.js";
+import { fieldsOf } from "../endpoint/proto-fields.js";
+import { invalidFields } from "../schema/problem.js";
+import { fieldCheck } from "../schema/validator.js";
 
 /** Reads a message by the rules that REST has for the same fields. It throws VALIDATION_ERROR. */
 export function requestReader<Schema extends TObject>(schema: Schema): (message: object) => Static<Schema> {

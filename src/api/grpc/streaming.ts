@@ -1,8 +1,8 @@
 import type { handleServerStreamingCall, ServerWritableStream, StatusObject } from "@grpc/grpc-js";
-import { Problem } from "../wire/problem.js";
-import type { StreamingRpc } from "../wire/rpc.js";
+import type { StreamingRpc } from "../endpoint/rpc.js";
+import { Problem } from "../schema/problem.js";
 import { admit, authorisationOf, bearerOf, requireAdmitted, requireOwn, textOf } from "./call-context.js";
-import type { Malformed } from "./malformed.js";
+import type { Malformed } from "./strict-decode.js";
 import { answered, fail, nameCall, shownName, type UnaryEdge, wellFormed } from "./unary.js";
 
 /** A client that reads nothing for this long is disconnected. */

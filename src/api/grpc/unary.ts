@@ -7,18 +7,18 @@ import {
   type StatusObject,
 } from "@grpc/grpc-js";
 import type { Logger } from "pino";
-import type { Role } from "../../access/roles.js";
-import type { Bearer } from "../../access/tokens.js";
-import { InvariantViolation } from "../../assert.js";
-import type { CallSpan } from "../../telemetry/tracing.js";
-import type { RequestLog } from "../request-log.js";
-import type { Caller } from "../wire/authors.js";
-import { Problem, problemOf } from "../wire/problem.js";
-import type { Rpc } from "../wire/rpc.js";
+import { InvariantViolation } from "../../lib/assert.js";
+import type { Bearer } from "../auth/jwt.js";
+import type { Role } from "../auth/roles.js";
+import type { Rpc } from "../endpoint/rpc.js";
+import type { RequestLog } from "../observability/request-log.js";
+import type { CallSpan } from "../observability/spans.js";
+import type { Caller } from "../schema/caller.js";
+import { Problem, problemOf } from "../schema/problem.js";
 import { addressOf, admit, bearerOf, type Gate, proposeOptionsOf, requireOwn, textOf } from "./call-context.js";
 import { statusOfProblem } from "./error-status.js";
-import { Malformed } from "./malformed.js";
-import type { RequestIds } from "./request-ids.js";
+import type { RequestIds } from "./request-id.js";
+import { Malformed } from "./strict-decode.js";
 
 export interface UnaryEdge extends Gate {
   readonly logger: Logger;

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { FastifyPluginAsync } from "fastify";
-import type { Backend } from "../port.js";
-import { memberOrigins, type Scheme } from "./member-origins.js";
+import type { Backend } from "../backend.js";
+import { memberOrigins, type Scheme } from "./hooks/member-origins.js";
 
 /** What src/console is built into. */
 const FILES = [

@@ -1,9 +1,9 @@
 import { isUtf8 } from "node:buffer";
-import { whenDue } from "../long-work.js";
-import { shownName } from "../wire/field-check.js";
-import { invalidField, type Problem } from "../wire/problem.js";
-import type { RestApp } from "./edge.js";
-import { repeatedMember } from "./repeated-member.js";
+import { invalidField, type Problem } from "../schema/problem.js";
+import { shownName } from "../schema/validator.js";
+import { repeatedMember } from "./duplicate-json-keys.js";
+import { whenDue } from "./scheduler.js";
+import type { RestApp } from "./types.js";
 
 /** Property names that would reach an object's prototype; none of them is a field of any request. */
 const POISON = ["__proto__", "constructor"];

@@ -1,20 +1,20 @@
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
 import { fastify } from "fastify";
-import { ANONYMOUS } from "../../access/api-keys.js";
-import { ConnectionCap } from "../connection-cap.js";
-import { RequestLog } from "../request-log.js";
-import { addressOf } from "../wire/callers.js";
-import { PARAMETER_LENGTH_MAX } from "./allowed-methods.js";
-import { answerWriter } from "./answer-writer.js";
-import { endConnectionsOnClose } from "./closing.js";
-import type { RestApp, RestOptions } from "./edge.js";
+import { ConnectionCap } from "../../lib/net/connection-limit.js";
+import { ANONYMOUS } from "../auth/api-keys.js";
+import { RequestLog } from "../observability/request-log.js";
+import { answerClientError, answerProblems, BODY_LIMIT_BYTES, frameworkProblem } from "./error-handler.js";
+import { PARAMETER_LENGTH_MAX } from "./hooks/not-found.js";
+import { echoRequestId, requestIds } from "./hooks/request-id.js";
 import { acceptJsonOnly } from "./json-body.js";
-import { listenEverywhere } from "./listening.js";
-import { answerClientError, answerProblems, BODY_LIMIT_BYTES, frameworkProblem } from "./problem-reply.js";
-import { refuseBrokenQuery } from "./query-text.js";
-import { echoRequestId, requestIds } from "./request-id.js";
-import { requestValidator } from "./request-validator.js";
-import { speakTls } from "./speak-tls.js";
+import { listenEverywhere } from "./listen.js";
+import { refuseBrokenQuery } from "./query-string.js";
+import { addressOf } from "./request-context.js";
+import { answerWriter } from "./serializer.js";
+import { endConnectionsOnClose } from "./shutdown.js";
+import { speakTls } from "./tls.js";
+import type { RestApp, RestOptions } from "./types.js";
+import { requestValidator } from "./validator.js";
 
 /** A request must have arrived by then, body included, */
 const ARRIVAL_TIMEOUT_MS = 30_000;

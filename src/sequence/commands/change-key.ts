@@ -2,7 +2,7 @@ import type { LimitChanges as LimitChangesMessage } from "../../generated/folio/
 import type { CommandContext } from "../apply-context.js";
 import { CLUSTER } from "../cluster-prefix.js";
 import type { CommandKind } from "../command-kind.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { invalid, type Refused, refused } from "../rejection.js";
 import {
   ADMINISTRATOR,
   type HeldKey,
@@ -13,7 +13,7 @@ import {
   keyIdOf,
   limitsProblem,
   NO_LIMITS,
-} from "../state/key-ring.js";
+} from "../state/api-keys.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 

@@ -1,8 +1,15 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { CLOSING_MODES, CLOSINGS_MAX, closingIn, daysOfPeriod, dayText, withDays } from "../definition/closings.js";
-import { enterAudit } from "../draws/number-taking.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import {
+  CLOSING_MODES,
+  CLOSINGS_MAX,
+  closingIn,
+  daysOfPeriod,
+  dayText,
+  withDays,
+} from "../definition/closed-periods.js";
+import { enterAudit } from "../draws/allocate.js";
+import { invalid, type Refused, refused } from "../rejection.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 

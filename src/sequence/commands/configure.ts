@@ -10,11 +10,11 @@ import {
 } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { PROFILE_LEVEL } from "../definition/profile-names.js";
-import { changeDefinition, versionProblem } from "../definition-checks/definition-rules.js";
-import { foundedBy, initialDefinition } from "../definition-checks/founding.js";
-import { changeForm, datedYearsOf } from "../definition-checks/numbers-stay-unique.js";
+import { foundedBy, initialDefinition } from "../definition-checks/create.js";
 import { profileProblem } from "../definition-checks/profiles.js";
-import { type Refused, refused } from "../refusal.js";
+import { changeForm, datedYearsOf } from "../definition-checks/uniqueness.js";
+import { changeDefinition, versionProblem } from "../definition-checks/validate.js";
+import { type Refused, refused } from "../rejection.js";
 import { prefixProblem } from "../state/draw-request.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";

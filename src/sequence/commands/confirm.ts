@@ -1,18 +1,18 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { NOWHERE } from "../definition/template.js";
-import { invalid, type Refused } from "../refusal.js";
-import { documentHolder } from "../settling/document-holder.js";
-import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
-import { type ReservationNamed, settleReservation } from "../settling/settle-reservation.js";
+import { NOWHERE } from "../definition/template/template.js";
+import { invalid, type Refused } from "../rejection.js";
+import { documentHolder } from "../settlement/document-holder.js";
+import { type NumberNamed, settleNumber } from "../settlement/number.js";
+import { type ReservationNamed, settleReservation } from "../settlement/reservation.js";
 import {
   SETTLED_FIELDS,
   type Settlement,
   settledRecord,
   settlementDetails,
   settlementOf,
-} from "../settling/settled.js";
-import { type NormalForms, normalForms } from "../state/equal-text.js";
+} from "../settlement/result.js";
+import { type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { recordedStep } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";

@@ -1,8 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { versionProblem } from "../definition-checks/definition-rules.js";
 import { profiledDeleteProblem } from "../definition-checks/profiles.js";
-import { type Refused, refused } from "../refusal.js";
+import { versionProblem } from "../definition-checks/validate.js";
+import { type Refused, refused } from "../rejection.js";
 import { NOTHING_ISSUED } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";

@@ -1,19 +1,19 @@
-import { invariant } from "../../assert.js";
+import { invariant } from "../../lib/assert.js";
 import type { CommandContext, CommandPlace } from "../apply-context.js";
 import type { AuditDetails, CommandKind, History } from "../command-kind.js";
 import { formatCivilDate, isSameDay } from "../definition/civil-date.js";
-import { givenScope, isSameScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
-import { fullKeysProblem } from "../draws/call-keys.js";
-import { dateOf } from "../draws/draw-place.js";
+import { givenScope, isSameScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
+import { planTaking, takeNumbers } from "../draws/allocate.js";
+import { fullKeysProblem } from "../draws/idempotency-keys.js";
 import { laneOf } from "../draws/lanes.js";
-import { planTaking, takeNumbers } from "../draws/number-taking.js";
-import { fewLeft } from "../draws/range-end.js";
-import { rememberDraw, repeatedDraw } from "../draws/repeated-draw.js";
-import { invalid, type Refused } from "../refusal.js";
+import { fewLeft } from "../draws/remaining.js";
+import { rememberDraw, repeatedDraw } from "../draws/replay.js";
+import { dateOf } from "../draws/select-series.js";
+import { invalid, type Refused } from "../rejection.js";
 import type { LastChange } from "../slots/slots.js";
-import { messageIdOf } from "../state/draw-memo.js";
 import { type Draw, type Drawn, drawProblem } from "../state/draw-request.js";
-import { equalDocument, equalScope, normalForms } from "../state/equal-text.js";
+import { messageIdOf } from "../state/idempotency-record.js";
+import { equalDocument, equalScope, normalForms } from "../state/normalize.js";
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
@@ -129,7 +129,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
       if (drawn.replayOf !== "") return undefined;
       const ends = fullNumbersAtEnds(drawn, draw, place, history);
       const where = givenScope(drawn.scope ?? draw.scope);
-      // Apply tells every draw (machine/audit-chain.ts): to spread objects would take longer than all the rest of it.
+      // Apply tells every draw (sequence/machine/audit/chain.ts): to spread objects would take longer than all the rest of it.
       return {
         period: drawn.period,
         epoch: drawn.epoch,

@@ -1,18 +1,18 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { NOWHERE } from "../definition/template.js";
-import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/call-keys.js";
-import { callUnderKey, type KeyedNumbers } from "../draws/keyed-call.js";
-import type { Refused } from "../refusal.js";
-import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
-import { type ReservationNamed, settleReservation } from "../settling/settle-reservation.js";
+import { NOWHERE } from "../definition/template/template.js";
+import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/idempotency-keys.js";
+import { callUnderKey, type KeyedNumbers } from "../draws/idempotent-call.js";
+import type { Refused } from "../rejection.js";
+import { type NumberNamed, settleNumber } from "../settlement/number.js";
+import { type ReservationNamed, settleReservation } from "../settlement/reservation.js";
 import {
   SETTLED_FIELDS,
   type Settlement,
   settledRecord,
   settlementDetails,
   settlementOf,
-} from "../settling/settled.js";
+} from "../settlement/result.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 

@@ -1,27 +1,20 @@
-import { invariant } from "../../assert.js";
+import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { periodOf } from "../definition/period.js";
-import { givenScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template.js";
+import { givenScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { profiledReserveProblem } from "../definition-checks/profiles.js";
-import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/call-keys.js";
-import { dateOf } from "../draws/draw-place.js";
+import { enterAudit, foundSequence, planTaking, type Taking, takeNumbers, type Wanted } from "../draws/allocate.js";
 import { endedInPart } from "../draws/earlier-draw.js";
-import { callUnderKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/keyed-call.js";
-import {
-  enterAudit,
-  foundSequence,
-  planTaking,
-  type Taking,
-  takeNumbers,
-  type Wanted,
-} from "../draws/number-taking.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/idempotency-keys.js";
+import { callUnderKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/idempotent-call.js";
+import { dateOf } from "../draws/select-series.js";
+import { invalid, type Refused, refused } from "../rejection.js";
 import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
 import { reuseLimits } from "../slots/reuse-limits.js";
-import { type DrawMemo, memoOf, messageIdOf } from "../state/draw-memo.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
-import { equalScope, type NormalForms, normalForms } from "../state/equal-text.js";
+import { type DrawMemo, memoOf, messageIdOf } from "../state/idempotency-record.js";
+import { equalScope, type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../state/reservation.js";
 import { recordedStep } from "../state/series.js";
@@ -194,7 +187,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   return { ...numbers, kind: "reserved", late, expiresAt: context.time + limitMs };
 }
 
-/** The business fields under a key, as a draw's (draw-memo.ts). */
+/** The business fields under a key, as a draw's (sequence/state/idempotency-record.ts). */
 function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): string {
   const texts = [scope.site, scope.partition, scope.documentType, documentDate];
   return `${count} ${limitMs}${late ? " late" : ""}${JSON.stringify(texts)}`;

@@ -1,7 +1,7 @@
 import type { CommandKind } from "../command-kind.js";
 import type { ZoneTransition } from "../definition/definition.js";
-import { transitionsProblem } from "../definition/zone.js";
-import { invalid, type Refused } from "../refusal.js";
+import { transitionsProblem } from "../definition/time-zone.js";
+import { invalid, type Refused } from "../rejection.js";
 import type { Provenance } from "../state/provenance.js";
 import { KEYS_MAX, RETENTION_MS_MAX } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";

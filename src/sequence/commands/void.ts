@@ -1,14 +1,14 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import type { Refused } from "../refusal.js";
-import { type NumberNamed, settleNumber } from "../settling/settle-number.js";
+import type { Refused } from "../rejection.js";
+import { type NumberNamed, settleNumber } from "../settlement/number.js";
 import {
   SETTLED_FIELDS,
   type Settlement,
   settledRecord,
   settlementDetails,
   settlementOf,
-} from "../settling/settled.js";
+} from "../settlement/result.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 

@@ -2,10 +2,10 @@ import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
 import type { Definition, DefinitionChange, SettingName } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { PROFILE_LEVEL, PROFILE_NAMES, type ProfileName, profileNamed } from "../definition/profile-names.js";
-import { NOWHERE, type ScopeValues } from "../definition/template.js";
-import { localDate } from "../definition/zone.js";
-import { NumberRenderers } from "../format/number-renderer.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { NOWHERE, type ScopeValues } from "../definition/template/template.js";
+import { localDate } from "../definition/time-zone.js";
+import { NumberRenderers } from "../format/render.js";
+import { invalid, type Refused, refused } from "../rejection.js";
 import type { NumberRange, Series } from "../state/series.js";
 
 /** What a definition must say. */

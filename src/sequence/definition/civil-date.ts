@@ -1,4 +1,4 @@
-import { invariant } from "../../assert.js";
+import { invariant } from "../../lib/assert.js";
 
 /** A calendar day without a zone. */
 export interface CivilDate {

@@ -1,8 +1,8 @@
-import { invariant } from "../../assert.js";
+import { invariant } from "../../lib/assert.js";
 import type { Definition } from "./definition.js";
-import { assembleTemplate, type Template, type TemplateItem, type TemplateProblem } from "./template.js";
-import { mergeLiterals, readNotation } from "./template-notation.js";
-import { readingOf } from "./template-reading.js";
+import { readingOf } from "./template/ambiguity.js";
+import { mergeLiterals, readNotation } from "./template/parser.js";
+import { assembleTemplate, type Template, type TemplateItem, type TemplateProblem } from "./template/template.js";
 
 /** What of a definition says how its numbers look. */
 export type NumberLook = Pick<Definition, "prefix" | "template" | "padding" | "separator">;

@@ -1,13 +1,13 @@
 import { PROFILE_LEVEL, profileNamed } from "./profile-names.js";
-import { levelOfTemplate, PADDING_MAX } from "./template-notation.js";
+import { levelOfTemplate, PADDING_MAX } from "./template/parser.js";
 
-/** What one setting may be; definition-rules.ts says how several go together. */
+/** What one setting may be; sequence/definition-checks/validate.ts says how several go together. */
 type SettingRule = {
   /** What it is for, as callers read it. */
   readonly purpose: string;
   /** How callers call it, where that is not its own name with underscores. */
   readonly called?: string;
-  /** The level that it came with (src/machine/levels.ts); absent: the first. */
+  /** The level that it came with (src/raft/state-machine/feature-levels.ts); absent: the first. */
   readonly since?: number;
 } & (
   | { readonly kind: "integer"; readonly initial: number; readonly least: number; readonly most: number }
@@ -21,7 +21,7 @@ type SettingRule = {
       readonly later?: Readonly<Record<string, number>>;
     }
   | { readonly kind: "flag"; readonly initial: boolean }
-  /** As template-notation.ts reads it. */
+  /** As template/parser.ts reads it. */
   | { readonly kind: "template"; readonly initial: string }
 );
 

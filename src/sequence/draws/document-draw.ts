@@ -1,7 +1,7 @@
-import { type Refused, refused } from "../refusal.js";
-import { askedFor, type DrawMemo, documentFingerprint } from "../state/draw-memo.js";
+import { type Refused, refused } from "../rejection.js";
 import type { Draw } from "../state/draw-request.js";
-import { EQUAL_TEXT_LEVEL, otherSpellings } from "../state/equal-text.js";
+import { askedFor, type DrawMemo, documentFingerprint } from "../state/idempotency-record.js";
+import { EQUAL_TEXT_LEVEL, otherSpellings } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
 import {
   DOCUMENTS_KEEP_LEVEL,

@@ -1,16 +1,16 @@
-import { invariant } from "../../assert.js";
+import { invariant } from "../../lib/assert.js";
 import { periodOf } from "../definition/period.js";
-import type { ScopeValues } from "../definition/template.js";
-import { numberRenderer } from "../format/number-renderer.js";
-import { type Refused, refused } from "../refusal.js";
+import type { ScopeValues } from "../definition/template/template.js";
+import { numberRenderer } from "../format/render.js";
+import { type Refused, refused } from "../rejection.js";
 import { FIRST_DRAW, isSamePlace, type SlotMark, stateOf, stretchesOf } from "../slots/slots.js";
-import { type AskedFor, type DrawMemo, messageIdOf } from "../state/draw-memo.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
-import { looksEqual, type NormalForms } from "../state/equal-text.js";
+import { type AskedFor, type DrawMemo, messageIdOf } from "../state/idempotency-record.js";
+import { looksEqual, type NormalForms } from "../state/normalize.js";
 import type { NumberRange } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { dateOf } from "./draw-place.js";
+import { dateOf } from "./select-series.js";
 
 /**
  * From this level on a document keeps its number when its date changes, and a reset that was forced to repeat numbers ends

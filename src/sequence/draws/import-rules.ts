@@ -1,8 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
 import { periodStartDays } from "../definition/period.js";
-import { NOWHERE, type ScopeValues } from "../definition/template.js";
-import { numberRenderer } from "../format/number-renderer.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { NOWHERE, type ScopeValues } from "../definition/template/template.js";
+import { numberRenderer } from "../format/render.js";
+import { invalid, type Refused, refused } from "../rejection.js";
 import { FILL_LEVEL, FILLS_MAX, hasRoomFor, isOfEpoch, PARTS_MAX, type Parts, partsOf } from "../slots/fills.js";
 import { fillFrom, markOf, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
@@ -11,9 +11,9 @@ import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import type { DrawPlace } from "./draw-place.js";
 import type { Named } from "./earlier-draw.js";
-import { numbersOf } from "./repeated-draw.js";
+import { numbersOf } from "./replay.js";
+import type { DrawPlace } from "./select-series.js";
 import { reachedElsewhere } from "./series-spellings.js";
 
 /** The numbers of one import command, and the series they belong to. */

@@ -1,14 +1,14 @@
 import type { CommandContext } from "../apply-context.js";
-import { earlierNames } from "../caller-names.js";
-import { type Refused, refused } from "../refusal.js";
-import { askedFor, keyFingerprint } from "../state/draw-memo.js";
+import { earlierNames } from "../principal-aliases.js";
+import { type Refused, refused } from "../rejection.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
-import { rememberedKey } from "../state/key-spelling.js";
-import { recountKey } from "../state/key-usage.js";
+import { rememberedKey } from "../state/idempotency-key-quoting.js";
+import { recountKey } from "../state/idempotency-key-usage.js";
+import { askedFor, keyFingerprint } from "../state/idempotency-record.js";
 import type { Lane, LaneTurn } from "../state/lane.js";
 import type { SequenceState } from "../state/state.js";
-import { addKey, isLive, keyExpiry, LANE_LEVEL, lanelessKeysEnd } from "./call-keys.js";
 import { type Earlier, isForgotten } from "./earlier-draw.js";
+import { addKey, isLive, keyExpiry, LANE_LEVEL, lanelessKeysEnd } from "./idempotency-keys.js";
 
 /**
  * Clients number the keys that they generate: `~lane~turn~nonce`. A lane carries one draw at a time, and its client

@@ -1,6 +1,6 @@
 import type { Definition } from "../definition/definition.js";
-import type { ScopeValues } from "../definition/template.js";
-import { EQUAL_TEXT_LEVEL, type NormalForms, otherSpellings } from "../state/equal-text.js";
+import type { ScopeValues } from "../definition/template/template.js";
+import { EQUAL_TEXT_LEVEL, type NormalForms, otherSpellings } from "../state/normalize.js";
 import { NO_FLOOR, type Series } from "../state/series.js";
 import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";

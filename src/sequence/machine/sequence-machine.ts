@@ -1,24 +1,31 @@
-import { invariant } from "../../assert.js";
-import type { Applied, CommandContext, CommandPlace, Judgement, Machine, SenderCheck } from "../../machine/machine.js";
-import { WireWriter } from "../../machine/wire-writer.js";
-import type { StateStore } from "../../storage/state-store.js";
+import { invariant } from "../../lib/assert.js";
+import { WireWriter } from "../../raft/state-machine/protobuf-writer.js";
+import type {
+  Applied,
+  CommandContext,
+  CommandPlace,
+  Judgement,
+  Machine,
+  SenderCheck,
+} from "../../raft/state-machine/state-machine.js";
+import type { StateStore } from "../../raft/storage/state-store.js";
 import { CLUSTER } from "../cluster-prefix.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
-import { NumberRenderers } from "../format/number-renderer.js";
-import { keylessProblem, keyProblem } from "../state/key-ring.js";
-import { keysAt } from "../state/key-usage.js";
+import { NumberRenderers } from "../format/render.js";
+import { keylessProblem, keyProblem } from "../state/api-keys.js";
+import { keysAt } from "../state/idempotency-key-usage.js";
 import type { LastBackup } from "../state/last-backup.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
-import { AuditChain, CHAIN_LEVEL } from "./audit-chain.js";
-import { auditEntryOf } from "./audit-record.js";
-import { decodeCommand } from "./command-codec.js";
-import { KeySweep, type Swept } from "./key-sweep.js";
-import { allKeyedDraws } from "./keys.js";
-import { KnownNumbers } from "./known-numbers.js";
-import { scratchOver } from "./rehearsal.js";
-import { decodeResult, encodeResult, outcomeOf, recordOf } from "./result-codec.js";
-import { SEQUENCES_KEPT, SequenceTables } from "./sequence-tables.js";
+import { AuditChain, CHAIN_LEVEL } from "./audit/chain.js";
+import { auditEntryOf } from "./audit/record.js";
+import { decodeCommand } from "./codec/commands.js";
+import { decodeResult, encodeResult, outcomeOf, recordOf } from "./codec/results.js";
+import { allKeyedDraws } from "./codec/row-keys.js";
+import { scratchOver } from "./dry-run.js";
+import { KeySweep, type Swept } from "./tables/idempotency-sweep.js";
+import { KnownNumbers } from "./tables/overlap-cache.js";
+import { SEQUENCES_KEPT, SequenceTables } from "./tables/tables.js";
 
 /** Tags the domain's commands in the log, for ever. */
 export const SEQUENCE_MACHINE_ID = 1;
@@ -30,7 +37,7 @@ interface AppliedCommand extends Applied {
   readonly result: CommandResult;
 }
 
-/** The domain of numbers as a machine that can be mounted; its state has the keys of keys.ts. */
+/** The domain of numbers as a machine that can be mounted; its state has the keys of codec/row-keys.ts. */
 export class SequenceMachine implements Machine {
   readonly id = SEQUENCE_MACHINE_ID;
   readonly name = "sequence";

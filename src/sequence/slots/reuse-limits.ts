@@ -1,5 +1,5 @@
 import type { CivilDate } from "../definition/civil-date.js";
-import { type Closing, closingIn, type Days } from "../definition/closings.js";
+import { type Closing, closingIn, type Days } from "../definition/closed-periods.js";
 import { periodEndDays, periodStartDays } from "../definition/period.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_FLOOR } from "../state/series.js";
@@ -9,7 +9,7 @@ const CLOSED_NUMBERS_LEVEL = 6;
 
 /** Which released numbers of a series are not drawn again. */
 export interface ReuseLimits {
-  /** Those up to here (numbers-stay-unique.ts). */
+  /** Those up to here (sequence/definition-checks/uniqueness.ts). */
   readonly floor: number;
   /** Those whose documents were dated in these. */
   readonly closings: readonly Closing[];

@@ -1,4 +1,4 @@
-import { invariant } from "../../assert.js";
+import { invariant } from "../../lib/assert.js";
 import type { Segment, Series } from "../state/series.js";
 import type { ChangePlace, SlotMark } from "../state/slot-mark.js";
 import { placeFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";

@@ -1,9 +1,9 @@
 import { type CivilDate, parseCivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
-import type { ScopeValues } from "../definition/template.js";
-import { invalid, type Refused } from "../refusal.js";
+import type { ScopeValues } from "../definition/template/template.js";
+import { invalid, type Refused } from "../rejection.js";
 import { isPrefix } from "../text.js";
-import type { NormalForms } from "./equal-text.js";
+import type { NormalForms } from "./normalize.js";
 import type { Provenance } from "./provenance.js";
 import type { NumberRange } from "./series.js";
 import type { LastChange } from "./slot-mark.js";

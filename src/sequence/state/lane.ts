@@ -1,4 +1,4 @@
-import type { DrawMemo } from "./draw-memo.js";
+import type { DrawMemo } from "./idempotency-record.js";
 
 /** Which draw of a lane a numbered key stands for (../draws/lanes.ts). */
 export interface LaneTurn {

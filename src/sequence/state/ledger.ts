@@ -1,6 +1,6 @@
-import type { Closing } from "../definition/closings.js";
+import type { Closing } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
-import type { Template } from "../definition/template.js";
+import type { Template } from "../definition/template/template.js";
 import { NO_FLOOR, type Series } from "./series.js";
 
 /** What all series of one sequence have used together. Changed in place by apply. */
@@ -23,7 +23,7 @@ export interface Ledger {
   auditedIndex: number;
   /** Series that took up no floor from this one on belong to a deleted sequence of this name; 0: there was none. */
   readonly firstGeneration: number;
-  /** Founded when texts that look equal were equal already (equal-text.ts): no document stands under another spelling. */
+  /** Founded when texts that look equal were equal already (normalize.ts): no document stands under another spelling. */
   readonly hasEqualTexts: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface FormerSequence {
   readonly generation: number;
 }
 
-/** Which numbers were drawn in one form (numbers-stay-unique.ts). */
+/** Which numbers were drawn in one form (sequence/definition-checks/uniqueness.ts). */
 export interface FormUse {
   /** A version of the definition that has this form. */
   readonly version: number;
@@ -60,7 +60,7 @@ export interface Sequence {
   readonly ledger: Ledger;
   /** Ascending; most sequences have none. */
   closings: readonly Closing[];
-  /** Kept here by machine/series-table.ts: of those without a scope, the one that was changed last. Mostly it is the only one. */
+  /** Kept here by sequence/machine/tables/series.ts: of those without a scope, the one that was changed last. Mostly it is the only one. */
   series: Series | undefined;
 }
 
@@ -96,7 +96,7 @@ export function floorFor(ledger: Ledger, series: Series | undefined, periodStart
 
 /**
  * Released numbers of the period up to this one are not handed out again: since they were drawn, the sequence may have written the
- * same texts elsewhere (numbers-stay-unique.ts).
+ * same texts elsewhere (sequence/definition-checks/uniqueness.ts).
  */
 export function reuseFloor({ floor }: Ledger, periodStartDays: number): number {
   return periodStartDays > floor.latestDay ? NO_FLOOR : floor.counter;

@@ -1,7 +1,7 @@
 import type { CommandPlace } from "../apply-context.js";
-import type { ScopeValues } from "../definition/template.js";
+import type { ScopeValues } from "../definition/template/template.js";
 import type { Drawn } from "./draw-request.js";
-import type { Texts } from "./equal-text.js";
+import type { Texts } from "./normalize.js";
 import type { NumberRange } from "./series.js";
 import { scopeKeyOf } from "./series-identity.js";
 import type { ChangePlace } from "./slot-mark.js";

@@ -1,6 +1,12 @@
 import type { Definition, NumberingScope } from "../definition/definition.js";
 import { type FiscalStart, isCalendarYear, type PeriodRule } from "../definition/period.js";
-import { type DateToken, NOWHERE, type ScopeField, type ScopeValues, type Template } from "../definition/template.js";
+import {
+  type DateToken,
+  NOWHERE,
+  type ScopeField,
+  type ScopeValues,
+  type Template,
+} from "../definition/template/template.js";
 
 /**
  * What tells the series of a sequence apart: the period by the reset rule, and the value of what
@@ -74,7 +80,7 @@ export function isFiscal(token: DateToken): boolean {
 
 /**
  * Whether the date tokens determine the period. {YY} is as good as {YYYY}, because dates of a
- * template with {YY} are held to one hundred years (date-text.ts), and so are all years of two digits.
+ * template with {YY} are held to one hundred years (sequence/definition/template/date-tokens.ts), and so are all years of two digits.
  * {WW} needs the year of the week: a calendar year can have two weeks 1.
  */
 function showsPeriod(rule: PeriodRule, tokens: ReadonlySet<DateToken>): boolean {

@@ -1,6 +1,6 @@
-import { invariant } from "../../assert.js";
+import { invariant } from "../../lib/assert.js";
 import type { Definition } from "../definition/definition.js";
-import { type Refused, refused } from "../refusal.js";
+import { type Refused, refused } from "../rejection.js";
 
 /** Inclusive, first <= last, in steps of the definition. */
 export interface NumberRange {

@@ -1,4 +1,4 @@
-import type { Closing, Days } from "../definition/closings.js";
+import type { Closing, Days } from "../definition/closed-periods.js";
 import type { SlotRange } from "./slot-ranges.js";
 import type { MarkedState } from "./slot-states.js";
 

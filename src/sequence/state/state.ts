@@ -1,7 +1,7 @@
 import type { Definition } from "../definition/definition.js";
-import type { DrawMemo, KeyScope } from "./draw-memo.js";
-import type { KeyRing } from "./key-ring.js";
-import type { KeyUsage } from "./key-usage.js";
+import type { KeyRing } from "./api-keys.js";
+import type { KeyUsage } from "./idempotency-key-usage.js";
+import type { DrawMemo, KeyScope } from "./idempotency-record.js";
 import type { Lanes } from "./lane.js";
 import type { LastBackup } from "./last-backup.js";
 import type { FormerSequence, Sequence } from "./ledger.js";

@@ -1,12 +1,12 @@
-import type { GuestRoutes, RestApp } from "../../api/rest/edge.js";
-import { Problem } from "../../api/wire/problem.js";
+import type { GuestRoutes, RestApp } from "../../api/rest/types.js";
+import { Problem } from "../../api/schema/problem.js";
 import { auditRoutes } from "./orders/audit-routes.js";
+import type { OrdersAtRest } from "./orders/backend.js";
 import { PLAIN } from "./orders/dialects.js";
 import { orderRoutes } from "./orders/order-routes.js";
-import type { OrdersAtRest } from "./orders/port.js";
-import { askForUsers, releaseHeld } from "./orders/user-checks.js";
-import { userRoutes } from "./orders/user-routes.js";
 import { stockRoutes } from "./products/routes.js";
+import { askForUsers, releaseHeld } from "./users/checks.js";
+import { userRoutes } from "./users/routes.js";
 import { speakEnvelopes } from "./wire/envelope.js";
 import type { Reporting } from "./wire/errors.js";
 

@@ -1,4 +1,4 @@
-import type { Clock } from "../../replica/ports.js";
+import type { Clock } from "../../raft/replica/ports.js";
 
 const ASKED_EVERY_MS = 500;
 const ANSWER_MS = 1000;

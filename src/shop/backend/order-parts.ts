@@ -1,15 +1,15 @@
 import { randomUUID } from "node:crypto";
-import type { Backend } from "../../api/port.js";
-import { provenance } from "../../api/wire/authors.js";
-import type { CommandPart } from "../../machine/machine.js";
-import type { Replica } from "../../replica/replica.js";
+import type { Backend } from "../../api/backend.js";
+import { provenance } from "../../api/schema/caller.js";
+import type { Replica } from "../../raft/replica/replica.js";
+import type { CommandPart } from "../../raft/state-machine/state-machine.js";
 import type { Command, Draw, Void } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import { NOWHERE } from "../../sequence/definition/template.js";
-import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/command-codec.js";
+import { NOWHERE } from "../../sequence/definition/template/template.js";
+import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import type { FoundNumber } from "../../sequence/query.js";
-import type { Author } from "../api/orders/port.js";
+import type { Author } from "../api/orders/backend.js";
 import { ORDER_STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
 import {
   encodeCommand as encodeStockCommand,

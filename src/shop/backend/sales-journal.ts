@@ -1,9 +1,9 @@
-import { OperatingFailure } from "../../failure.js";
 import { Sale } from "../../generated/folio/inventory/v1/inventory.js";
-import { indexKey } from "../../machine/journal.js";
-import type { DiskOperation } from "../../storage/disk.js";
-import { LevelDisk } from "../../storage/level-disk.js";
-import { systemRandomness } from "../../system-ports.js";
+import { OperatingFailure } from "../../lib/errors.js";
+import { indexKey } from "../../raft/state-machine/journal.js";
+import type { DiskOperation } from "../../raft/storage/disk.js";
+import { LevelDisk } from "../../raft/storage/leveldb/disk.js";
+import { systemRandomness } from "../../raft/system-clock.js";
 import type { KnownSales } from "../domain/inventory/share-sale.js";
 
 const ID = "id";

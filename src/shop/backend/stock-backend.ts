@@ -1,12 +1,12 @@
-import type { JointResults } from "../../machine/joint-command.js";
-import type { Replica } from "../../replica/replica.js";
-import type { ProposedCommand } from "../../replica/requests/proposals.js";
-import { caughtUp, proposed } from "../../replica-calls.js";
+import { caughtUp, proposed } from "../../node/replica-calls.js";
+import type { Replica } from "../../raft/replica/replica.js";
+import type { ProposedCommand } from "../../raft/replica/requests/proposals.js";
+import type { JointResults } from "../../raft/state-machine/transaction.js";
 import type { Draw } from "../../sequence/command.js";
-import { NOWHERE } from "../../sequence/definition/template.js";
-import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/command-codec.js";
+import { NOWHERE } from "../../sequence/definition/template/template.js";
+import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
-import { type EventPage, type ProductPage, type Share, type StockPort, undecided } from "../api/inventory/port.js";
+import { type EventPage, type ProductPage, type Share, type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
 import { type HistoryFilter, type HistoryPage, SHELF_LEVEL } from "../domain/inventory/history.js";
@@ -20,7 +20,7 @@ import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, refused } from "../domain/inventory/outcome.js";
 import type { Product } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
-import { Lane } from "./lane.js";
+import { Lane } from "./semaphore.js";
 
 /** Applied in less time than a heartbeat allows. */
 const ITEMS_PER_ENTRY = 100;

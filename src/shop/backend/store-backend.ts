@@ -1,8 +1,8 @@
 import type { Logger } from "pino";
-import { OperatingFailure } from "../../failure.js";
-import type { Clock } from "../../replica/ports.js";
-import type { ProductPage } from "../api/inventory/port.js";
-import type { SaleAuthor, StorePort, StoreStanding, StoreUpdate } from "../api/store/port.js";
+import { OperatingFailure } from "../../lib/errors.js";
+import type { Clock } from "../../raft/replica/ports.js";
+import type { ProductPage } from "../api/inventory/backend.js";
+import type { SaleAuthor, StorePort, StoreStanding, StoreUpdate } from "../api/store/backend.js";
 import { STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
 import {
   type KeyedRequest,

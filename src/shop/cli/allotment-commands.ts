@@ -1,9 +1,9 @@
 import { Command } from "commander";
-import { CommandFailure } from "../../cli/command-failure.js";
-import { exitCode } from "../../cli/exit-code.js";
-import { counter } from "../../cli/option-values.js";
-import { choosesOutput, type OutputFormat, writeLine, writeListing } from "../../cli/output.js";
-import type { Column } from "../../cli/tables.js";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { counter } from "../../cli/base/option-values.js";
+import { choosesOutput, type OutputFormat, writeLine, writeListing } from "../../cli/output/output.js";
+import type { Column } from "../../cli/output/tables.js";
 import { callStock, type StockConnection, talksToStock } from "./stock-calls.js";
 
 const columns: readonly Column[] = [

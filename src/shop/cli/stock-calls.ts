@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
-import { CommandFailure } from "../../cli/command-failure.js";
-import { type ExitCode, exitCode, exitCodeHelp } from "../../cli/exit-code.js";
-import { takesKey } from "../../cli/key-option.js";
+import { CommandFailure } from "../../admin/errors.js";
+import { type ExitCode, exitCode, exitCodeHelp } from "../../admin/exit-code.js";
+import { takesKey } from "../../cli/base/key-option.js";
 
 export interface StockConnection {
   /** Base address of a node's port for stock. */

@@ -1,8 +1,8 @@
 import { Command } from "commander";
-import type { ConnectionOptions } from "../../cli/connection.js";
-import { from, until } from "../../cli/dates.js";
-import { count, counter, pageLimit } from "../../cli/option-values.js";
-import { type Listing, writeLine, writePages, writeRecord } from "../../cli/output.js";
+import type { ConnectionOptions } from "../../cli/base/connection.js";
+import { from, until } from "../../cli/base/dates.js";
+import { count, counter, pageLimit } from "../../cli/base/option-values.js";
+import { type Listing, writeLine, writePages, writeRecord } from "../../cli/output/output.js";
 import { asksForStock, callList, connectToStock } from "./stock-connection.js";
 
 interface ChangeOptions extends ConnectionOptions {

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
-import { CommandFailure } from "../../cli/command-failure.js";
-import { type ConnectionOptions, connect, talksToServer } from "../../cli/connection.js";
-import { exitCode } from "../../cli/exit-code.js";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { type ConnectionOptions, connect, talksToServer } from "../../cli/base/connection.js";
 import { FolioError } from "../../client/error.js";
-import type { FolioRestClient, RestCall } from "../../client/rest-client.js";
+import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
 import { ITS_PORT } from "./stock-calls.js";
 
 const SERVER = "FOLIO_STOCK_SERVER";

@@ -1,5 +1,5 @@
-import { aboutList } from "../../cli/list-options.js";
-import { listFile } from "../../number-lists/list-file.js";
+import { listFile } from "../../admin/spreadsheet/read-file.js";
+import { aboutList } from "../../cli/import/list-options.js";
 import { changeOf, type ShownProduct } from "../domain/inventory/product-fields.js";
 import { type ListedProduct, readProductList } from "../lists/product-list.js";
 

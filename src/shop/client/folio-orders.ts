@@ -3,7 +3,7 @@ import {
   type FolioRestClientOptions,
   type QueryValue,
   type RestCall,
-} from "../../client/rest-client.js";
+} from "../../client/rest/client.js";
 
 export type OrderStatus = "pending" | "confirmed" | "shipped" | "delivered" | "cancelled";
 

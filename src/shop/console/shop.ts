@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
+import { count } from "../../console/format.js";
 import { useShared } from "../../console/state.js";
-import { count } from "../../console/words.js";
 import type { ShownProduct } from "../domain/inventory/product-fields.js";
 
 /** What the calls for users, orders and products answer, as far as the pages read it. */

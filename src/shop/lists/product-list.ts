@@ -1,9 +1,9 @@
-import { plainName } from "../../number-lists/column-names.js";
-import { ListFault, placeIn } from "../../number-lists/list-fault.js";
-import { encodingHint } from "../../number-lists/list-text.js";
-import { sheetsOf } from "../../number-lists/number-list.js";
-import { numberReading } from "../../number-lists/number-text.js";
-import { type Line, type Row, type Sheet, textsIn } from "../../number-lists/rows.js";
+import { plainName } from "../../admin/number-lists/column-names.js";
+import { sheetsOf } from "../../admin/number-lists/number-list.js";
+import { numberReading } from "../../admin/number-lists/number-text.js";
+import { encodingHint } from "../../admin/spreadsheet/encoding.js";
+import { ListFault, placeIn } from "../../admin/spreadsheet/errors.js";
+import { type Line, type Row, type Sheet, textsIn } from "../../admin/spreadsheet/rows.js";
 import { EXPECTED, PRODUCT_FIELDS, type ProductField, type ShownProduct } from "../domain/inventory/product-fields.js";
 
 type Role = Exclude<keyof ShownProduct, "updated_at">;

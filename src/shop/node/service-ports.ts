@@ -1,11 +1,11 @@
-import type { GuestPort, Host } from "../../node/guest.js";
-import { systemClock } from "../../system-ports.js";
+import type { GuestPort, Host } from "../../node/plugins/plugin.js";
+import { systemClock } from "../../raft/system-clock.js";
 import { buildServiceApp } from "../api/orders/app.js";
-import type { OwnTokens } from "../api/orders/own-tokens.js";
-import type { OrdersPort } from "../api/orders/port.js";
-import { RemoteUsers } from "../api/orders/remote-users.js";
+import type { OrdersPort } from "../api/orders/backend.js";
 import { TokenBuckets } from "../api/orders/token-buckets.js";
-import type { UserDirectory } from "../api/orders/user-directory.js";
+import type { UserDirectory } from "../api/users/directory.js";
+import { RemoteUsers } from "../api/users/remote-directory.js";
+import type { OwnTokens } from "../api/users/token-issuer.js";
 import type { OrdersConfig } from "../settings/order-variables.js";
 
 const SERVICES = [
@@ -41,5 +41,5 @@ export async function userDirectoryOf(settings: OrdersConfig): Promise<UserDirec
 
 async function tokensOf({ login }: OrdersConfig): Promise<OwnTokens | undefined> {
   // Few log in, and each start would load what only they need.
-  return login && new (await import("../api/orders/own-tokens.js")).OwnTokens(login, systemClock.wall);
+  return login && new (await import("../api/users/token-issuer.js")).OwnTokens(login, systemClock.wall);
 }

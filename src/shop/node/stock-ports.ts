@@ -1,13 +1,13 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { directoriesOf } from "../../data-directory/node-stores.js";
-import type { GuestPort, Host, OpenGuest } from "../../node/guest.js";
-import { systemClock } from "../../system-ports.js";
+import { directoriesOf } from "../../node/data-dir/stores.js";
+import type { GuestPort, Host, OpenGuest } from "../../node/plugins/plugin.js";
+import { systemClock } from "../../raft/system-clock.js";
 import { StockAccess } from "../api/inventory/access.js";
 import { buildStockApp } from "../api/inventory/app.js";
-import { CallLimit } from "../api/inventory/call-limit.js";
+import { KEY_RETENTION_MS } from "../api/inventory/backend.js";
 import { buildMetricsApp } from "../api/inventory/metrics-app.js";
-import { KEY_RETENTION_MS } from "../api/inventory/port.js";
+import { CallLimit } from "../api/inventory/rate-limit.js";
 import { StockMetrics } from "../api/inventory/stock-metrics.js";
 import { buildStoreApp } from "../api/store/app.js";
 import { SalesJournal } from "../backend/sales-journal.js";

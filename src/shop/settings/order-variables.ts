@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
-import { ConfigError } from "../../config/config-values.js";
-import { described, flag, integer, optionalPort } from "../../config/variable-schemas.js";
-import type { LoginSettings } from "../api/orders/own-tokens.js";
+import { ConfigError } from "../../node/config/parsers.js";
+import { described, flag, integer, optionalPort } from "../../node/config/variable-schemas.js";
+import type { LoginSettings } from "../api/users/token-issuer.js";
 
 const name = (preset: string) =>
   described(Type.String({ default: preset, minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");

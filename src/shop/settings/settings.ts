@@ -1,4 +1,4 @@
-import type { GuestSettings } from "../../config/variable-schemas.js";
+import type { GuestSettings } from "../../node/config/variable-schemas.js";
 import { type OrdersConfig, ordersConfig, orderVariables } from "./order-variables.js";
 import { type StockConfig, type StoreConfig, stockConfig, stockVariables, storeConfig } from "./stock-variables.js";
 

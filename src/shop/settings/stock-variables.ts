@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import { described, integer, optionalPort, port } from "../../config/variable-schemas.js";
+import { described, integer, optionalPort, port } from "../../node/config/variable-schemas.js";
 
 const LIMIT_TYPES = ["ip", "global", "both"] as const;
 

@@ -1,12 +1,12 @@
 import type { Test } from "tap";
-import type { RestApp } from "../../../src/api/rest/edge.js";
-import { NEWEST_LEVEL } from "../../../src/machine/levels.js";
-import type { ProposedCommand, Waiter } from "../../../src/replica/requests/proposals.js";
+import type { RestApp } from "../../../src/api/rest/types.js";
+import type { ProposedCommand, Waiter } from "../../../src/raft/replica/requests/proposals.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { systemClock } from "../../../src/raft/system-clock.js";
 import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { buildStoreApp, type StoreEdgeOptions } from "../../../src/shop/api/store/app.js";
 import { SalesJournal } from "../../../src/shop/backend/sales-journal.js";
 import { StoreBackend } from "../../../src/shop/backend/store-backend.js";
-import { systemClock } from "../../../src/system-ports.js";
 import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 
 /** Longer than a store waits for an answer before it takes itself for cut off. */

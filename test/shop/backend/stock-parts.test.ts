@@ -1,5 +1,5 @@
 import t from "tap";
-import { NEWEST_LEVEL } from "../../../src/machine/levels.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 
 const author = { principal: "till", storeId: "", requestId: "r", keyId: undefined };

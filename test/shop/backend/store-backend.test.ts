@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t from "tap";
-import { until } from "../../cluster/waiting.js";
+import { until } from "../../cluster/harness/wait.js";
 import type { LoneReplica } from "../api/inventory/stock-edge.js";
 import { centreWith, openStore } from "./lone-store.js";
 

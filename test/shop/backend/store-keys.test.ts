@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import t from "tap";
-import { ApiKeys } from "../../../src/access/api-keys.js";
-import { ClusterCallers } from "../../../src/api/cluster-callers.js";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { ClusterCallers } from "../../../src/api/rest/hooks/cluster-auth.js";
 import { HeldKeys } from "../../../src/node/cluster-keys.js";
-import { KeyRing, NO_LIMITS } from "../../../src/sequence/state/key-ring.js";
+import { KeyRing, NO_LIMITS } from "../../../src/sequence/state/api-keys.js";
 import { StockAccess } from "../../../src/shop/api/inventory/access.js";
-import { until } from "../../cluster/waiting.js";
+import { until } from "../../cluster/harness/wait.js";
 import { centreWith, openStore } from "./lone-store.js";
 
 const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /take a new key/ } };

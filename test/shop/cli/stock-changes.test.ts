@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { folio } from "../../cli/command-line.js";
+import { folio } from "../../cli/harness/command-line.js";
 import { startStockEdge } from "../api/inventory/stock-edge.js";
 
 async function start(t: Test) {

@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { startEdge } from "../../api/rest-edge.js";
-import { folio } from "../../cli/command-line.js";
+import { startEdge } from "../../api/harness/rest.js";
+import { folio } from "../../cli/harness/command-line.js";
 import { startStockEdge } from "../api/inventory/stock-edge.js";
 
 async function stockAt(t: Test): Promise<string> {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig } from "../../../src/config/config.js";
+import { loadConfig } from "../../../src/node/config/config.js";
 
 t.test("users and orders have ports of their own, with limits under the old names", (t) => {
   const { orders } = loadConfig({

@@ -1,4 +1,4 @@
-import type { Configuration, Entry, LogIndex, NodeId, Term } from "../../../src/raft/types.js";
+import type { Configuration, Entry, LogIndex, NodeId, Term } from "../../../src/raft/core/types.js";
 import { isSameEntry } from "./durable-log.js";
 import type { ReportViolation } from "./violation.js";
 

@@ -1,5 +1,5 @@
-import type { RaftCore } from "../../../src/raft/core.js";
-import type { Configuration, LogIndex, NodeId, RoleName, Term } from "../../../src/raft/types.js";
+import type { RaftCore } from "../../../src/raft/core/raft.js";
+import type { Configuration, LogIndex, NodeId, RoleName, Term } from "../../../src/raft/core/types.js";
 import { type CommittedLog, keyOf, voterChanges } from "./committed-log.js";
 import { quorumOf, type Stores, votersOf } from "./stores.js";
 import type { ReportViolation } from "./violation.js";

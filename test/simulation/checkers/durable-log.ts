@@ -1,5 +1,14 @@
-import type { Entry, HardState, LogCut, LogIndex, LogWrite, NodeId, Position, Term } from "../../../src/raft/types.js";
-import type { LogRecovery } from "../../../src/storage/log-store.js";
+import type {
+  Entry,
+  HardState,
+  LogCut,
+  LogIndex,
+  LogWrite,
+  NodeId,
+  Position,
+  Term,
+} from "../../../src/raft/core/types.js";
+import type { LogRecovery } from "../../../src/raft/storage/log-store.js";
 
 /**
  * What one store holds for certain, kept by the simulator beside the real one and never read by the

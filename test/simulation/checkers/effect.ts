@@ -13,6 +13,6 @@ export interface Effect {
   readonly place: string;
   /** The entry's, ms. */
   readonly time: number;
-  /** What the cluster decided by there (src/machine/levels.ts). */
+  /** What the cluster decided by there (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
 }

@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
-import type { CommandContext, CommandPlace } from "../../../src/machine/machine.js";
-import { decodeCommand } from "../../../src/sequence/machine/command-codec.js";
+import type { CommandContext, CommandPlace } from "../../../src/raft/state-machine/state-machine.js";
+import { decodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
-import { ClosingModel } from "./closing-model.js";
-import { DefinitionModel } from "./definition-model.js";
 import type { Effect } from "./effect.js";
 import { FullNumbers } from "./full-numbers.js";
-import { ImportModel } from "./import-model.js";
-import { MemoModel } from "./memo-model.js";
-import { SeriesModel } from "./series-model.js";
-import { SlotModel } from "./slot-model.js";
+import { ClosingModel } from "./models/closing.js";
+import { DefinitionModel } from "./models/definition.js";
+import { MemoModel } from "./models/idempotency.js";
+import { ImportModel } from "./models/import.js";
+import { SeriesModel } from "./models/series.js";
+import { SlotModel } from "./models/slot.js";
 import type { ReportViolation } from "./violation.js";
 
 /**

@@ -1,4 +1,4 @@
-import { numberRenderer } from "../../../src/sequence/format/number-renderer.js";
+import { numberRenderer } from "../../../src/sequence/format/render.js";
 import { isForm } from "../operations/prefixes.js";
 import type { Effect } from "./effect.js";
 import type { ReportViolation } from "./violation.js";

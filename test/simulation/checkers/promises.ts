@@ -1,5 +1,5 @@
-import type { LogIndex, NodeId, Term } from "../../../src/raft/types.js";
-import type { PeerMessage } from "../../../src/transport/transport.js";
+import type { LogIndex, NodeId, Term } from "../../../src/raft/core/types.js";
+import type { PeerMessage } from "../../../src/raft/transport/transport.js";
 import type { ReportViolation } from "./violation.js";
 import type { WatchedNode } from "./watched-node.js";
 

@@ -1,5 +1,5 @@
-import type { RaftCore } from "../../../src/raft/core.js";
-import type { LogIndex, NodeId, Position } from "../../../src/raft/types.js";
+import type { RaftCore } from "../../../src/raft/core/raft.js";
+import type { LogIndex, NodeId, Position } from "../../../src/raft/core/types.js";
 import type { Stores } from "./stores.js";
 import type { ReportViolation } from "./violation.js";
 import type { WatchedNode } from "./watched-node.js";

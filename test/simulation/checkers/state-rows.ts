@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { StateHeader } from "../../../src/generated/folio/log/v1/log.js";
-import type { NodeId } from "../../../src/raft/types.js";
-import type { DiskRow } from "../../../src/storage/disk.js";
-import { isSealed, valueIn } from "../../../src/storage/sealed-row.js";
-import { KEY_ROWS } from "./memo-model.js";
+import type { NodeId } from "../../../src/raft/core/types.js";
+import type { DiskRow } from "../../../src/raft/storage/disk.js";
+import { isSealed, valueIn } from "../../../src/raft/storage/row-checksum.js";
+import { KEY_ROWS } from "./models/idempotency.js";
 import type { ReportViolation } from "./violation.js";
 
 /** The state's own account of itself. */
@@ -85,7 +85,7 @@ export function appliedIndexIn(rows: readonly DiskRow[]): number {
 
 /**
  * The store's own rows begin with "!" and belong to one directory; rows of idempotency keys are swept
- * by each node in its own time (memo-model.ts looks at them).
+ * by each node in its own time (models/idempotency.ts looks at them).
  */
 function isCompared(key: string): boolean {
   return !key.startsWith("!") && !key.startsWith(KEY_ROWS);

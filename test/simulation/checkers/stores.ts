@@ -1,4 +1,4 @@
-import type { Configuration, Member, Position } from "../../../src/raft/types.js";
+import type { Configuration, Member, Position } from "../../../src/raft/core/types.js";
 import type { DurableLog } from "./durable-log.js";
 
 /** Every store that there ever was: who counts is a store, and not whoever runs under a node's id now. */

@@ -1,5 +1,5 @@
-import type { RaftCore } from "../../../src/raft/core.js";
-import type { LogIndex, NodeId } from "../../../src/raft/types.js";
+import type { RaftCore } from "../../../src/raft/core/raft.js";
+import type { LogIndex, NodeId } from "../../../src/raft/core/types.js";
 import type { DurableLog } from "./durable-log.js";
 
 /** One node as the checkers see it. */

@@ -1,8 +1,8 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { JOINT_LEVEL, type JointResults } from "../../../src/machine/joint-command.js";
-import type { Replica } from "../../../src/replica/replica.js";
+import type { Replica } from "../../../src/raft/replica/replica.js";
+import { JOINT_LEVEL, type JointResults } from "../../../src/raft/state-machine/transaction.js";
 import type { Provenance } from "../../../src/sequence/command.js";
-import { encodeCommand } from "../../../src/sequence/machine/command-codec.js";
+import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { INVENTORY_MACHINE_ID } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
@@ -11,7 +11,7 @@ import { JOINT, PRODUCT_ID, productCreation, stockChange } from "../operations/j
 import { HOT } from "../operations/prefixes.js";
 import { Histories } from "./histories.js";
 import { isSuccess, type Outcome, outcomeOf } from "./outcome.js";
-import type { OperationStep } from "./plan.js";
+import type { OperationStep } from "./plan/plan.js";
 import { isSetup, Setup } from "./setup.js";
 import { StatusReads } from "./status-reads.js";
 import type { World } from "./world.js";
@@ -185,7 +185,7 @@ export class Clients {
       settle: (settled) => {
         this.#end(attempt);
         const result = isJoint ? (settled as JointResults).get(SEQUENCE_MACHINE_ID) : settled;
-        // Where the key repeats, or stock refuses, the draw has no result: joint-model.ts judges these.
+        // Where the key repeats, or stock refuses, the draw has no result: test/simulation/checkers/models/transaction.ts judges these.
         if (result !== undefined) this.#world.effects.answered(id, result);
         this.#answer(attempt, (result as CommandResult | undefined) ?? REFUSED);
       },

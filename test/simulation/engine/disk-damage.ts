@@ -1,5 +1,5 @@
-import type { DiskOperation, DiskRow } from "../../../src/storage/disk.js";
-import type { MemoryDisk } from "../../../src/storage/memory-disk.js";
+import type { DiskOperation, DiskRow } from "../../../src/raft/storage/disk.js";
+import type { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import type { Random } from "./random.js";
 
 /** What became of the write in flight when its process died: all, nothing, or some of its rows. */

@@ -1,5 +1,5 @@
 import { COLD, FORCED, HOT, JUMPING, PERIODIC, STEPPED } from "../operations/prefixes.js";
-import type { OperationStep } from "./plan.js";
+import type { OperationStep } from "./plan/plan.js";
 import type { SimulatedNode } from "./simulated-node.js";
 import type { Simulation } from "./simulation.js";
 

@@ -1,7 +1,7 @@
 import type { LinearizableRead, LocalRead, Operation, SeriesHistory } from "../../../bench/history/history.js";
 import { FORCED, isForm, isPeriodic, isStepped, periodOfDocument } from "../operations/prefixes.js";
 import type { Outcome } from "./outcome.js";
-import type { OperationStep, Plan } from "./plan.js";
+import type { OperationStep, Plan } from "./plan/plan.js";
 
 interface Times {
   readonly invoked: number;

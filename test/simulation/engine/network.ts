@@ -1,11 +1,11 @@
-import type { NodeId, RaftMessage } from "../../../src/raft/types.js";
-import { MemorySnapshots } from "../../../src/transport/memory-snapshots.js";
-import type { PeerAddress, PeerMessage, Transport, TransportEvents } from "../../../src/transport/transport.js";
-import { describeMessage } from "./describe-message.js";
+import type { NodeId, RaftMessage } from "../../../src/raft/core/types.js";
+import { MemorySnapshots } from "../../../src/raft/transport/memory/snapshots.js";
+import type { PeerAddress, PeerMessage, Transport, TransportEvents } from "../../../src/raft/transport/transport.js";
 import type { EventQueue } from "./event-queue.js";
 import type { NodeTime } from "./node-time.js";
 import type { Random } from "./random.js";
-import type { Trace } from "./trace.js";
+import { describeMessage } from "./trace/describe-message.js";
+import type { Trace } from "./trace/trace.js";
 
 /** How one direction between two nodes behaves now. */
 export interface LinkWeather {

@@ -1,5 +1,5 @@
-import type { Configuration, Member, NodeId } from "../../../src/raft/types.js";
-import type { ChangeMembersReply, ChangeMembersRequest } from "../../../src/transport/transport.js";
+import type { Configuration, Member, NodeId } from "../../../src/raft/core/types.js";
+import type { ChangeMembersReply, ChangeMembersRequest } from "../../../src/raft/transport/transport.js";
 import { quorumOf, votersOf } from "../checkers/stores.js";
 import type { SimulatedNode } from "./simulated-node.js";
 import type { ClusterOperators, World, WorldNode } from "./world.js";

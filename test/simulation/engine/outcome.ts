@@ -1,5 +1,5 @@
 import type { CommandResult } from "../../../src/sequence/result.js";
-import type { OperationStep } from "./plan.js";
+import type { OperationStep } from "./plan/plan.js";
 
 /** How a call ended, as its client sees it. */
 export type Outcome =

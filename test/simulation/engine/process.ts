@@ -1,19 +1,19 @@
-import type { Machine } from "../../../src/machine/machine.js";
-import { mountMachines } from "../../../src/mounted-machines.js";
-import type { ReplicaObserver } from "../../../src/replica/ports.js";
-import { Replica } from "../../../src/replica/replica.js";
-import { SequenceQueries } from "../../../src/sequence/machine/queries.js";
+import { mountMachines } from "../../../src/node/plugins/state-machines.js";
+import type { ReplicaObserver } from "../../../src/raft/replica/ports.js";
+import { Replica } from "../../../src/raft/replica/replica.js";
+import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
+import type { LogStore } from "../../../src/raft/storage/log-store.js";
+import type { Defer } from "../../../src/raft/storage/memory/disk.js";
+import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
+import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import type { StateStore } from "../../../src/raft/storage/state-store.js";
+import type { PeerAddress, PeerMessage } from "../../../src/raft/transport/transport.js";
+import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
-import type { LogStore } from "../../../src/storage/log-store.js";
-import type { Defer } from "../../../src/storage/memory-disk.js";
-import { openMemoryLogStore } from "../../../src/storage/memory-log-store.js";
-import { openMemoryStateStore } from "../../../src/storage/memory-state-store.js";
-import type { StateStore } from "../../../src/storage/state-store.js";
-import type { PeerAddress, PeerMessage } from "../../../src/transport/transport.js";
 import type { DurableLog } from "../checkers/durable-log.js";
 import { appliedIndexIn, hasSoundHeader } from "../checkers/state-rows.js";
-import { describeDurable, describeTransition } from "./describe-transition.js";
+import { describeDurable, describeTransition } from "./trace/describe-transition.js";
 import { checkRecovery, watchLog } from "./watch-log.js";
 import { watchMachine, watchState, watchStock } from "./watch-state.js";
 import type { World, WorldNode } from "./world.js";
@@ -29,7 +29,7 @@ export interface ProcessOwner extends WorldNode {
   readonly durable: DurableLog;
   readonly origin: Origin;
   readonly isResuming: boolean;
-  /** What the version that it runs knows (src/machine/levels.ts). */
+  /** What the version that it runs knows (src/raft/state-machine/feature-levels.ts). */
   readonly newestLevel: number;
   storeId: string;
   handoverCount: number;

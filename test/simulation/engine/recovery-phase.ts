@@ -1,6 +1,6 @@
-import { NEWEST_LEVEL } from "../../../src/machine/levels.js";
-import type { DiskRow } from "../../../src/storage/disk.js";
-import type { ChangeMembersRequest } from "../../../src/transport/transport.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { DiskRow } from "../../../src/raft/storage/disk.js";
+import type { ChangeMembersRequest } from "../../../src/raft/transport/transport.js";
 import { quorumOf, votersOf } from "../checkers/stores.js";
 import { HOT } from "../operations/prefixes.js";
 import { FinalCalls } from "./final-calls.js";

@@ -1,6 +1,6 @@
 import { isStepped, setupOf } from "../operations/prefixes.js";
 import type { Outcome } from "./outcome.js";
-import type { OperationStep, Plan } from "./plan.js";
+import type { OperationStep, Plan } from "./plan/plan.js";
 
 const FIRST_ID = 2_000_000;
 const DEADLINE_MS = 1500;

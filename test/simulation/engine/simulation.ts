@@ -1,27 +1,27 @@
-import type { RaftCore } from "../../../src/raft/core.js";
-import type { Configuration, NodeId } from "../../../src/raft/types.js";
+import type { RaftCore } from "../../../src/raft/core/raft.js";
+import type { Configuration, NodeId } from "../../../src/raft/core/types.js";
 import { CommittedLog } from "../checkers/committed-log.js";
 import { Consensus } from "../checkers/consensus.js";
 import { Effects } from "../checkers/effects.js";
 import { Forwards } from "../checkers/forwards.js";
-import { JointModel } from "../checkers/joint-model.js";
+import { SessionModel } from "../checkers/models/session.js";
+import { JointModel } from "../checkers/models/transaction.js";
 import { Promises } from "../checkers/promises.js";
 import { ReplicationProgress } from "../checkers/replication-progress.js";
-import { SessionModel } from "../checkers/session-model.js";
 import { StateRows } from "../checkers/state-rows.js";
 import { Stores } from "../checkers/stores.js";
 import type { Violation } from "../checkers/violation.js";
 import { faultNamed } from "../faults/catalogue.js";
 import { Clients } from "./clients.js";
-import { describeCommit } from "./describe-transition.js";
 import { type EventOwner, EventQueue, type SimulatedEvent } from "./event-queue.js";
 import { SimulatedNetwork } from "./network.js";
 import type { Calendar } from "./node-time.js";
 import { type Grounds, Operators, surviveWith, withoutAnyOf, withVotesForAnyOf } from "./operators.js";
-import type { Plan } from "./plan.js";
+import type { Plan } from "./plan/plan.js";
 import { Random } from "./random.js";
 import { SimulatedNode } from "./simulated-node.js";
-import { Trace } from "./trace.js";
+import { describeCommit } from "./trace/describe-transition.js";
+import { Trace } from "./trace/trace.js";
 import type { WorldNode } from "./world.js";
 
 /** While neither the disk nor the process is slowed down by a fault; a write from before may still take four seconds. */

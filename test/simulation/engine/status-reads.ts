@@ -1,6 +1,6 @@
 import type { LinearizableRead, LocalRead } from "../../../bench/history/history.js";
 import { NOWHERE } from "../operations/operation-kind.js";
-import type { OperationStep } from "./plan.js";
+import type { OperationStep } from "./plan/plan.js";
 import type { World, WorldNode } from "./world.js";
 
 interface Seen {

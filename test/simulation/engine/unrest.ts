@@ -1,6 +1,6 @@
-import type { RaftCore } from "../../../src/raft/core.js";
-import { LIMITS } from "../../../src/replica/options.js";
-import type { Plan } from "./plan.js";
+import type { RaftCore } from "../../../src/raft/core/raft.js";
+import { LIMITS } from "../../../src/raft/replica/options.js";
+import type { Plan } from "./plan/plan.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
 /**

@@ -1,5 +1,5 @@
-import type { LogCut, LogWrite } from "../../../src/raft/types.js";
-import type { LogRecovery, LogStore } from "../../../src/storage/log-store.js";
+import type { LogCut, LogWrite } from "../../../src/raft/core/types.js";
+import type { LogRecovery, LogStore } from "../../../src/raft/storage/log-store.js";
 import type { World, WorldNode } from "./world.js";
 
 /** The real log store, with somebody looking on: each method is the product's own, called as it is. */

@@ -1,10 +1,10 @@
 import type { Outcome } from "../../../src/generated/folio/inventory/v1/inventory.js";
-import type { Applied, CommandContext } from "../../../src/machine/machine.js";
+import type { Applied, CommandContext } from "../../../src/raft/state-machine/state-machine.js";
+import { isSealed } from "../../../src/raft/storage/row-checksum.js";
+import type { StateBuilder, StateStore } from "../../../src/raft/storage/state-store.js";
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { decodeCommand, type InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
-import { isSealed } from "../../../src/storage/sealed-row.js";
-import type { StateBuilder, StateStore } from "../../../src/storage/state-store.js";
 import { HEADER_KEY } from "../checkers/state-rows.js";
 import type { World, WorldNode } from "./world.js";
 

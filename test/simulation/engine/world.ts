@@ -1,16 +1,16 @@
-import type { Configuration } from "../../../src/raft/types.js";
-import type { Replica } from "../../../src/replica/replica.js";
-import type { SequenceQueries } from "../../../src/sequence/machine/queries.js";
+import type { Configuration } from "../../../src/raft/core/types.js";
+import type { Replica } from "../../../src/raft/replica/replica.js";
+import type { DiskRow } from "../../../src/raft/storage/disk.js";
+import type { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
+import type { MemoryStateDisks } from "../../../src/raft/storage/memory/generations.js";
+import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
-import type { DiskRow } from "../../../src/storage/disk.js";
-import type { MemoryDisk } from "../../../src/storage/memory-disk.js";
-import type { MemoryStateDisks } from "../../../src/storage/memory-state-disks.js";
 import type { CommittedLog } from "../checkers/committed-log.js";
 import type { Effects } from "../checkers/effects.js";
 import type { Forwards } from "../checkers/forwards.js";
-import type { JointModel } from "../checkers/joint-model.js";
+import type { SessionModel } from "../checkers/models/session.js";
+import type { JointModel } from "../checkers/models/transaction.js";
 import type { Promises } from "../checkers/promises.js";
-import type { SessionModel } from "../checkers/session-model.js";
 import type { StateRows } from "../checkers/state-rows.js";
 import type { Stores } from "../checkers/stores.js";
 import type { ReportViolation } from "../checkers/violation.js";
@@ -19,9 +19,9 @@ import type { CrashOutcome } from "./disk-damage.js";
 import type { EventQueue } from "./event-queue.js";
 import type { SimulatedNetwork } from "./network.js";
 import type { Calendar, NodeTime } from "./node-time.js";
-import type { Plan } from "./plan.js";
+import type { Plan } from "./plan/plan.js";
 import type { Random } from "./random.js";
-import type { Trace } from "./trace.js";
+import type { Trace } from "./trace/trace.js";
 
 /** Running; dead, and may be started again; kept out for good, by its own refusal; or switched off by its operator. */
 export type NodeStatus = "running" | "down" | "out" | "off";
@@ -47,7 +47,7 @@ export interface WorldNode extends WatchedNode {
   readonly stock: InventoryMachine | undefined;
   readonly status: NodeStatus;
   readonly isLeader: boolean;
-  /** What the version that it runs knows (src/machine/levels.ts). */
+  /** What the version that it runs knows (src/raft/state-machine/feature-levels.ts). */
   readonly newestLevel: number;
   integrity: Integrity;
   logDisk: MemoryDisk;

@@ -1,4 +1,4 @@
-import { MemoryDisk } from "../../../src/storage/memory-disk.js";
+import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { allRows } from "../engine/disk-damage.js";
 import { type FaultKind, numberOf, planTarget, targetOf } from "./fault-kind.js";
 
@@ -44,7 +44,7 @@ export const DAMAGED_DISK: FaultKind = {
         node.crash({ log: "torn", state: "lost" });
         return end();
       case "wipe":
-        // A founder that was alone stays out only if a member reaches it in time (test/replica/founding.test.ts).
+        // A founder that was alone stays out only if a member reaches it in time (test/raft/replica/membership/bootstrap.test.ts).
         if (world.founders.length === 1 && node.id === 1) return;
         node.crash({ log: "lost", state: "lost" });
         node.wipe();

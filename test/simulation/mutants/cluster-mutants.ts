@@ -7,7 +7,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a membership change before an entry of the term has committed",
     patches: [
       {
-        file: "src/raft/membership.js",
+        file: "src/raft/core/membership.js",
         find: 'if (state.commitIndex < role.openingIndex)\n        return refused("termNotOpen");',
         replace: "",
       },
@@ -18,7 +18,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a membership change while another has not committed",
     patches: [
       {
-        file: "src/raft/membership.js",
+        file: "src/raft/core/membership.js",
         find: 'if (role.changeIndex !== undefined)\n        return refused("changeUnderway");',
         replace: "",
       },
@@ -29,13 +29,13 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a configuration counts once it has committed, and not as soon as it is in the log",
     patches: [
       {
-        file: "src/raft/leading.js",
+        file: "src/raft/core/leader.js",
         find: "const matches = log.voters.map((id)",
         replace:
           'const matches = log.configurationAt(state.commitIndex).members.filter(({ kind }) => kind === "voter").map(({ id }) => id).map((id)',
       },
       {
-        file: "src/raft/election.js",
+        file: "src/raft/core/election.js",
         find: "tally(state.log.voters, votes)",
         replace:
           'tally(state.log.configurationAt(state.commitIndex).members.filter(({ kind }) => kind === "voter").map(({ id }) => id), votes)',
@@ -45,14 +45,16 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   {
     bug: "13b",
     name: "a configuration is not rolled back when its entry is truncated",
-    patches: [{ file: "src/raft/log.js", find: "while (this.#newest.index >= index) {", replace: "while (false) {" }],
+    patches: [
+      { file: "src/raft/core/log.js", find: "while (this.#newest.index >= index) {", replace: "while (false) {" },
+    ],
   },
   {
     bug: "14",
     name: "a snapshot over a divergent log leaves what lies behind it",
     patches: [
       {
-        file: "src/raft/snapshots.js",
+        file: "src/raft/core/snapshots.js",
         find: "const keepsTail = state.log.term(position.index) === position.term;",
         replace: "const keepsTail = state.log.lastIndex >= position.index;",
       },
@@ -63,7 +65,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a snapshot is put in force without its session table",
     patches: [
       {
-        file: "src/machine/replicated-state.js",
+        file: "src/raft/state-machine/replicated-state.js",
         find: "this.#recalled = undefined;\n        for (const machine of this.#machines.values())\n            machine.reload();",
         replace:
           "this.#recalled = undefined;\n        this.#sessions = new SessionTable([]);\n        for (const machine of this.#machines.values())\n            machine.reload();",
@@ -75,7 +77,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a snapshot comes without the rows of idempotency keys",
     patches: [
       {
-        file: "src/storage/disk-state-builder.js",
+        file: "src/raft/storage/state/builder.js",
         find: "for (const { key, value } of rows) {",
         replace: 'for (const { key, value } of rows.filter((row) => !row.key.startsWith("m1/k/"))) {',
       },
@@ -86,13 +88,13 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a snapshot is put in force without its lastApplied",
     patches: [
       {
-        file: "src/machine/replicated-state.js",
+        file: "src/raft/state-machine/replicated-state.js",
         find: "this.#recalled = undefined;\n        for (const machine of this.#machines.values())\n            machine.reload();",
         replace:
           "this.#recalled = undefined;\n        this.#header.applied = { ...this.#header.applied, index: this.#header.applied.index - 1 };\n        for (const machine of this.#machines.values())\n            machine.reload();",
       },
       {
-        file: "src/replica/snapshots/snapshot-install.js",
+        file: "src/raft/replica/snapshots/installer.js",
         find: 'invariant(index === position.index && term === position.term, "a snapshot holds the state that its header names");',
         replace: "",
       },
@@ -103,7 +105,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "what machines had in memory stays when a snapshot is put in force",
     patches: [
       {
-        file: "src/machine/replicated-state.js",
+        file: "src/raft/state-machine/replicated-state.js",
         find: "for (const machine of this.#machines.values())\n            machine.reload();",
         replace: "",
       },
@@ -114,7 +116,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "learners count",
     patches: [
       {
-        file: "src/raft/quorum.js",
+        file: "src/raft/core/quorum.js",
         find: 'configuration.members.filter((member) => member.kind === "voter").map',
         replace: "configuration.members.map",
       },
@@ -125,7 +127,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a leader counts itself though it was removed",
     patches: [
       {
-        file: "src/raft/leading.js",
+        file: "src/raft/core/leader.js",
         find: "const reached = majorityReached(matches);",
         replace:
           "if (!log.voters.includes(options.id))\n        matches.push(state.durableIndex, state.durableIndex);\n    const reached = majorityReached(matches);",
@@ -137,23 +139,23 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "any node with a member's id counts, even a wiped one",
     patches: [
       {
-        file: "src/replica/membership/identities.js",
+        file: "src/raft/replica/membership/identities.js",
         find: "if (naming !== undefined && isMemberStore(naming, this.#self))",
         replace: "if (naming !== undefined)",
       },
       {
-        file: "src/replica/membership/identities.js",
+        file: "src/raft/replica/membership/identities.js",
         find: 'if (isMemberStore(configuration, this.#self))\n            return { kind: "member", configuration };\n        if (!isDisplaced',
         replace:
           'if (configuration.members.some(({ id }) => id === this.#self.nodeId))\n            return { kind: "member", configuration };\n        if (!isDisplaced',
       },
       {
-        file: "src/replica/membership/identities.js",
+        file: "src/raft/replica/membership/identities.js",
         find: "if (isMemberStore(this.#configuration, hello))\n            return true;",
         replace: "if (this.#configuration.members.some(({ id }) => id === peer))\n            return true;",
       },
       {
-        file: "src/replica/membership/identities.js",
+        file: "src/raft/replica/membership/identities.js",
         find: "return hello === undefined || !isDisplaced(this.#configuration, hello);",
         replace: "return true;",
       },
@@ -164,7 +166,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a session stays open when its store is no member any more",
     patches: [
       {
-        file: "src/machine/replicated-state.js",
+        file: "src/raft/state-machine/replicated-state.js",
         find: "this.#sessions.closeStrangers(configuration.members);",
         replace: "",
       },
@@ -175,7 +177,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a node that joins replays the log from before its joining",
     patches: [
       {
-        file: "src/raft/leading.js",
+        file: "src/raft/core/leader.js",
         find: "progress.nextIndex <= log.base.index || progress.nextIndex <= progress.joinedIndex",
         replace: "progress.nextIndex <= log.base.index",
       },
@@ -186,7 +188,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "the log is cut up to what is applied, durable in the state or not",
     patches: [
       {
-        file: "src/replica/compaction.js",
+        file: "src/raft/replica/compaction.js",
         find: "cutIfDue(core, checkpointIndex, now) {",
         replace: "cutIfDue(core, checkpointIndex, now) {\n        checkpointIndex = core.applicableIndex;",
       },
@@ -197,7 +199,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a built state is put in force before the log says so",
     patches: [
       {
-        file: "src/replica/snapshots/snapshot-install.js",
+        file: "src/raft/replica/snapshots/installer.js",
         find: "this.#awaited = { snapshot, done };",
         replace: "this.#adopt({ snapshot, done });",
       },
@@ -208,7 +210,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "the log does not say that another state is in force",
     patches: [
       {
-        file: "src/storage/disk-log-store.js",
+        file: "src/raft/storage/log/store.js",
         find: "const generation = stateGeneration ?? base.stateGeneration;",
         replace: "const generation = base.stateGeneration;",
       },
@@ -219,7 +221,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a snapshot that was cut off counts as whole",
     patches: [
       {
-        file: "src/replica/snapshots/snapshot-transfer.js",
+        file: "src/raft/replica/snapshots/transfer.js",
         find: "if (failure !== undefined)\n            this.#fail(failure.message);\n        else if (!this.#decoder.isComplete || header === undefined)",
         replace: "if (header === undefined)",
       },
@@ -228,6 +230,6 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   {
     bug: "administration",
     name: "what operators ask of a leader is never begun",
-    patches: [{ file: "src/replica/replica.js", find: "changes.request(request, done);", replace: "done;" }],
+    patches: [{ file: "src/raft/replica/replica.js", find: "changes.request(request, done);", replace: "done;" }],
   },
 ];

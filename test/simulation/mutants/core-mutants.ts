@@ -1,18 +1,18 @@
 import type { Mutant } from "./mutant.js";
 
-/** The classic bugs of src/raft. */
+/** The classic bugs of src/raft/core. */
 export const CORE_MUTANTS: readonly Mutant[] = [
   {
     bug: "1",
     name: "an entry of an old term is committed by counting (Figure 8)",
-    patches: [{ file: "src/raft/leading.js", find: " || log.term(reached) !== state.term)", replace: ")" }],
+    patches: [{ file: "src/raft/core/leader.js", find: " || log.term(reached) !== state.term)", replace: ")" }],
   },
   {
     bug: "2",
     name: "term and vote in two writes",
     patches: [
       {
-        file: "src/storage/disk-log-store.js",
+        file: "src/raft/storage/log/store.js",
         find: "this.#commit(operations, removed, { hardState, base, tail: last }, done);",
         replace: `const all = () => this.#commit(operations, removed, { hardState, base, tail: last }, done);
         if (hardState.term === before.term) all();
@@ -25,18 +25,18 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "the vote is forgotten on stepping down within a term",
     patches: [
       {
-        file: "src/raft/role-changes.js",
+        file: "src/raft/core/roles.js",
         find: 'enter(state, { name: "follower", leader }, why);',
         replace:
           'if (role.name === "candidate") setHardState({ ...state, votedFor: undefined, pending: state.pending }, state.term, undefined), (state.votedFor = undefined);\n    enter(state, { name: "follower", leader }, why);',
       },
       {
-        file: "src/raft/invariants.js",
+        file: "src/raft/core/invariants.js",
         find: "state.term > before.term || before.votedFor === undefined || state.votedFor === before.votedFor",
         replace: "true",
       },
       {
-        file: "src/storage/disk-log-store.js",
+        file: "src/raft/storage/log/store.js",
         find: "after.term > before.term || before.votedFor === undefined || after.votedFor === before.votedFor",
         replace: "true",
       },
@@ -47,7 +47,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "a reply leaves before the hard state is durable",
     patches: [
       {
-        file: "src/raft/state.js",
+        file: "src/raft/core/state.js",
         find: "const queue = !isPendingWriteEmpty(state.pending) ? state.pending.after : state.inFlight?.after;",
         replace: "const queue = undefined;",
       },
@@ -58,7 +58,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "the term is read after the write instead of before it",
     patches: [
       {
-        file: "src/raft/core.js",
+        file: "src/raft/core/raft.js",
         find: "if (isStillTrue(state, message))\n                state.effects.send.push(message);",
         replace: "state.effects.send.push({ ...message, term: state.term });",
       },
@@ -69,7 +69,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "a heartbeat acknowledges the follower's own divergent tail",
     patches: [
       {
-        file: "src/raft/following.js",
+        file: "src/raft/core/follower.js",
         find: "const verifiedIndex = request.prevLogIndex + request.entries.length;",
         replace: "const verifiedIndex = log.lastIndex;",
       },
@@ -80,7 +80,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "a stale acknowledgement moves progress back",
     patches: [
       {
-        file: "src/raft/progress.js",
+        file: "src/raft/core/progress.js",
         find: "if (matchIndex > this.matchIndex)\n            this.matchIndex = matchIndex;",
         replace: "this.matchIndex = matchIndex;",
       },
@@ -91,12 +91,12 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "a stale refusal moves progress back",
     patches: [
       {
-        file: "src/raft/progress.js",
+        file: "src/raft/core/progress.js",
         find: 'if (rejectedIndex <= this.matchIndex || this.mode === "snapshot")\n            return false;\n        return this.mode === "replicate" ? rejectedIndex < this.nextIndex : rejectedIndex === this.nextIndex - 1;',
         replace: 'return this.mode !== "snapshot";',
       },
       {
-        file: "src/raft/progress.js",
+        file: "src/raft/core/progress.js",
         find: "this.nextIndex = Math.max(nextIndex, this.matchIndex + 1);",
         replace: "this.matchIndex = Math.min(this.matchIndex, nextIndex - 1);\n        this.nextIndex = nextIndex;",
       },
@@ -107,7 +107,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "a delayed request with a matching prefix truncates newer entries",
     patches: [
       {
-        file: "src/raft/following.js",
+        file: "src/raft/core/follower.js",
         find: "if (log.term(entry.index) === entry.term)\n                continue;",
         replace:
           "if (log.term(entry.index) === entry.term && entry.index <= state.commitIndex)\n                continue;",
@@ -120,7 +120,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     // Rare: a cut of the log must begin between an answer and the entries that follow it, on a node whose tail diverges.
     patches: [
       {
-        file: "src/raft/following.js",
+        file: "src/raft/core/follower.js",
         find: "state.inFlight.lastIndex = Math.min(state.inFlight.lastIndex, from - 1);",
         replace: "state.inFlight.lastIndex += 0;",
       },
@@ -131,7 +131,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "a write is credited with entries that a snapshot has replaced meanwhile",
     patches: [
       {
-        file: "src/raft/snapshots.js",
+        file: "src/raft/core/snapshots.js",
         find: "state.inFlight.lastIndex = Math.min(state.inFlight.lastIndex, state.durableIndex);",
         replace: "state.inFlight.lastIndex += 0;",
       },
@@ -142,7 +142,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "the leader counts its own unsynced entries",
     patches: [
       {
-        file: "src/raft/leading.js",
+        file: "src/raft/core/leader.js",
         find: "id === options.id ? state.durableIndex :",
         replace: "id === options.id ? log.lastIndex :",
       },
@@ -151,14 +151,14 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   {
     bug: "11a",
     name: "a read needs no round of contact",
-    patches: [{ file: "src/raft/leading.js", find: "round: leader.round + 1 }", replace: "round: 0 }" }],
+    patches: [{ file: "src/raft/core/leader.js", find: "round: leader.round + 1 }", replace: "round: 0 }" }],
   },
   {
     bug: "11b",
     name: "a read before the term's first entry has committed",
     patches: [
       {
-        file: "src/raft/leading.js",
+        file: "src/raft/core/leader.js",
         find: "if (state.commitIndex < leader.openingIndex)\n        return;",
         replace: "",
       },
@@ -169,7 +169,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "a node ignores the higher term in a PreVote rejection and retries forever",
     patches: [
       {
-        file: "src/raft/core.js",
+        file: "src/raft/core/raft.js",
         find: "(isPreVoteReply && (message.granted || message.term <= state.term))",
         replace: "isPreVoteReply",
       },
@@ -178,13 +178,13 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   {
     bug: "15b",
     name: "a node with a higher term is not told of: it never follows again",
-    patches: [{ file: "src/raft/core.js", find: "this.#answerStale(message);", replace: "" }],
+    patches: [{ file: "src/raft/core/raft.js", find: "this.#answerStale(message);", replace: "" }],
   },
   {
     bug: "16a",
     name: "a leader without a majority never steps down (no CheckQuorum)",
     patches: [
-      { file: "src/raft/leading.js", find: "if (!hasQuorumContact(state, leader)) {", replace: "if (false) {" },
+      { file: "src/raft/core/leader.js", find: "if (!hasQuorumContact(state, leader)) {", replace: "if (false) {" },
     ],
   },
   {
@@ -192,11 +192,15 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "no PreVote and no stickiness: whoever hears nothing deposes the leader",
     patches: [
       {
-        file: "src/raft/election.js",
+        file: "src/raft/core/election.js",
         find: "if (countPreVotes(state))\n        return;",
         replace: "return startElection(state, { leadershipTransfer: false });",
       },
-      { file: "src/raft/core.js", find: "!message.leadershipTransfer && trustsItsLeader(state)", replace: "false" },
+      {
+        file: "src/raft/core/raft.js",
+        find: "!message.leadershipTransfer && trustsItsLeader(state)",
+        replace: "false",
+      },
     ],
   },
   {
@@ -204,17 +208,17 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "another election begins before the votes of the last one can be on disk",
     patches: [
       {
-        file: "src/raft/election.js",
+        file: "src/raft/core/election.js",
         find: "if (isHardStateDurable(state))\n        startPreVote(state);",
         replace: "if (true)\n        startPreVote(state);",
       },
       {
-        file: "src/raft/election.js",
+        file: "src/raft/core/election.js",
         find: "if (!isHardStateDurable(state))\n        return;\n    const candidateLast",
         replace: "const candidateLast",
       },
       {
-        file: "src/raft/election.js",
+        file: "src/raft/core/election.js",
         find: 'if (role.name === "candidate")\n        preVoteAgain(state, role);\n    else\n        becomePreCandidate(state);',
         replace: "becomePreCandidate(state);",
       },
@@ -225,7 +229,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     name: "half of the voters are a majority",
     patches: [
       {
-        file: "src/raft/quorum.js",
+        file: "src/raft/core/quorum.js",
         find: "return Math.floor(voterCount / 2) + 1;",
         replace: "return Math.ceil(voterCount / 2);",
       },
@@ -234,29 +238,29 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   {
     bug: "read",
     name: "a follower does not take the answer to its question where it may read",
-    patches: [{ file: "src/raft/core.js", find: "receiveReadReply(state, message);", replace: "" }],
+    patches: [{ file: "src/raft/core/raft.js", find: "receiveReadReply(state, message);", replace: "" }],
   },
   {
     bug: "successor",
     name: "whoever is handed leadership does not stand for election",
-    patches: [{ file: "src/raft/core.js", find: "receiveTimeoutNow(state, message);", replace: "" }],
+    patches: [{ file: "src/raft/core/raft.js", find: "receiveTimeoutNow(state, message);", replace: "" }],
   },
   {
     bug: "long log",
     name: "the log is never cut",
-    patches: [{ file: "src/raft/core.js", find: "compactLog(this.#state, index);", replace: "" }],
+    patches: [{ file: "src/raft/core/raft.js", find: "compactLog(this.#state, index);", replace: "" }],
   },
   {
     bug: "contact",
     name: "a follower does not remember when it heard its leader",
-    patches: [{ file: "src/raft/following.js", find: "state.leaderHeardAt = state.now;", replace: "" }],
+    patches: [{ file: "src/raft/core/follower.js", find: "state.leaderHeardAt = state.now;", replace: "" }],
   },
   {
     bug: "impatient follower",
     name: "a heartbeat does not put the next election off",
     patches: [
       {
-        file: "src/raft/following.js",
+        file: "src/raft/core/follower.js",
         find: "state.leaderHeardAt = state.now;\n    restartElectionTimer(state);",
         replace: "state.leaderHeardAt = state.now;",
       },

@@ -7,7 +7,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a checkpoint without its lastApplied",
     patches: [
       {
-        file: "src/machine/replicated-state.js",
+        file: "src/raft/state-machine/replicated-state.js",
         find: "appliedIndex: applied.index,",
         replace: "appliedIndex: Math.max(0, applied.index - 1),",
       },
@@ -18,7 +18,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a call whose fate is unknown ends as certainly not executed",
     patches: [
       {
-        file: "src/replica/requests/proposals.js",
+        file: "src/raft/replica/requests/proposals.js",
         find: 'waiter.fail("OUTCOME_UNKNOWN", message);',
         replace: 'waiter.fail("NOT_EXECUTED", "", 1000);',
       },
@@ -29,7 +29,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "who does not lead passes a forward on to whom it takes for the leader",
     patches: [
       {
-        file: "src/replica/requests/dispatch.js",
+        file: "src/raft/replica/requests/dispatcher.js",
         find: 'this.#reject(core, { to: from, forwardId, reason: "notLeader" });\n            return;',
         replace:
           'if (core.leader === undefined || core.leader === from)\n                this.#reject(core, { to: from, forwardId, reason: "notLeader" });\n            else\n                this.#transport.send(core.leader, [{ type: "forward", forwardId, group: bytes, commandCount }]);\n            return;',
@@ -41,7 +41,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a forwarder repeats without its tag",
     patches: [
       {
-        file: "src/replica/requests/proposals.js",
+        file: "src/raft/replica/requests/proposals.js",
         find: "for (const pending of this.#waiting.values())\n            this.#requeue(pending);",
         replace: "this.retagAll();",
       },
@@ -52,7 +52,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "after a stall, timers are believed before input is read",
     patches: [
       {
-        file: "src/replica/leadership/election-timer.js",
+        file: "src/raft/replica/leadership/election-timer.js",
         find: "this.#timers.afterInput(() => this.#timers.afterInput(() => this.#believe(lateMs)));",
         replace: "this.#believe(0);",
       },
@@ -88,19 +88,19 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   {
     bug: "overflow",
     name: "a batch may reach one number past the maximum",
-    patches: [{ file: "src/sequence/draws/number-taking.js", find: "room < left", replace: "room < left - 1" }],
+    patches: [{ file: "src/sequence/draws/allocate.js", find: "room < left", replace: "room < left - 1" }],
   },
   {
     bug: "last number",
     name: "a sequence keeps its last number to itself",
-    patches: [{ file: "src/sequence/draws/number-taking.js", find: "room < left", replace: "room <= left" }],
+    patches: [{ file: "src/sequence/draws/allocate.js", find: "room < left", replace: "room <= left" }],
   },
   {
     bug: "swap",
     name: "two waiters get each other's answers",
     patches: [
       {
-        file: "src/replica/requests/proposals.js",
+        file: "src/raft/replica/requests/proposals.js",
         find: "const pending = this.#waiting.get(request);",
         replace: "const pending = this.#waiting.get(request + 1) ?? this.#waiting.get(request);",
       },
@@ -111,12 +111,12 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a linearizable read looks before this node has caught up",
     patches: [
       {
-        file: "src/replica/requests/reads.js",
+        file: "src/raft/replica/requests/reads.js",
         find: "const ready = this.#confirmed.filter((batch) => batch.readIndex <= appliedIndex);",
         replace: "const ready = this.#confirmed;",
       },
       {
-        file: "src/replica/requests/reads.js",
+        file: "src/raft/replica/requests/reads.js",
         find: "this.#confirmed = this.#confirmed.filter((batch) => batch.readIndex > appliedIndex);",
         replace: "this.#confirmed = [];",
       },
@@ -126,9 +126,9 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     bug: "lost acknowledgement",
     name: "a write counts when it begins",
     patches: [
-      { file: "src/replica/core-io.js", find: "core.persisted(ticket, now);", replace: "" },
+      { file: "src/raft/replica/core-io.js", find: "core.persisted(ticket, now);", replace: "" },
       {
-        file: "src/replica/core-io.js",
+        file: "src/raft/replica/core-io.js",
         find: "this.#log.write(write.log,",
         replace: "core.persisted(write.ticket, startedAt);\n        this.#log.write(write.log,",
       },
@@ -139,7 +139,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a failed write counts as done",
     patches: [
       {
-        file: "src/replica/core-io.js",
+        file: "src/raft/replica/core-io.js",
         find: "if (failure !== undefined)\n                this.#life.fail(failure);\n            else",
         replace: "",
       },
@@ -148,14 +148,16 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   {
     bug: "sessions",
     name: "the session table is stored without its results",
-    patches: [{ file: "src/machine/sessions.js", find: "requests: [...acted.keys()],", replace: "requests: []," }],
+    patches: [
+      { file: "src/raft/state-machine/sessions.js", find: "requests: [...acted.keys()],", replace: "requests: []," },
+    ],
   },
   {
     bug: "past the log",
     name: "apply passes the node's own durable log",
     patches: [
       {
-        file: "src/raft/core.js",
+        file: "src/raft/core/raft.js",
         find: "return Math.min(this.#state.commitIndex, this.#state.durableIndex);",
         replace: "return this.#state.commitIndex;",
       },
@@ -166,7 +168,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a record's checksum is not looked at",
     patches: [
       {
-        file: "src/storage/log-record.js",
+        file: "src/raft/storage/log/record.js",
         find: "if (crc32(record.subarray(AT.link)) !== checksum)",
         replace: "if (false)",
       },
@@ -176,7 +178,11 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     bug: "lost log",
     name: "a log that ends before the state's checkpoint is taken",
     patches: [
-      { file: "src/replica/recovery.js", find: "if (term === applied.term)\n        return;", replace: "return;" },
+      {
+        file: "src/raft/replica/startup-check.js",
+        find: "if (term === applied.term)\n        return;",
+        replace: "return;",
+      },
     ],
   },
   {
@@ -184,12 +190,12 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a key is forgotten by whoever restarts",
     patches: [
       {
-        file: "src/sequence/machine/sequence-tables.js",
+        file: "src/sequence/machine/tables/tables.js",
         find: "this.#state.put(keyedDrawKey(scope), encodeMemo(memo, this.#writer));",
         replace: "(this.forgetful ??= new Map()).set(keyedDrawKey(scope), encodeMemo(memo, this.#writer));",
       },
       {
-        file: "src/sequence/machine/sequence-tables.js",
+        file: "src/sequence/machine/tables/tables.js",
         find: "const bytes = this.#state.get(keyedDrawKey(scope));",
         replace: "const bytes = this.forgetful?.get(keyedDrawKey(scope));",
       },
@@ -200,7 +206,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a view holds the disk's snapshot until it is closed",
     patches: [
       {
-        file: "src/storage/memory-disk.js",
+        file: "src/raft/storage/memory/disk.js",
         find: "return new MemoryView(this, this.#rows({ gte, lt }), () => {",
         replace:
           "const held = this.#disk.takeSnapshot();\n        return new MemoryView(this, this.#disk.rows({ gte, lt }), () => {\n            held.release();",

@@ -1,4 +1,4 @@
-import type { OperationStep } from "../engine/plan.js";
+import type { OperationStep } from "../engine/plan/plan.js";
 import { CLOSE_PERIOD } from "./close-period.js";
 import { CONFIGURE } from "./configure.js";
 import { BATCH, DRAW } from "./draw.js";

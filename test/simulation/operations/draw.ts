@@ -1,5 +1,5 @@
 import type { Draw, Provenance } from "../../../src/sequence/command.js";
-import type { OperationStep } from "../engine/plan.js";
+import type { OperationStep } from "../engine/plan/plan.js";
 import type { Random } from "../engine/random.js";
 import { type CallContext, type CommandKind, NOWHERE } from "./operation-kind.js";
 import { anyPrefix, isBounded, isForm, isPeriodic } from "./prefixes.js";

@@ -1,6 +1,6 @@
 import { encodeCommand } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { Product } from "../../../src/shop/domain/inventory/state.js";
-import type { OperationStep } from "../engine/plan.js";
+import type { OperationStep } from "../engine/plan/plan.js";
 import { type CommandKind, NOWHERE } from "./operation-kind.js";
 
 export const PRODUCT_ID = "SKU-1";
@@ -8,7 +8,7 @@ export const PRODUCT_ID = "SKU-1";
 export const KEY_RETENTION_MS = 2000;
 const DELIVERED = 12;
 
-/** Stock leaves, or comes, and the delivery note gets its number: one command for two machines. Planned apart (plan-run.ts). */
+/** Stock leaves, or comes, and the delivery note gets its number: one command for two machines. Planned apart (test/simulation/engine/plan/plan-run.ts). */
 export const JOINT: CommandKind = {
   name: "joint",
   weight: 0,

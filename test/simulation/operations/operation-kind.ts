@@ -1,5 +1,5 @@
 import type { Command, Provenance } from "../../../src/sequence/command.js";
-import type { OperationStep } from "../engine/plan.js";
+import type { OperationStep } from "../engine/plan/plan.js";
 import type { Random } from "../engine/random.js";
 
 export const NOWHERE = { site: "", partition: "", documentType: "" } as const;

@@ -1,7 +1,7 @@
 import { type CommandKind, NOWHERE } from "./operation-kind.js";
 import { FORCED } from "./prefixes.js";
 
-/** By force to the beginning: a new epoch. Jumps forward are planned one per series (plan-run.ts). */
+/** By force to the beginning: a new epoch. Jumps forward are planned one per series (test/simulation/engine/plan/plan-run.ts). */
 export const RESET: CommandKind = {
   name: "reset",
   weight: 2,

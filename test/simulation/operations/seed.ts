@@ -1,6 +1,6 @@
 import type { CommandKind } from "./operation-kind.js";
 
-/** What a node's environment asks for at its start: only the first that is applied counts (plan-run.ts plans them). */
+/** What a node's environment asks for at its start: only the first that is applied counts (test/simulation/engine/plan/plan-run.ts plans them). */
 export const SEED: CommandKind = {
   name: "seed",
   weight: 0,

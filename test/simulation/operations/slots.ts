@@ -1,5 +1,5 @@
 import type { Command, Provenance } from "../../../src/sequence/command.js";
-import type { OperationStep } from "../engine/plan.js";
+import type { OperationStep } from "../engine/plan/plan.js";
 import type { Random } from "../engine/random.js";
 import { type CommandKind, NOWHERE } from "./operation-kind.js";
 import { SLOTTED } from "./prefixes.js";
@@ -7,7 +7,7 @@ import { SLOTTED } from "./prefixes.js";
 const COUNTERS = 60;
 const NO_NUMBER = { period: "", scopeKey: "", fullNumber: "", messageId: "" } as const;
 
-/** What becomes of numbers: drawn, reserved, confirmed, released and declared void. Planned apart (plan-run.ts). */
+/** What becomes of numbers: drawn, reserved, confirmed, released and declared void. Planned apart (test/simulation/engine/plan/plan-run.ts). */
 export const SLOTS: CommandKind = {
   name: "slots",
   weight: 0,

@@ -1,11 +1,11 @@
-import type { OperationStep } from "../engine/plan.js";
+import type { OperationStep } from "../engine/plan/plan.js";
 import type { Random } from "../engine/random.js";
 import { type CommandKind, NOWHERE } from "./operation-kind.js";
 import { IMPORTED } from "./prefixes.js";
 
 const DOCUMENTS = 8;
 
-/** Numbers of an old system, and draws behind them. Planned apart (engine/plan-import.ts); these are what nobody's list has. */
+/** Numbers of an old system, and draws behind them. Planned apart (test/simulation/engine/plan/plan-import.ts); these are what nobody's list has. */
 export const TAKE_OVER: CommandKind = {
   name: "takeOver",
   weight: 0,

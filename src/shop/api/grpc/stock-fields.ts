@@ -1,6 +1,6 @@
 import { type Static, type TObject, type TSchema, Type } from "typebox";
-import { fieldCheck } from "../../../api/wire/field-check.js";
-import { invalidFields, snakeCase } from "../../../api/wire/problem.js";
+import { invalidFields, snakeCase } from "../../../api/schema/problem.js";
+import { fieldCheck } from "../../../api/schema/validator.js";
 import { described } from "../wire/field-schemas.js";
 
 /** What requests for stock may hold, by the names of the .proto file. */

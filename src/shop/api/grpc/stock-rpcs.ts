@@ -1,13 +1,13 @@
-import { guardedService } from "../../../api/grpc/definition.js";
-import type { GuestService } from "../../../api/grpc/grpc-server.js";
-import { Problem } from "../../../api/wire/problem.js";
-import type { CallContext, RpcsOf } from "../../../api/wire/rpc.js";
+import type { CallContext, RpcsOf } from "../../../api/endpoint/rpc.js";
+import { guardedService } from "../../../api/grpc/service-definitions.js";
+import type { GuestService } from "../../../api/grpc-server.js";
+import { Problem } from "../../../api/schema/problem.js";
 import { fileDescriptor } from "../../../generated/stock/stock.descriptor.js";
 import { StockServiceService, type Product as WireProduct } from "../../../generated/stock/stock.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
-import { KEY_RETENTION_MS, offsetProblem, type StockPort } from "../inventory/port.js";
+import { KEY_RETENTION_MS, offsetProblem, type StockPort } from "../inventory/backend.js";
 import { accepted } from "../wire/errors.js";
 import { timeText } from "../wire/field-schemas.js";
 import {

@@ -1,7 +1,7 @@
 import type { FastifyRequest } from "fastify";
-import { ApiKeys, type KeySettings } from "../../../access/api-keys.js";
-import type { ClusterCallers } from "../../../api/cluster-callers.js";
-import { Problem } from "../../../api/wire/problem.js";
+import { ApiKeys, type KeySettings } from "../../../api/auth/api-keys.js";
+import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
+import { Problem } from "../../../api/schema/problem.js";
 
 /** What callers of the old system send while no keys are configured. */
 export const PRESET_KEY = "demo";

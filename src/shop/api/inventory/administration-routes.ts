@@ -1,14 +1,13 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { Problem } from "../../../api/wire/problem.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { Problem } from "../../../api/schema/problem.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { timeText } from "../wire/field-schemas.js";
 import { stockAuthorOf } from "../wire/route-options.js";
-import { ANSWERS } from "./answer-schemas.js";
-import type { CallLimit } from "./call-limit.js";
-import { refuseLostChanges } from "./lost-changes.js";
-import type { StockPort } from "./port.js";
+import type { StockPort } from "./backend.js";
+import type { CallLimit } from "./rate-limit.js";
+import { refuseLostChanges } from "./read-only-fields.js";
 import { noteRefusal, sendJson, sendResults, shownAdministration } from "./replies.js";
 import {
   type AllotmentBody,
@@ -18,7 +17,8 @@ import {
   type ProductBody,
   settingsBody,
   shareQuery,
-} from "./request-schemas.js";
+} from "./requests.js";
+import { ANSWERS } from "./responses.js";
 
 type FaultDetail = Readonly<Record<"field" | "issue", string>>;
 

@@ -1,9 +1,9 @@
 import type { Registry } from "prom-client";
-import type { ApiKeys } from "../../../access/api-keys.js";
-import { type Door, openTo } from "../../../api/port-app.js";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { letMonitors } from "../../../api/rest/monitoring-access.js";
-import { plainApp } from "./plain-app.js";
+import type { ApiKeys } from "../../../api/auth/api-keys.js";
+import { type Door, openTo } from "../../../api/plugin-app.js";
+import { letMonitors } from "../../../api/rest/hooks/monitoring-auth.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { plainApp } from "./base-app.js";
 
 const DRAIN_MS = 1000;
 

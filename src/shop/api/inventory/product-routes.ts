@@ -1,10 +1,10 @@
-import type { RestApp } from "../../../api/rest/edge.js";
-import { Problem } from "../../../api/wire/problem.js";
-import { ANSWERS } from "./answer-schemas.js";
-import { END_OF_EVENTS, offsetProblem, type StockPort } from "./port.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { Problem } from "../../../api/schema/problem.js";
+import { END_OF_EVENTS, offsetProblem, type StockPort } from "./backend.js";
 import { wholeNumber, within } from "./query-numbers.js";
 import { sendJson, shownEvent, shownProduct } from "./replies.js";
-import { eventQuery, pageQuery } from "./request-schemas.js";
+import { eventQuery, pageQuery } from "./requests.js";
+import { ANSWERS } from "./responses.js";
 
 const PAGE = { least: 1, most: Number.MAX_SAFE_INTEGER, preset: 50 } as const;
 const PAGE_MAX = 200;

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { ownTurn } from "../../../api/long-work.js";
-import { Problem } from "../../../api/wire/problem.js";
+import { ownTurn } from "../../../api/rest/scheduler.js";
+import { Problem } from "../../../api/schema/problem.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 import { isUnavailable } from "../wire/errors.js";

@@ -1,12 +1,12 @@
 import type { FastifyReply } from "fastify";
-import type { RestApp } from "../../../api/rest/edge.js";
+import type { RestApp } from "../../../api/rest/types.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { stockAuthorOf } from "../wire/route-options.js";
-import { ANSWERS } from "./answer-schemas.js";
-import { NOT_UPDATED, refuseLostChanges, storeOfList } from "./lost-changes.js";
-import { type StockPort, undecided } from "./port.js";
+import { type StockPort, undecided } from "./backend.js";
+import { NOT_UPDATED, refuseLostChanges, storeOfList } from "./read-only-fields.js";
 import { noteRefusal, sendJson, sendResults, shownBatchItem, shownUpdate } from "./replies.js";
-import { type ChangeBody, type UpdateBody, updateBody } from "./request-schemas.js";
+import { type ChangeBody, type UpdateBody, updateBody } from "./requests.js";
+import { ANSWERS } from "./responses.js";
 
 /** Changes of quantities: one, or several, each on its own. */
 export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: number): void {

@@ -1,13 +1,13 @@
 import { Type } from "typebox";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { Problem } from "../../../api/wire/problem.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { Problem } from "../../../api/schema/problem.js";
 import type { AuditEntry } from "../../domain/orders/audit.js";
 import { sendData } from "../wire/envelope.js";
 import { described, idParams, timeText } from "../wire/field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { routesOf } from "../wire/route-options.js";
-import { ANSWERS } from "./answer-schemas.js";
-import type { OrdersPort } from "./port.js";
+import type { OrdersPort } from "./backend.js";
+import { ANSWERS } from "./responses.js";
 
 const text = (most: number) =>
   Type.Optional(described(Type.String({ maxLength: most }), `a text of at most ${most} characters`));

@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import { withStrays } from "../../../api/wire/stray-fields.js";
+import { withStrays } from "../../../api/schema/unknown-fields.js";
 import { type AskedCart, LINES_MAX } from "../../domain/orders/cart.js";
 import { counted, described, keyFields } from "../wire/field-schemas.js";
 

@@ -2,10 +2,10 @@ import { type TProperties, Type } from "typebox";
 import { creditedLines } from "../../domain/orders/credits.js";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
 import type { Order, User } from "../../domain/orders/state.js";
+import type { ShownUser } from "../users/directory.js";
 import { described, timeText } from "../wire/field-schemas.js";
-import type { DialectAnswers } from "./answer-schemas.js";
 import { shownLines } from "./invoice.js";
-import type { ShownUser } from "./user-directory.js";
+import type { DialectAnswers } from "./responses.js";
 
 /** What a caller sent, once its schema was checked. */
 type Given = object;

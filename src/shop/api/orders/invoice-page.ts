@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { decimalsOf } from "../../domain/orders/money.js";
-import type { ShownDocument, ShownLine } from "./answer-schemas.js";
+import type { ShownDocument, ShownLine } from "./responses.js";
 
 const STYLE = `
 body { font: 11pt/1.5 system-ui, sans-serif; max-width: 18cm; margin: 2cm auto; color: #111 }

@@ -1,21 +1,21 @@
 import { randomUUID } from "node:crypto";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { Type } from "typebox";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { accepts } from "../../../api/rest/event-stream.js";
-import { Problem } from "../../../api/wire/problem.js";
-import { reasonField } from "../../../api/wire/request-fields.js";
+import { accepts } from "../../../api/events/sse.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { reasonField } from "../../../api/schema/fields.js";
+import { Problem } from "../../../api/schema/problem.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import type { CreditNote, Order } from "../../domain/orders/state.js";
+import type { Found } from "../users/directory.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
 import { counted, described, idParams, keyFields, keyOf, noQuery, wholeText } from "../wire/field-schemas.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
-import { documentAnswers, type ShownDocument } from "./answer-schemas.js";
+import type { OrdersPort } from "./backend.js";
 import { creditDocument, invoiceDocument } from "./invoice.js";
 import { documentPage } from "./invoice-page.js";
-import type { OrdersPort } from "./port.js";
-import type { Found } from "./user-directory.js";
+import { documentAnswers, type ShownDocument } from "./responses.js";
 
 const noteParams = Type.Object({ ...idParams.properties, note: wholeText("a whole number from 1 on") });
 const credited = Type.Object({ line: counted(), quantity: counted() });

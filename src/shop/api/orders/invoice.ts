@@ -10,7 +10,7 @@ import {
 import { CANCELLED } from "../../domain/orders/orders.js";
 import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
 import { timeText } from "../wire/field-schemas.js";
-import type { ShownDocument, ShownLine } from "./answer-schemas.js";
+import type { ShownDocument, ShownLine } from "./responses.js";
 
 type Pieces = readonly CreditedLine[];
 

@@ -1,18 +1,18 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Type } from "typebox";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { requireWanted } from "../../../api/wire/conditions.js";
-import { reasonField } from "../../../api/wire/request-fields.js";
-import { withStrays } from "../../../api/wire/stray-fields.js";
+import { requireWanted } from "../../../api/rest/etag.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { reasonField } from "../../../api/schema/fields.js";
+import { withStrays } from "../../../api/schema/unknown-fields.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
 import { idParams, own } from "../wire/field-schemas.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
-import { ANSWERS, orderAnswers } from "./answer-schemas.js";
+import type { OrdersPort } from "./backend.js";
 import type { Dialect } from "./dialects.js";
-import type { OrdersPort } from "./port.js";
-import { requireSentBack, strayRules } from "./sent-back.js";
-import { existingOrder, sendOrder } from "./shown-order.js";
+import { existingOrder, sendOrder } from "./order-response.js";
+import { requireSentBack, strayRules } from "./read-only-fields.js";
+import { ANSWERS, orderAnswers } from "./responses.js";
 import { seenVersion, versionHeaders } from "./versions.js";
 
 /** What becomes of an order that there is. */

@@ -1,24 +1,24 @@
 import { randomUUID } from "node:crypto";
 import { Type } from "typebox";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { timeOf } from "../../../api/wire/audit-filter.js";
-import { requireWanted } from "../../../api/wire/conditions.js";
-import { Problem } from "../../../api/wire/problem.js";
-import { instantField } from "../../../api/wire/request-fields.js";
-import { withStrays } from "../../../api/wire/stray-fields.js";
+import { timeOf } from "../../../api/audit/filter.js";
+import { requireWanted } from "../../../api/rest/etag.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { instantField } from "../../../api/schema/fields.js";
+import { Problem } from "../../../api/schema/problem.js";
+import { withStrays } from "../../../api/schema/unknown-fields.js";
+import type { Found, UserDirectory } from "../users/directory.js";
 import { accepted, badRequest } from "../wire/errors.js";
 import { counted, described, eitherBody, idParams, keyFields, keyOf, own, wholeText } from "../wire/field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
-import { orderAnswers } from "./answer-schemas.js";
+import type { OrdersPort } from "./backend.js";
 import { askedCart, newCart, productId } from "./cart-fields.js";
 import type { Dialect } from "./dialects.js";
 import { invoiceRoutes } from "./invoice-routes.js";
 import { orderChangeRoutes } from "./order-change-routes.js";
-import type { OrdersPort } from "./port.js";
-import { requireStart, strayRules } from "./sent-back.js";
-import { existingOrder, sendOrder } from "./shown-order.js";
-import type { Found, UserDirectory } from "./user-directory.js";
+import { existingOrder, sendOrder } from "./order-response.js";
+import { requireStart, strayRules } from "./read-only-fields.js";
+import { orderAnswers } from "./responses.js";
 import { versionHeaders } from "./versions.js";
 
 const newOrder = () =>

@@ -1,6 +1,6 @@
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import type { RestApp } from "../../../api/rest/edge.js";
-import type { UserDirectory } from "./user-directory.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import type { UserDirectory } from "../users/directory.js";
 
 /** Under the names that dashboards of the old services read; path is the route as it is declared there: `/api/v1/users/:id`. */
 export function countCalls(app: RestApp, prefix: string, directory: UserDirectory | undefined): Registry {

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Type } from "typebox";
-import { conditionOf, expectedVersionOf } from "../../../api/wire/conditions.js";
+import { conditionOf, expectedVersionOf } from "../../../api/rest/etag.js";
 
 /** Users and orders have versions, as definitions of sequences do: an ETag says which one was read, and If-Match which one is meant. */
 

@@ -1,24 +1,24 @@
 import { randomUUID } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { untilClosed } from "../../../api/rest/waiting-caller.js";
-import { timeOf } from "../../../api/wire/audit-filter.js";
-import { idempotencyKeyOf } from "../../../api/wire/callers.js";
-import { invalidField, Problem } from "../../../api/wire/problem.js";
+import { timeOf } from "../../../api/audit/filter.js";
+import { untilClosed } from "../../../api/rest/disconnect.js";
+import { idempotencyKeyOf } from "../../../api/rest/request-context.js";
+import type { RestApp } from "../../../api/rest/types.js";
 import {
   INSTANT_EXPECTED,
   instantField,
   nameField,
   reasonField,
   WAIT_SECONDS_MAX,
-} from "../../../api/wire/request-fields.js";
+} from "../../../api/schema/fields.js";
+import { invalidField, Problem } from "../../../api/schema/problem.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Held, PastChange } from "../../domain/inventory/history.js";
 import { CHANGE_KNOWN_MS } from "../../domain/inventory/keyed-request.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import { offsetProblem, type StockPort } from "../inventory/port.js";
-import { ANSWERS } from "../orders/answer-schemas.js";
+import { offsetProblem, type StockPort } from "../inventory/backend.js";
+import { ANSWERS } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
 import { described, keyFields, timeText, wholeText } from "../wire/field-schemas.js";

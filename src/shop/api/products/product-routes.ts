@@ -1,7 +1,7 @@
 import { type TOptional, type TSchema, type TString, type TUnsafe, Type } from "typebox";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { Problem } from "../../../api/wire/problem.js";
-import { withStrays } from "../../../api/wire/stray-fields.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { Problem } from "../../../api/schema/problem.js";
+import { withStrays } from "../../../api/schema/unknown-fields.js";
 import {
   byName,
   changeOf,
@@ -11,8 +11,8 @@ import {
   valueIn,
 } from "../../domain/inventory/product-fields.js";
 import type { Product } from "../../domain/inventory/state.js";
-import type { StockPort } from "../inventory/port.js";
-import { ANSWERS } from "../orders/answer-schemas.js";
+import type { StockPort } from "../inventory/backend.js";
+import { ANSWERS } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
 import { described, noQuery, timeText } from "../wire/field-schemas.js";

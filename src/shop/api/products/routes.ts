@@ -1,5 +1,5 @@
-import type { RestApp } from "../../../api/rest/edge.js";
-import type { StockPort } from "../inventory/port.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import type { StockPort } from "../inventory/backend.js";
 import { changeRoutes } from "./change-routes.js";
 import { productListRoute } from "./list-route.js";
 import { productRoutes } from "./product-routes.js";

@@ -1,16 +1,16 @@
 import type { FastifyReply } from "fastify";
-import { type Door, describe, openTo } from "../../../api/port-app.js";
-import { collectMethods } from "../../../api/rest/allowed-methods.js";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { namedPages, refuseForeignPages } from "../../../api/rest/page-origins.js";
-import type { Problem } from "../../../api/wire/problem.js";
+import { type Door, describe, openTo } from "../../../api/plugin-app.js";
+import { namedPages, refuseForeignPages } from "../../../api/rest/hooks/cors.js";
+import { collectMethods } from "../../../api/rest/hooks/not-found.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import type { Problem } from "../../../api/schema/problem.js";
 import { type KnownCallers, PRESET_KEY, recognise } from "../inventory/access.js";
-import { plainApp, refuseOtherMethods } from "../inventory/plain-app.js";
+import { plainApp, refuseOtherMethods } from "../inventory/base-app.js";
 import { sendJson, shownProblem } from "../inventory/replies.js";
 import { answerErrors, type Reporting } from "../wire/errors.js";
 import { timeText } from "../wire/field-schemas.js";
+import type { StorePort } from "./backend.js";
 import { storePage } from "./page.js";
-import type { StorePort } from "./port.js";
 import { storeRoutes } from "./routes.js";
 
 export interface StoreEdgeOptions extends Door, Reporting, KnownCallers {

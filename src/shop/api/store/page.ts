@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import type { RestApp } from "../../../api/rest/edge.js";
+import type { RestApp } from "../../../api/rest/types.js";
 
 /** What src/console/store is built into. */
 const FILES = [

@@ -1,17 +1,17 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { Type } from "typebox";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { Problem } from "../../../api/wire/problem.js";
-import { OperatingFailure } from "../../../failure.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { Problem } from "../../../api/schema/problem.js";
+import { OperatingFailure } from "../../../lib/errors.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import { ANSWERS } from "../inventory/answer-schemas.js";
-import { NOT_UPDATED, refuseList, refuseLostChanges, storeOfList } from "../inventory/lost-changes.js";
 import { pageOf } from "../inventory/product-routes.js";
+import { NOT_UPDATED, refuseList, refuseLostChanges, storeOfList } from "../inventory/read-only-fields.js";
 import { sendJson, sendResults, shownProduct } from "../inventory/replies.js";
-import { type ChangeBody, pageQuery, updateBody } from "../inventory/request-schemas.js";
+import { type ChangeBody, pageQuery, updateBody } from "../inventory/requests.js";
+import { ANSWERS } from "../inventory/responses.js";
 import { changeOf } from "../inventory/update-routes.js";
 import { timeText } from "../wire/field-schemas.js";
-import type { StorePort, StoreStanding } from "./port.js";
+import type { StorePort, StoreStanding } from "./backend.js";
 
 /** Statuses by errorType; all others are 500. */
 const STATUSES: ReadonlyMap<string, number> = new Map([

@@ -1,9 +1,9 @@
 import type { FastifyReply } from "fastify";
 import type { TSchema } from "typebox";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { refuseStrayQueries, strayValidator } from "../../../api/rest/request-validator.js";
-import { type FieldError, Problem } from "../../../api/wire/problem.js";
-import { strayLog } from "../../../api/wire/stray-fields.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { refuseStrayQueries, strayValidator } from "../../../api/rest/validator.js";
+import { type FieldError, Problem } from "../../../api/schema/problem.js";
+import { strayLog } from "../../../api/schema/unknown-fields.js";
 import { answerErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
 

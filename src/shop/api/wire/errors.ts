@@ -1,12 +1,12 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
-import type { Door } from "../../../api/port-app.js";
-import type { RefusalLog, RefusedChange } from "../../../api/refusal-log.js";
-import type { RestApp } from "../../../api/rest/edge.js";
-import { problemOfFastify } from "../../../api/rest/problem-reply.js";
-import { addressOf } from "../../../api/wire/callers.js";
-import { Problem, type ProblemCode, problemOf } from "../../../api/wire/problem.js";
-import { InvariantViolation } from "../../../assert.js";
+import type { RefusalLog, RefusedChange } from "../../../api/observability/denial-log.js";
+import type { Door } from "../../../api/plugin-app.js";
+import { problemOfFastify } from "../../../api/rest/error-handler.js";
+import { addressOf } from "../../../api/rest/request-context.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { Problem, type ProblemCode, problemOf } from "../../../api/schema/problem.js";
+import { InvariantViolation } from "../../../lib/assert.js";
 
 export interface Reporting {
   readonly logger: Pick<Logger, "error" | "info">;

@@ -1,7 +1,7 @@
 import type { FastifyRequest } from "fastify";
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
-import { idempotencyKeyOf, KEY_HEADER } from "../../../api/wire/callers.js";
-import { Problem } from "../../../api/wire/problem.js";
+import { idempotencyKeyOf, KEY_HEADER } from "../../../api/rest/request-context.js";
+import { Problem } from "../../../api/schema/problem.js";
 
 /** @param description what is expected; ends the sentence of a refusal */
 export function described<Schema extends TSchema>(schema: Schema, description: string): Schema {

@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
 import { type TProperties, Type } from "typebox";
-import { Problem } from "../../../api/wire/problem.js";
+import { Problem } from "../../../api/schema/problem.js";
 import type { Page, Window } from "../../domain/orders/pages.js";
 import { sendData } from "./envelope.js";
 import { described, wholeText } from "./field-schemas.js";

@@ -1,6 +1,6 @@
 import type { FastifyRequest } from "fastify";
 import type { TSchema } from "typebox";
-import type { Role } from "../../../access/roles.js";
+import type { Role } from "../../../api/auth/roles.js";
 
 /** What the routes of one kind share. Only the node's own REST port asks for the role; the ports of the old services ask for none. */
 export function routesOf(tag: "users" | "orders" | "audit") {

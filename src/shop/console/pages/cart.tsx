@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
-import { linkTo } from "../../../console/address.js";
-import { newKey } from "../../../console/draw.js";
-import { Failure } from "../../../console/parts/feedback.js";
+import { Failure } from "../../../console/components/feedback.js";
+import { count, money } from "../../../console/format.js";
+import { linkTo } from "../../../console/router.js";
+import { newKey } from "../../../console/sequences/use-drawing.js";
 import { useLoaded, useShared } from "../../../console/state.js";
-import { count, money } from "../../../console/words.js";
 import { NoProducts } from "../parts/no-products.js";
 import { ProductForm } from "../parts/product-form.js";
 import { type Buyer, UserChoice, UserNumber } from "../parts/user-choice.js";

@@ -1,13 +1,13 @@
 import { useState } from "preact/hooks";
-import { linkTo } from "../../../console/address.js";
-import { CallFailure } from "../../../console/connection.js";
-import { Failure } from "../../../console/parts/feedback.js";
-import { FormDialog } from "../../../console/parts/form-dialog.js";
-import { Records } from "../../../console/parts/records.js";
+import type { TrailRecord } from "../../../console/api/audit-record.js";
+import { CallFailure } from "../../../console/api/connection.js";
+import { Failure } from "../../../console/components/feedback.js";
+import { FormDialog } from "../../../console/components/form-dialog.js";
+import { Records } from "../../../console/components/records.js";
+import { count, instant, money, whoIs } from "../../../console/format.js";
+import { linkTo } from "../../../console/router.js";
 import { saveAs } from "../../../console/save-as.js";
 import { useLoaded, useShared } from "../../../console/state.js";
-import type { TrailRecord } from "../../../console/trail-record.js";
-import { count, instant, money, whoIs } from "../../../console/words.js";
 import { Status } from "../parts/status.js";
 import { type List, NEXT_STATUS, type One, type Order, type OrderStatus, type Product, piecesOf } from "../shop.js";
 

@@ -1,8 +1,8 @@
-import { linkTo } from "../../../console/address.js";
-import { Empty, Failure } from "../../../console/parts/feedback.js";
-import { type Column, Table } from "../../../console/parts/table.js";
+import { Empty, Failure } from "../../../console/components/feedback.js";
+import { type Column, Table } from "../../../console/components/table.js";
+import { count, instant, money } from "../../../console/format.js";
+import { linkTo } from "../../../console/router.js";
 import { useLoaded, useShared } from "../../../console/state.js";
-import { count, instant, money } from "../../../console/words.js";
 import { Pager } from "../parts/pager.js";
 import { Status } from "../parts/status.js";
 import { type List, type Order, piecesOf, useNames } from "../shop.js";

@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
-import { linkTo } from "../../../console/address.js";
-import { Empty, Failure } from "../../../console/parts/feedback.js";
-import { type Column, Table } from "../../../console/parts/table.js";
+import { Empty, Failure } from "../../../console/components/feedback.js";
+import { type Column, Table } from "../../../console/components/table.js";
+import { count, instant, whoIs, wordOf } from "../../../console/format.js";
+import { linkTo } from "../../../console/router.js";
 import { useLoaded, useShared } from "../../../console/state.js";
-import { count, instant, whoIs, wordOf } from "../../../console/words.js";
 import { NoProducts } from "../parts/no-products.js";
 import { ProductForm } from "../parts/product-form.js";
 import { StockForm, type StockTask } from "../parts/stock-form.js";

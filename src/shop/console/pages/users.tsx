@@ -1,10 +1,10 @@
 import { useState } from "preact/hooks";
-import { linkTo } from "../../../console/address.js";
-import { Confirm } from "../../../console/parts/dialog.js";
-import { Empty, Failure } from "../../../console/parts/feedback.js";
-import { type Column, Table } from "../../../console/parts/table.js";
+import { Confirm } from "../../../console/components/dialog.js";
+import { Empty, Failure } from "../../../console/components/feedback.js";
+import { type Column, Table } from "../../../console/components/table.js";
+import { instant } from "../../../console/format.js";
+import { linkTo } from "../../../console/router.js";
 import { useLoaded, useSettled, useShared } from "../../../console/state.js";
-import { instant } from "../../../console/words.js";
 import { Pager } from "../parts/pager.js";
 import { UserForm } from "../parts/user-form.js";
 import type { List, User } from "../shop.js";

@@ -1,4 +1,4 @@
-import { Empty } from "../../../console/parts/feedback.js";
+import { Empty } from "../../../console/components/feedback.js";
 import { useShared } from "../../../console/state.js";
 
 /** Samples for trying things out. */

@@ -1,5 +1,5 @@
-import { linkTo } from "../../../console/address.js";
-import { count } from "../../../console/words.js";
+import { count } from "../../../console/format.js";
+import { linkTo } from "../../../console/router.js";
 import type { List } from "../shop.js";
 
 interface PagerProps {

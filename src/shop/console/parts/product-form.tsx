@@ -1,5 +1,5 @@
-import { Field } from "../../../console/parts/field.js";
-import { FormDialog } from "../../../console/parts/form-dialog.js";
+import { Field } from "../../../console/components/field.js";
+import { FormDialog } from "../../../console/components/form-dialog.js";
 import { useShared } from "../../../console/state.js";
 import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
 import type { One, Product } from "../shop.js";

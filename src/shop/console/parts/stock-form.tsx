@@ -1,9 +1,9 @@
 import { useRef } from "preact/hooks";
-import { newKey } from "../../../console/draw.js";
-import { Field } from "../../../console/parts/field.js";
-import { FormDialog } from "../../../console/parts/form-dialog.js";
+import { Field } from "../../../console/components/field.js";
+import { FormDialog } from "../../../console/components/form-dialog.js";
+import { count } from "../../../console/format.js";
+import { newKey } from "../../../console/sequences/use-drawing.js";
 import { useShared } from "../../../console/state.js";
-import { count } from "../../../console/words.js";
 import type { One, Product } from "../shop.js";
 
 export interface StockTask {

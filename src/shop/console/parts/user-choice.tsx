@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { Failure } from "../../../console/parts/feedback.js";
+import { Failure } from "../../../console/components/feedback.js";
 import { useLoaded, useSettled, useShared } from "../../../console/state.js";
 import type { List, User } from "../shop.js";
 import { UserForm } from "./user-form.js";

@@ -1,5 +1,5 @@
-import { ChoiceField, Field } from "../../../console/parts/field.js";
-import { FormDialog } from "../../../console/parts/form-dialog.js";
+import { ChoiceField, Field } from "../../../console/components/field.js";
+import { FormDialog } from "../../../console/components/form-dialog.js";
 import { useShared } from "../../../console/state.js";
 import type { One, User } from "../shop.js";
 

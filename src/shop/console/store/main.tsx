@@ -1,5 +1,5 @@
 import { render } from "preact";
-import { showHiddenCharacters } from "../../../console/visible-vnodes.js";
+import { showHiddenCharacters } from "../../../console/escape-invisible.js";
 import { StoreCalls } from "./calls.js";
 import { StoreApp } from "./store-app.js";
 import "../../../console/style/base.css";

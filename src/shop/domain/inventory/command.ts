@@ -1,5 +1,5 @@
-import { invariant } from "../../../assert.js";
 import type { Command, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
+import { invariant } from "../../../lib/assert.js";
 import { allot } from "./allotments.js";
 import { type AskedChange, applyChange, type Decision, decide, forgoChange } from "./change.js";
 import { causeOf, HISTORY_LEVEL } from "./history.js";

@@ -84,7 +84,7 @@ export interface StockContext {
   readonly time: number;
   /** As `time`, but it never goes back: idempotency keys expire by it. */
   readonly steadyTime: number;
-  /** What the cluster goes by (src/machine/levels.ts). */
+  /** What the cluster goes by (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
   /** The outputs of the command's earlier parts: the number that was drawn. */
   readonly earlierOutputs?: readonly string[];

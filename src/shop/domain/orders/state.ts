@@ -21,7 +21,7 @@ export interface OrdersState {
 
 /** The only clock there is is the entry's. */
 export interface OrdersContext {
-  /** What the cluster goes by (src/machine/levels.ts). */
+  /** What the cluster goes by (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
   /** ms since the epoch. */
   readonly time: number;

@@ -1,16 +1,16 @@
 import { once } from "node:events";
 import { credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/access/api-keys.js";
+import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import {
   type ItemsResponse,
   StockServiceClient,
   type WatchStockResponse,
 } from "../../../../src/generated/stock/stock.js";
-import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
-import { KeyRing } from "../../../../src/sequence/state/key-ring.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
 import { stockService } from "../../../../src/shop/api/grpc/stock-rpcs.js";
-import { detailsOf, errorOf, responseOf, startEdge } from "../../../api-grpc/edge.js";
+import { detailsOf, errorOf, responseOf, startEdge } from "../../../api/harness/grpc.js";
 import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
 
 const ADMIN = new Metadata();

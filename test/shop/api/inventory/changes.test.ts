@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/access/api-keys.js";
-import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
-import type { OrdersAtRest } from "../../../../src/shop/api/orders/port.js";
+import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import type { OrdersAtRest } from "../../../../src/shop/api/orders/backend.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
-import { call, startEdge } from "../../../api/rest-edge.js";
+import { call, startEdge } from "../../../api/harness/rest.js";
 import { create, LoneReplica, startStockEdge, stockOf } from "./stock-edge.js";
 
 const LAMP = { product_id: "SKU-1", name: "Lamp", available: 10, price: 39.9 };

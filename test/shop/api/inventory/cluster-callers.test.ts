@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { pino } from "pino";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/access/api-keys.js";
-import { isRole } from "../../../../src/access/roles.js";
-import { ClusterCallers } from "../../../../src/api/cluster-callers.js";
-import { RefusalLog } from "../../../../src/api/refusal-log.js";
+import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
+import { isRole } from "../../../../src/api/auth/roles.js";
+import { RefusalLog } from "../../../../src/api/observability/denial-log.js";
+import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
 import { HeldKeys } from "../../../../src/node/cluster-keys.js";
-import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/key-ring.js";
+import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
 import { startStockEdge } from "./stock-edge.js";
 
 /** The port for stock, whose callers may come with keys of the cluster called `erp`, `held` and `slow`, and with tokens that are a role's name. */

@@ -1,7 +1,7 @@
 import { Registry } from "prom-client";
 import t from "tap";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
-import { CallLimit } from "../../../../src/shop/api/inventory/call-limit.js";
+import { CallLimit } from "../../../../src/shop/api/inventory/rate-limit.js";
 import { StockMetrics } from "../../../../src/shop/api/inventory/stock-metrics.js";
 import { create, startStockEdge } from "./stock-edge.js";
 

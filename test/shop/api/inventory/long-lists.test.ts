@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
 import t from "tap";
-import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { LoneReplica, startStockEdge, stockOf } from "./stock-edge.js";
 
 t.test("a long list has all its answers, in its order, and other calls go before it", async (t) => {

@@ -1,9 +1,10 @@
 import type { Test } from "tap";
-import type { RestApp } from "../../../../src/api/rest/edge.js";
-import { MemoryState } from "../../../../src/embedded/memory-state.js";
-import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
-import type { Replica } from "../../../../src/replica/replica.js";
-import type { ProposedCommand, Waiter } from "../../../../src/replica/requests/proposals.js";
+import type { RestApp } from "../../../../src/api/rest/types.js";
+import { MemoryState } from "../../../../src/node/embedded/memory-state.js";
+import type { Replica } from "../../../../src/raft/replica/replica.js";
+import type { ProposedCommand, Waiter } from "../../../../src/raft/replica/requests/proposals.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import type { SequenceMachine } from "../../../../src/sequence/machine/sequence-machine.js";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
 import { buildStockApp, type StockEdgeOptions } from "../../../../src/shop/api/inventory/app.js";
@@ -12,7 +13,6 @@ import type { InventoryMachine } from "../../../../src/shop/domain/inventory/mac
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
 import type { OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
 import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
-import type { StateStore } from "../../../../src/storage/state-store.js";
 
 /** A node without a cluster, as those who propose to a replica see it. */
 export class LoneReplica {

@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { createConfig, lintFromString } from "@redocly/openapi-core";
 import t, { type Test } from "tap";
-import { ApiKeys, type ClusterKeys } from "../../../../src/access/api-keys.js";
-import { KeyRing } from "../../../../src/sequence/state/key-ring.js";
-import type { OrdersAtRest } from "../../../../src/shop/api/orders/port.js";
+import { ApiKeys, type ClusterKeys } from "../../../../src/api/auth/api-keys.js";
+import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
+import type { OrdersAtRest } from "../../../../src/shop/api/orders/backend.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { FolioOrders } from "../../../../src/shop/client/folio-orders.js";
-import { call, startEdge } from "../../../api/rest-edge.js";
+import { call, startEdge } from "../../../api/harness/rest.js";
 import { stockOf } from "../inventory/stock-edge.js";
 import { type Services, startServices } from "./services.js";
 

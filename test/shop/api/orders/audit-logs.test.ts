@@ -1,5 +1,5 @@
 import t from "tap";
-import { OwnTokens } from "../../../../src/shop/api/orders/own-tokens.js";
+import { OwnTokens } from "../../../../src/shop/api/users/token-issuer.js";
 import { startServices, stockUp } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };

@@ -1,5 +1,5 @@
 import t from "tap";
-import { NOWHERE } from "../../../../src/sequence/definition/template.js";
+import { NOWHERE } from "../../../../src/sequence/definition/template/template.js";
 import { CART, openShop, SINGLE } from "../whole-shop.js";
 
 const RESET = { kind: "reset", newValue: 0, reason: "test", force: true, scope: NOWHERE, period: "" };

@@ -1,6 +1,6 @@
 import t from "tap";
-import { ApiKeys } from "../../../../src/access/api-keys.js";
-import { encodeCommand } from "../../../../src/sequence/machine/command-codec.js";
+import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
+import { encodeCommand } from "../../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../../src/sequence/machine/sequence-machine.js";
 import { TokenBuckets } from "../../../../src/shop/api/orders/token-buckets.js";
 import { reset } from "../../../sequence/world.js";

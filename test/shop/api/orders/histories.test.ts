@@ -1,7 +1,7 @@
 import { deepStrictEqual as deepEqual, fail, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { NOWHERE } from "../../../../src/sequence/definition/template.js";
+import { NOWHERE } from "../../../../src/sequence/definition/template/template.js";
 import { creditedPieces } from "../../../../src/shop/domain/orders/money.js";
 import type { Order } from "../../../../src/shop/domain/orders/state.js";
 import { type Services, startServices, stockUp } from "./services.js";

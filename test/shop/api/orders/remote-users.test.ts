@@ -2,8 +2,8 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
-import { RemoteUsers } from "../../../../src/shop/api/orders/remote-users.js";
-import { checkUsers } from "../../../../src/shop/api/orders/user-checks.js";
+import { checkUsers } from "../../../../src/shop/api/users/checks.js";
+import { RemoteUsers } from "../../../../src/shop/api/users/remote-directory.js";
 import { startServices, stockUp } from "./services.js";
 
 const ADA = { id: 7, email: "ada@example.com", name: "Ada", age: 36, active: true };

@@ -1,7 +1,7 @@
 import type { Test } from "tap";
-import type { RestApp } from "../../../../src/api/rest/edge.js";
-import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
-import { SequenceQueries } from "../../../../src/sequence/machine/queries.js";
+import type { RestApp } from "../../../../src/api/rest/types.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
 import { buildServiceApp, type ServiceName, type ServiceOptions } from "../../../../src/shop/api/orders/app.js";
 import { OrdersBackend } from "../../../../src/shop/backend/orders-backend.js";
 import { AuditTrail } from "../../../../src/shop/domain/orders/machine/audit-trail.js";

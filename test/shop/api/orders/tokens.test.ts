@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/access/api-keys.js";
-import { isRole } from "../../../../src/access/roles.js";
-import { ClusterCallers } from "../../../../src/api/cluster-callers.js";
-import { type LoginSettings, OwnTokens } from "../../../../src/shop/api/orders/own-tokens.js";
+import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
+import { isRole } from "../../../../src/api/auth/roles.js";
+import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
+import { type LoginSettings, OwnTokens } from "../../../../src/shop/api/users/token-issuer.js";
 import { type Call, startServices } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };

@@ -1,6 +1,6 @@
 import t from "tap";
+import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import type { StockCommand } from "../../../../src/shop/domain/inventory/command.js";
-import { MemoryDisk } from "../../../../src/storage/memory-disk.js";
 import { World } from "./world.js";
 
 function saleBy(principal: string): StockCommand {

@@ -1,12 +1,12 @@
 import type { Change, Outcome } from "../../../../src/generated/folio/inventory/v1/inventory.js";
-import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
-import type { Applied, CommandContext, SenderCheck } from "../../../../src/machine/machine.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import type { Applied, CommandContext, SenderCheck } from "../../../../src/raft/state-machine/state-machine.js";
+import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import type { StockCommand } from "../../../../src/shop/domain/inventory/command.js";
 import { encodeCommand, InventoryMachine } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
-import { MemoryDisk } from "../../../../src/storage/memory-disk.js";
-import { openMemoryStateStore } from "../../../../src/storage/memory-state-store.js";
-import type { StateStore } from "../../../../src/storage/state-store.js";
 
 /** Stock on a disk in memory, one command an entry. */
 export class World {

@@ -1,14 +1,14 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { NEWEST_LEVEL } from "../../../../src/machine/levels.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import type { OrdersCommand } from "../../../../src/shop/domain/orders/command.js";
 import { encodeCommand, OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
 import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
 import { ORDER_STATUSES } from "../../../../src/shop/domain/orders/orders.js";
-import { MemoryDisk } from "../../../../src/storage/memory-disk.js";
-import { openMemoryStateStore } from "../../../../src/storage/memory-state-store.js";
-import type { StateStore } from "../../../../src/storage/state-store.js";
 
 const ALL = { offset: 0, limit: 1000 };
 

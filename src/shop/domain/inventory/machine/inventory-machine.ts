@@ -1,9 +1,15 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { invariant } from "../../../../assert.js";
 import { Command, type Outcome, Result } from "../../../../generated/folio/inventory/v1/inventory.js";
-import type { Applied, CommandContext, Judgement, Machine, SenderCheck } from "../../../../machine/machine.js";
-import { atOnce, type Steps } from "../../../../machine/steps.js";
-import type { StateStore } from "../../../../storage/state-store.js";
+import { invariant } from "../../../../lib/assert.js";
+import type {
+  Applied,
+  CommandContext,
+  Judgement,
+  Machine,
+  SenderCheck,
+} from "../../../../raft/state-machine/state-machine.js";
+import { atOnce, type Steps } from "../../../../raft/state-machine/steps.js";
+import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { applying, forgoCommand, judgeCommand, refuseCommand, type StockCommand } from "../command.js";
 import { StockTables } from "./stock-tables.js";
 

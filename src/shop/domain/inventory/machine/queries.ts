@@ -1,7 +1,7 @@
-import { invariant } from "../../../../assert.js";
 import { StoredEvent, StoredProduct, StoredShare } from "../../../../generated/folio/inventory/v1/inventory.js";
-import { eachRow, scanRows } from "../../../../machine/row-scan.js";
-import type { StateStore } from "../../../../storage/state-store.js";
+import { invariant } from "../../../../lib/assert.js";
+import { eachRow, scanRows } from "../../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../../raft/storage/state-store.js";
 import type { HistoryFilter, HistoryPage, PastChange } from "../history.js";
 import { ProductSpellings } from "../product-spellings.js";
 import type { EventKind, Product, StockEvent } from "../state.js";

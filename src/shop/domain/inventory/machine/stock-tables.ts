@@ -1,5 +1,4 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { invariant } from "../../../../assert.js";
 import {
   StoredCounts,
   StoredDeletion,
@@ -11,8 +10,9 @@ import {
   StoredShare,
   StoredStore,
 } from "../../../../generated/folio/inventory/v1/inventory.js";
-import { Table } from "../../../../machine/table.js";
-import type { StateStore } from "../../../../storage/state-store.js";
+import { invariant } from "../../../../lib/assert.js";
+import { Table } from "../../../../raft/state-machine/table.js";
+import type { StateStore } from "../../../../raft/storage/state-store.js";
 import type { KeptOutcome, KnownStore, Product, StockEvent, StockState } from "../state.js";
 import {
   COUNTS_KEY,

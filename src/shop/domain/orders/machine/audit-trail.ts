@@ -1,7 +1,12 @@
 import { Command, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
-import { type JournaledCommand, journalEntryOf, journalKey, readJournal } from "../../../../machine/journal.js";
-import { eachRow } from "../../../../machine/row-scan.js";
-import type { StateStore } from "../../../../storage/state-store.js";
+import {
+  type JournaledCommand,
+  journalEntryOf,
+  journalKey,
+  readJournal,
+} from "../../../../raft/state-machine/journal.js";
+import { eachRow } from "../../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../../raft/storage/state-store.js";
 import type { AuditEntry, AuditFilter } from "../audit.js";
 import { ORDER_STATUSES } from "../orders.js";
 import { type Page, PageOfIds, type Window } from "../pages.js";

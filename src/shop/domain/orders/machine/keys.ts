@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import { indexKey } from "../../../../machine/journal.js";
-import type { RowRange } from "../../../../machine/machine.js";
+import { indexKey } from "../../../../raft/state-machine/journal.js";
+import type { RowRange } from "../../../../raft/state-machine/state-machine.js";
 
 /**
  * Where the rows of users and orders stand.

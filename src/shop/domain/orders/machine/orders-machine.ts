@@ -1,7 +1,13 @@
-import { invariant } from "../../../../assert.js";
 import { Command, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
-import type { Applied, CommandContext, Judgement, Machine, SenderCheck } from "../../../../machine/machine.js";
-import type { StateStore } from "../../../../storage/state-store.js";
+import { invariant } from "../../../../lib/assert.js";
+import type {
+  Applied,
+  CommandContext,
+  Judgement,
+  Machine,
+  SenderCheck,
+} from "../../../../raft/state-machine/state-machine.js";
+import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { applyCommand, decideCommand, type OrdersCommand } from "../command.js";
 import { INVOICES_LEVEL } from "../orders.js";
 import { type Decision, refuses } from "../outcome.js";

@@ -1,6 +1,6 @@
 import { Order, StoredCounts, StoredPlace, User } from "../../../../generated/folio/orders/v1/orders.js";
-import { Table } from "../../../../machine/table.js";
-import type { StateStore } from "../../../../storage/state-store.js";
+import { Table } from "../../../../raft/state-machine/table.js";
+import type { StateStore } from "../../../../raft/storage/state-store.js";
 import type { OrdersState } from "../state.js";
 import { COUNTS_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "./keys.js";
 

@@ -1,0 +1,251 @@
+import { list, property } from "../json.js";
+import type { NodeLook } from "./node-report.js";
+import { largestOf, samplesOf } from "./parse-metrics.js";
+
+export interface Finding {
+  /** "the cluster", or which node. */
+  readonly about: string;
+  readonly problem: string;
+  /** What to do. */
+  readonly remedy: string;
+  /** The alert of docs/operations/alerts.md that explains more. */
+  readonly alert?: string;
+}
+
+const DAY_SECONDS = 86_400;
+const BACKUP_SECONDS_MAX = 2 * DAY_SECONDS;
+const CERTIFICATE_SECONDS_MIN = 14 * DAY_SECONDS;
+const LAG_ENTRIES_MAX = 10_000;
+const TIME_AHEAD_SECONDS_MAX = 10;
+const RANGE_USED_MAX = 0.9;
+const KEYS_USED_MAX = 0.8;
+const DISK_FREE_MIN = 0.1;
+const CLUSTER = "the cluster";
+
+/**
+ * What is wrong with a cluster, by what its nodes say; the worst first, [] where nothing is.
+ *
+ * @param now ms since the epoch
+ */
+export function diagnose(looks: readonly NodeLook[], now: number): readonly Finding[] {
+  const answering = looks.filter(({ cluster }) => cluster !== undefined);
+  const silent = looks.filter(({ cluster, isFound }) => cluster === undefined && !isFound);
+  // A node that serves knows more than one that waits to be let in.
+  const [best] = answering.toSorted((left, right) => rank(right) - rank(left));
+  if (best === undefined) return silent.map(silence);
+  const { cluster } = best;
+  const nodes = list(cluster, "nodes");
+  // A node that the others also miss is reported only once.
+  const missed = nodes.filter((node) => property(node, "reachable") !== true).map(restOf);
+  const certificates = answering.flatMap((look) => ofCertificates(look, now / 1000));
+  const findings = [
+    ...ofClusters(answering),
+    // Nodes that reject each other's expired certificates look as if they were down.
+    ...certificates.filter(({ isOver }) => isOver).map(({ finding }) => finding),
+    ...ofMajority(cluster),
+    ...answering.flatMap(readiness),
+    ...nodes.flatMap(ofMember),
+    ...silent.filter(({ address }) => !missed.includes(address)).map(silence),
+    ...ofVoters(nodes),
+    ...ofVersions(cluster),
+    ...ofKeys(best),
+    ...ofBackup(cluster, now),
+    ...certificates.filter(({ isOver }) => !isOver).map(({ finding }) => finding),
+    ...answering.flatMap(ofMetrics),
+  ];
+  // Every node reports the same finding about a sequence, so remove duplicates.
+  return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
+}
+
+function rank({ cluster }: NodeLook): number {
+  return (property(cluster, "healthy") === true ? 2 : 0) + (property(cluster, "ready") === true ? 1 : 0);
+}
+
+function restOf(node: unknown): string {
+  return String(property(node, "rest_address"));
+}
+
+function nodeOf({ cluster, address }: NodeLook): string {
+  return `node ${property(cluster, "node_id")} (${address})`;
+}
+
+const RENEW_CERTIFICATE = "run folio certs again, and copy the new files over the old ones";
+/** What to do about a node that says nothing, by why it does not. */
+const SILENCE_REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/answers 401/, "set FOLIO_API_KEY"],
+  [/certificate has expired/, RENEW_CERTIFICATE],
+  [/certificate is not yet valid/, "set the clocks of this machine and of the node right"],
+  [
+    /self-signed certificate|unable to (get|verify)/,
+    "name the authority of its certificate, ca.crt of folio certs, with --ca",
+  ],
+  [
+    /does not match certificate/,
+    "name the node as its certificate does, or run folio certs again with this address, too",
+  ],
+  [/answers 400/, "name it with https:// instead of http://, and its authority with --ca"],
+  [/wrong version number|packet length too long/, "name it with http:// instead of https://"],
+  [/./, "start the node, or name the addresses of nodes with --server"],
+];
+
+function silence({ address, failure }: NodeLook): Finding {
+  const remedy = SILENCE_REMEDIES.find(([why]) => why.test(failure))?.[1] ?? "";
+  return { about: address, problem: `does not report its status: ${failure}`, remedy };
+}
+
+function ofClusters(looks: readonly NodeLook[]): readonly Finding[] {
+  const ids = new Set(looks.map(({ cluster }) => String(property(cluster, "cluster_id"))).filter((id) => id !== ""));
+  if (ids.size < 2) return [];
+  const remedy =
+    "two clusters give out the same numbers: stop the one that is not meant, and look at PEERS and DATA_DIR";
+  return [{ about: CLUSTER, problem: `the nodes that answer belong to ${ids.size} clusters`, remedy }];
+}
+
+function ofMajority(cluster: unknown): readonly Finding[] {
+  if (property(cluster, "healthy") === true) return [];
+  const away = list(cluster, "nodes").filter((node) => property(node, "reachable") !== true);
+  const names = away.map((node) => `${property(node, "id")} (${property(node, "address")})`).join(", ");
+  const remedy = `start the nodes that are down${names === "" ? "" : `: ${names}`}, and see that they reach each other`;
+  return [{ about: CLUSTER, problem: "no majority is in touch, and all draws fail", remedy, alert: "FolioNoLeader" }];
+}
+
+function readiness(look: NodeLook): readonly Finding[] {
+  const warning = property(look.health, "warning");
+  const hasWarning = typeof warning === "string" && warning !== "";
+  const warned = hasWarning ? [{ about: nodeOf(look), problem: warning, remedy: "see docs/troubleshooting.md" }] : [];
+  if (property(look.cluster, "ready") === true) return warned;
+  const problem = `does not serve: ${property(look.cluster, "reason")}`;
+  const remedy = 'see "A node runs and is not ready" in docs/troubleshooting.md';
+  return [{ about: nodeOf(look), problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
+}
+
+function ofMember(node: unknown): readonly Finding[] {
+  const id = property(node, "id");
+  const about = `node ${id} (${property(node, "address")})`;
+  if (property(node, "reachable") !== true) {
+    const remedy = `start it; if it is gone for good, folio members remove ${id}, and add another`;
+    return [{ about, problem: "does not answer the other nodes", remedy, alert: "FolioNodeDown" }];
+  }
+  const lag = Number(property(node, "lag") ?? 0);
+  if (lag <= LAG_ENTRIES_MAX) return [];
+  const remedy = "look at its disk, processor and network: until it has caught up it cannot take over";
+  return [{ about, problem: `is ${lag} log entries behind the leader`, remedy, alert: "FolioMemberBehind" }];
+}
+
+const LOOPBACK = /^(127\.|localhost$|\[::1\]$)/;
+
+function ofVoters(nodes: readonly unknown[]): readonly Finding[] {
+  const voters = nodes.filter((node) => property(node, "kind") === "voter");
+  const hosts = voters.map((node) => String(property(node, "address")).replace(/:\d+$/, ""));
+  const shared = hosts.find((host, place) => hosts.indexOf(host) !== place && !LOOPBACK.test(host));
+  const { length: count } = voters;
+  const onOne = {
+    about: CLUSTER,
+    problem: `several voters run on ${shared}`,
+    remedy: "give each a machine of its own",
+  };
+  const mayFail = count <= 2 ? "no node may fail" : `no more nodes may fail than with ${count - 1}`;
+  const few = {
+    about: CLUSTER,
+    problem: `with ${count} voter${count === 1 ? "" : "s"}, ${mayFail}`,
+    remedy: "let nodes join until there are three or five voters",
+  };
+  const isOdd = count > 1 && count % 2 === 1;
+  return [...(count === 0 || isOdd ? [] : [few]), ...(shared === undefined ? [] : [onOne])];
+}
+
+function ofVersions(cluster: unknown): readonly Finding[] {
+  const nodes = list(cluster, "nodes").filter((node) => property(node, "version") !== "");
+  const versions = [...new Set(nodes.map((node) => String(property(node, "version"))))].sort();
+  if (versions.length < 2) return [];
+  const remedy = "end the upgrade: restart the nodes that run the older one with the newer, one after the other";
+  return [{ about: CLUSTER, problem: `its nodes run versions ${versions.join(" and ")}`, remedy }];
+}
+
+function ofKeys({ metrics }: NodeLook): readonly Finding[] {
+  const [count = 0, max = 0] = [largestOf(metrics, "idempotency_keys"), largestOf(metrics, "idempotency_keys_max")];
+  if (count <= KEYS_USED_MAX * max) return [];
+  const remedy = "send a document_ref instead of a key, and keep one client per program";
+  return [
+    { about: CLUSTER, problem: `${count} of ${max} idempotency keys are in use`, remedy, alert: "FolioKeysRunOut" },
+  ];
+}
+
+function ofBackup(cluster: unknown, now: number): readonly Finding[] {
+  const time = property(property(cluster, "last_backup"), "time");
+  // A node of an earlier version does not know.
+  if (property(cluster, "last_backup") === undefined) return [];
+  const remedy = "folio backup FOLDER --every 24h --keep 7 makes one every day";
+  const alert = "FolioBackupOld";
+  if (typeof time !== "string")
+    return [{ about: CLUSTER, problem: "no backup was ever made with folio backup", remedy, alert }];
+  const seconds = (now - Date.parse(time)) / 1000;
+  if (seconds < BACKUP_SECONDS_MAX) return [];
+  return [
+    { about: CLUSTER, problem: `the last good backup is ${Math.floor(seconds / DAY_SECONDS)} days old`, remedy, alert },
+  ];
+}
+
+function ofCertificates(look: NodeLook, nowSeconds: number) {
+  const shown = samplesOf(look.metrics, "tls_certificate_expiry_timestamp_seconds");
+  const ending = shown.filter(({ value }) => value - nowSeconds <= CERTIFICATE_SECONDS_MIN);
+  return ending.map(({ labels, value }) => {
+    const isOver = value <= nowSeconds;
+    const when = isOver ? "has expired" : `ends in ${Math.floor((value - nowSeconds) / DAY_SECONDS)} days`;
+    const problem = `the certificate that it shows to ${labels["to"]} ${when}`;
+    return {
+      isOver,
+      finding: { about: nodeOf(look), problem, remedy: RENEW_CERTIFICATE, alert: "FolioCertificateEnds" },
+    };
+  });
+}
+
+function ofMetrics(look: NodeLook): readonly Finding[] {
+  const { metrics, metricsRefusal } = look;
+  const about = nodeOf(look);
+  if (metricsRefusal !== undefined) {
+    const remedy =
+      metricsRefusal === 401
+        ? "name one of its MONITORING_KEYS with --monitoring-key"
+        : "see whether a proxy before it keeps /metrics back, and name the node's own address with --server";
+    return [{ about, problem: `its metrics could not be looked at: it answers ${metricsRefusal}`, remedy }];
+  }
+  const findings: Finding[] = [];
+  if ((largestOf(metrics, "raft_state_divergence_total") ?? 0) > 0) {
+    const remedy =
+      "/ready tells which node is wrong: stop it, keep its folder, and replace its data with folio repair --rejoin";
+    findings.push({ about, problem: "its data and another node's differ", remedy, alert: "FolioStateDiverged" });
+  }
+  const ahead = largestOf(metrics, "cluster_time_ahead_seconds") ?? 0;
+  if (ahead > TIME_AHEAD_SECONDS_MAX) {
+    const remedy = "set the clocks of all machines right, then run folio clock set-back";
+    const problem = `the cluster's time is ${Math.round(ahead)} s ahead of its clock`;
+    findings.push({ about, problem, remedy, alert: "FolioClockAhead" });
+  }
+  const free = largestOf(metrics, "storage_disk_free_bytes") ?? Number.POSITIVE_INFINITY;
+  if (free < DISK_FREE_MIN * (largestOf(metrics, "storage_disk_size_bytes") ?? 0)) {
+    const problem = `the disk with its data has ${Math.floor(free / 1024 ** 2)} MiB free`;
+    const remedy = "free space: a node that cannot write stops";
+    findings.push({ about, problem, remedy, alert: "FolioDiskFull" });
+  }
+  for (const { labels, value } of samplesOf(metrics, "sequence_range_used_ratio")) {
+    if (value <= RANGE_USED_MAX) continue;
+    const remedy = `raise it: folio config set ${labels["prefix"]} --maximum NUMBER`;
+    findings.push({
+      about: `sequence ${labels["prefix"]}`,
+      problem: `${Math.floor(value * 100)} % of the numbers up to its maximum are used`,
+      remedy,
+      alert: "FolioNumbersRunOut",
+    });
+  }
+  if ((largestOf(metrics, "log_lines_dropped_total") ?? 0) > 0) {
+    const remedy = "check that the disk of its log has space, and that the log's reader keeps up";
+    findings.push({ about, problem: "lines are missing in its log", remedy, alert: "FolioLogLinesDropped" });
+  }
+  return findings;
+}
+
+/** One line, for people. */
+export function lineOf({ about, problem, remedy }: Finding): string {
+  return `${about}: ${problem.replace(/\s+/g, " ").replace(/\.$/, "")}. To do: ${remedy}.`;
+}

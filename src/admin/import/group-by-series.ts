@@ -1,0 +1,67 @@
+import type { Line } from "../spreadsheet/rows.js";
+import type { PlacedNumber } from "./match-numbers.js";
+
+/** What a list has of one series. */
+export interface SeriesList {
+  readonly period: string;
+  readonly scopeKey: string;
+  /** Ascending, each number once. */
+  readonly numbers: readonly PlacedNumber[];
+  /** Numbers that stand in several rows, for one document. */
+  readonly twice: readonly Repeated[];
+  /** Numbers listed for several documents, so their document is ambiguous. */
+  readonly disputed: readonly Repeated[];
+  /** Between its first and its last number. */
+  readonly missing: number;
+  /** The first ones that are missing. */
+  readonly missingCounters: readonly number[];
+}
+
+export interface Repeated {
+  readonly fullNumber: string;
+  readonly lines: readonly Line[];
+}
+
+const SHOWN_MAX = 10;
+
+/** @param step of the sequence: the numbers between two steps are not missing */
+export function seriesLists(numbers: readonly PlacedNumber[], step: number): readonly SeriesList[] {
+  const bySeries = new Map<string, PlacedNumber[]>();
+  for (const number of numbers) {
+    const key = `${number.place.period}/${number.place.scopeKey}`;
+    const same = bySeries.get(key);
+    if (same === undefined) bySeries.set(key, [number]);
+    else same.push(number);
+  }
+  const keys = [...bySeries.keys()].sort();
+  return keys.map((key) => seriesList(bySeries.get(key) ?? [], step));
+}
+
+function seriesList(listed: readonly PlacedNumber[], step: number): SeriesList {
+  const sorted = [...listed].sort((one, other) => one.counter - other.counter);
+  const numbers: PlacedNumber[] = [];
+  const twice: Repeated[] = [];
+  const disputed: Repeated[] = [];
+  const missingCounters: number[] = [];
+  let missing = 0;
+  for (let begin = 0, end = 0; begin < sorted.length; begin = end) {
+    const first = sorted[begin] as PlacedNumber;
+    while (sorted[end]?.counter === first.counter) end++;
+    const rows = sorted.slice(begin, end);
+    const documents = new Set(rows.map(({ documentRef }) => documentRef).filter((document) => document !== ""));
+    const repeated = { fullNumber: first.fullNumber, lines: rows.map(({ line }) => line) };
+    if (documents.size > 1) disputed.push(repeated);
+    else if (rows.length > 1) twice.push(repeated);
+    const before = numbers.at(-1)?.counter ?? first.counter - step;
+    for (let counter = before + step; counter < first.counter && missingCounters.length < SHOWN_MAX; counter += step) {
+      missingCounters.push(counter);
+    }
+    missing += Math.max(0, Math.ceil((first.counter - before) / step) - 1);
+    const [documentRef = ""] = documents;
+    // A cancelled row beside a valid one leaves the number in use.
+    const valid = rows.find(({ isVoid }) => !isVoid) ?? first;
+    numbers.push(valid.documentRef === documentRef ? valid : { ...valid, documentRef });
+  }
+  const { period = "", scopeKey = "" } = numbers[0]?.place ?? {};
+  return { period, scopeKey, numbers, twice, disputed, missing, missingCounters };
+}

@@ -1,0 +1,209 @@
+import { formatCivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { templateOf } from "../../sequence/definition/definition-template.js";
+import { dayOfPeriod, periodOf } from "../../sequence/definition/period.js";
+import type { ScopeValues } from "../../sequence/definition/template/template.js";
+import {
+  type NumberPlace,
+  type PlacedCounter,
+  placeOfCounter,
+  placeReader,
+} from "../../sequence/draws/locate-number.js";
+import { numberRenderer } from "../../sequence/format/render.js";
+import { withPlainBlanks } from "../../sequence/state/normalize.js";
+import type { OwnRow } from "../number-lists/folio-export.js";
+import { damageOf } from "../number-lists/mangled-number.js";
+import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
+import { ListFault } from "../spreadsheet/errors.js";
+import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
+
+/** A listed number that the sequence writes, too. */
+export interface PlacedNumber extends PlacedCounter {
+  readonly line: Line;
+  readonly fullNumber: string;
+  readonly documentRef: string;
+  /** YYYY-MM-DD, as the list has it; "" where it has none, or none that the number can be of. */
+  readonly documentDate: string;
+  readonly isVoid: boolean;
+}
+
+/** One that it does not. */
+export interface Misfit {
+  readonly line: Line;
+  readonly text: string;
+  readonly reason: string;
+}
+
+export interface Placing {
+  readonly placed: (number: PlacedNumber) => void;
+  readonly misfit: (misfit: Misfit) => void;
+  /** A row without any number, such as the sum below a list. */
+  readonly empty: (line: Line) => void;
+}
+
+const HAS_DIGIT = /\p{N}/u;
+
+/** Others are sums below the list, or remarks. */
+export function namesNumber({ text, own }: ListedNumber): boolean {
+  return HAS_DIGIT.test(text) || (own !== undefined && own.ranges !== "");
+}
+
+/** Finds out which number of the sequence each one of the list is. @throws ListFault */
+export function placeNumbers(
+  definition: Definition,
+  list: Pick<NumberList, "each" | "hasCounters">,
+  to: Placing,
+): void {
+  const place = placerOf(definition, list.hasCounters);
+  let count = 0;
+  list.each((listed) => {
+    const { line, text, isVoid = false } = listed;
+    const found = namesNumber(listed) ? place(listed) : undefined;
+    if (found === undefined) return to.empty(line);
+    if (typeof found === "string") return to.misfit({ line, text, reason: found });
+    count += found.length;
+    if (count > ROWS_MAX) throw new ListFault(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
+    // The document of a cancelled invoice often has another one.
+    const documentRef = isVoid ? "" : equalText(listed.documentRef);
+    const [first] = found;
+    const documentDate = first !== undefined && isDayOf(definition, first, listed.date) ? listed.date : "";
+    for (const one of found) to.placed({ ...one, line, documentRef, documentDate, isVoid });
+  });
+}
+
+type Found = PlacedCounter & { readonly fullNumber: string };
+
+/** What a row names: one number, or several that follow each other. A string says why it is none of the sequence's. */
+export type Placer = (listed: ListedNumber) => readonly Found[] | string;
+
+export function placerOf(definition: Definition, hasCounters: boolean): Placer {
+  const place = hasCounters ? counterPlacer(definition) : fullNumberPlacer(definition);
+  return (listed) => {
+    if (listed.own !== undefined) return ownNumbers(definition, listed, listed.own);
+    const first = place(listed);
+    if (typeof first === "string") return first;
+    if (listed.count !== undefined) return following(definition, first, listed.count);
+    if (!HAS_DIGIT.test(listed.last) || listed.last === listed.text) return [first];
+    const last = place({ ...listed, text: listed.last });
+    return typeof last === "string" ? `${listed.last}: ${last}` : between(definition, first, last);
+  };
+}
+
+/** As one of Folio's records tells them: by their counters, which need not follow each other. */
+function ownNumbers(
+  definition: Definition,
+  listed: ListedNumber,
+  { prefix, ranges, period, time }: OwnRow,
+): readonly Found[] | string {
+  if (listed.text === "" && prefix !== "" && prefix !== definition.prefix) return `it is one of ${prefix}`;
+  const days = [listed.date, time.slice(0, "YYYY-MM-DD".length)].map(parseCivilDate);
+  const day =
+    days.find((one) => one !== undefined && periodOf(one, definition) === period) ?? dayOfPeriod(period, definition);
+  const at = { ...listed, date: day === undefined ? "" : formatCivilDate(day) };
+  const place = listed.text === "" ? counterPlacer(definition) : fullNumberPlacer(definition);
+  const numbers: Found[] = [];
+  for (const { first_counter: first, last_counter: last } of rangesIn(ranges)) {
+    const found = place(listed.text === "" ? { ...at, text: String(first) } : at);
+    if (typeof found === "string") return found;
+    const textOf = rendererAt(definition, found.place);
+    for (let counter = first; counter <= last && numbers.length <= ROWS_MAX; counter += definition.step) {
+      numbers.push({ counter, place: found.place, fullNumber: textOf(counter) });
+    }
+  }
+  return numbers;
+}
+
+interface CounterRange {
+  readonly first_counter: number;
+  readonly last_counter: number;
+}
+
+function rangesIn(text: string): readonly CounterRange[] {
+  const isRange = (one: unknown): one is CounterRange => {
+    const { first_counter: first, last_counter: last } = Object(one) as Partial<CounterRange>;
+    return Number.isSafeInteger(first) && Number.isSafeInteger(last);
+  };
+  try {
+    const ranges: unknown = JSON.parse(text);
+    if (Array.isArray(ranges) && ranges.every(isRange)) return ranges;
+  } catch {
+    // The same as of other JSON.
+  }
+  throw new ListFault(`${text.slice(0, 40)} is no list of ranges, as Folio exports them`);
+}
+
+/** Both and all between them. */
+function between(definition: Definition, first: Found, last: Found): readonly Found[] | string {
+  const { place, counter } = first;
+  const { step } = definition;
+  const count = (last.counter - counter) / step + 1;
+  const textOf = rendererAt(definition, place);
+  const isRange = Number.isInteger(count) && count >= 1 && textOf(last.counter) === last.fullNumber;
+  if (!isRange) return `it is to begin a range, but ${last.fullNumber} does not follow it`;
+  return following(definition, first, count);
+}
+
+function following(definition: Definition, { counter, place }: Found, count: number): readonly Found[] | string {
+  if (!(Number.isInteger(count) && count >= 1 && count <= ROWS_MAX)) {
+    return `it is to begin a range of ${count} numbers; expected 1 to ${ROWS_MAX}`;
+  }
+  const textOf = rendererAt(definition, place);
+  return Array.from({ length: count }, (_, index) => {
+    const next = counter + index * definition.step;
+    return { counter: next, place, fullNumber: textOf(next) };
+  });
+}
+
+/** Where numbers show no date. */
+const ANY_DAY = { year: 2000, month: 1, day: 1 };
+
+export function rendererAt(definition: Definition, { date, scope }: NumberPlace): (counter: number) => string {
+  return numberRenderer(definition, parseCivilDate(date) ?? ANY_DAY, scope);
+}
+
+/** An invoice may be dated in another year than its number: then the number counts. */
+function isDayOf(definition: Definition, { counter, fullNumber, place }: Found, day: string): boolean {
+  const date = parseCivilDate(day);
+  if (date === undefined || periodOf(date, definition) !== place.period) return false;
+  return numberRenderer(definition, date, place.scope)(counter) === fullNumber;
+}
+
+type PlaceOne = (listed: ListedNumber) => Found | string;
+
+function fullNumberPlacer(definition: Definition): PlaceOne {
+  const read = placeReader(definition);
+  return ({ text }) => {
+    const found = read(text);
+    if (found === undefined) return damageOf(text, (one) => read(one) !== undefined) ?? "it does not fit the format";
+    if (found.counter > definition.maximum) return `it is above the maximum, ${definition.maximum}`;
+    return { ...found, fullNumber: text };
+  };
+}
+
+const COUNTER = /^\d{1,16}$/;
+
+function counterPlacer(definition: Definition): PlaceOne {
+  const template = templateOf(definition);
+  return ({ text, date, site, partition, documentType }) => {
+    const digits = text.normalize("NFKC");
+    const counter = COUNTER.test(digits) ? Number(digits) : Number.NaN;
+    if (!Number.isSafeInteger(counter)) return damageOf(text, () => false) ?? "it is no whole number";
+    if (counter > definition.maximum) return `it is above the maximum, ${definition.maximum}`;
+    if (date === "" && template.dateTokens.size > 0) return "it has no date";
+    const place = placeOfCounter(definition, template, {
+      counter,
+      date,
+      scope: scopeOf(site, partition, documentType),
+    });
+    return "kind" in place ? place.detail : place;
+  };
+}
+
+function scopeOf(site: string, partition: string, documentType: string): ScopeValues {
+  return { site: equalText(site), partition: equalText(partition), documentType: equalText(documentType) };
+}
+
+/** As draws compare them. */
+export function equalText(text: string): string {
+  return text === "" ? text : withPlainBlanks(text.normalize("NFC"));
+}

@@ -1,0 +1,152 @@
+import type { Definition } from "../../sequence/definition/definition.js";
+import { plainName } from "../number-lists/column-names.js";
+import type { NumberList } from "../number-lists/number-list.js";
+import type { Line } from "../spreadsheet/rows.js";
+import { type SeriesList, seriesLists } from "./group-by-series.js";
+import { type Misfit, type PlacedNumber, placeNumbers } from "./match-numbers.js";
+
+/** What a list of another system's numbers comes to. */
+export interface ImportPlan {
+  /** By period, and by site where each has numbers of its own. */
+  readonly series: readonly SeriesList[];
+  /** Ascending in each series. */
+  readonly runs: readonly ImportRun[];
+  /** Full numbers to void once they are imported. */
+  readonly voids: readonly string[];
+  /** A document of several rows' numbers. If there is one, all documents are left out. */
+  readonly shared: ScatteredDocument | undefined;
+  /** Rows whose number the sequence would never write. */
+  readonly misfits: readonly Misfit[];
+  /** Documents whose numbers do not follow each other, which no draw would give them. */
+  readonly scattered: readonly ScatteredDocument[];
+  /** Of rows without any number: a sum below the list, a remark, or a forgotten cell. */
+  readonly emptyLines: readonly Line[];
+  /** Sites that may be one, but are written otherwise: each will have numbers of its own. */
+  readonly similarScopes: readonly (readonly string[])[];
+}
+
+/** Numbers that follow each other, of one day and for one document or for none. */
+export interface ImportRun {
+  readonly fullNumber: string;
+  readonly count: number;
+  readonly documentRef: string;
+  /** YYYY-MM-DD; "" where the number alone tells what there is to know. */
+  readonly documentDate: string;
+}
+
+export interface ScatteredDocument {
+  readonly documentRef: string;
+  readonly fullNumbers: readonly string[];
+}
+
+interface PlanOptions {
+  /** false: numbers are taken over without what they were used for. */
+  readonly withDocuments: boolean;
+  /** They are surely ids, so one of them may have several numbers. */
+  readonly areDocumentsNamed: boolean;
+}
+
+/** @throws ListFault */
+export function planImport(
+  definition: Definition,
+  list: Pick<NumberList, "each" | "hasCounters">,
+  { withDocuments, areDocumentsNamed }: PlanOptions,
+): ImportPlan {
+  const numbers: PlacedNumber[] = [];
+  const misfits: Misfit[] = [];
+  const emptyLines: Line[] = [];
+  placeNumbers(definition, list, {
+    placed: (number) => numbers.push(number),
+    misfit: (misfit) => misfits.push(misfit),
+    empty: (line) => emptyLines.push(line),
+  });
+  const shared = withDocuments && !areDocumentsNamed ? sharedDocument(numbers) : undefined;
+  const isLinked = withDocuments && shared === undefined;
+  const series = seriesLists(isLinked ? numbers : numbers.map((one) => ({ ...one, documentRef: "" })), definition.step);
+  const runs = series.flatMap((one) => runsOf(one, definition.step));
+  const voids = series.flatMap((one) => one.numbers.filter(({ isVoid }) => isVoid).map(({ fullNumber }) => fullNumber));
+  return {
+    series,
+    runs,
+    voids,
+    shared,
+    misfits,
+    scattered: scattered(runs),
+    emptyLines,
+    similarScopes: similarScopes(series),
+  };
+}
+
+function sharedDocument(numbers: readonly PlacedNumber[]): ScatteredDocument | undefined {
+  const firsts = new Map<string, PlacedNumber>();
+  let line: Line | undefined;
+  for (const number of numbers) {
+    const { documentRef, fullNumber } = number;
+    // A row with a range counts by its first number.
+    if (documentRef === "" || number.line === line) continue;
+    line = number.line;
+    const first = firsts.get(documentRef) ?? number;
+    if (first.fullNumber !== fullNumber) return { documentRef, fullNumbers: [first.fullNumber, fullNumber] };
+    firsts.set(documentRef, first);
+  }
+  return undefined;
+}
+
+function runsOf({ numbers }: SeriesList, step: number): readonly ImportRun[] {
+  const runs: (ImportRun & { count: number })[] = [];
+  let before: PlacedNumber | undefined;
+  for (const number of numbers) {
+    const { counter, documentRef, documentDate, fullNumber, place } = number;
+    const run = runs.at(-1);
+    const isNext =
+      before !== undefined &&
+      before.counter + step === counter &&
+      before.documentRef === documentRef &&
+      before.documentDate === documentDate &&
+      before.place.date === place.date;
+    if (run !== undefined && isNext) run.count += 1;
+    else runs.push({ fullNumber, count: 1, documentRef, documentDate });
+    before = number;
+  }
+  return runs;
+}
+
+function scattered(runs: readonly ImportRun[]): readonly ScatteredDocument[] {
+  const byDocument = new Map<string, string[]>();
+  for (const { documentRef, fullNumber } of runs) {
+    if (documentRef === "") continue;
+    const fullNumbers = byDocument.get(documentRef);
+    if (fullNumbers === undefined) byDocument.set(documentRef, [fullNumber]);
+    else fullNumbers.push(fullNumber);
+  }
+  return [...byDocument]
+    .filter(([, fullNumbers]) => fullNumbers.length > 1)
+    .map(([documentRef, fullNumbers]) => ({ documentRef, fullNumbers }));
+}
+
+function similarScopes(series: readonly SeriesList[]): readonly (readonly string[])[] {
+  const bySound = new Map<string, Set<string>>();
+  for (const { scopeKey } of series) {
+    const scope = scopeOf(scopeKey);
+    const sound = plainName(scope);
+    bySound.set(sound, (bySound.get(sound) ?? new Set()).add(scope));
+  }
+  return [...bySound.values()].filter(({ size }) => size > 1).map((scopes) => [...scopes]);
+}
+
+/** The site's name in "site=SIN". */
+function scopeOf(scopeKey: string): string {
+  return scopeKey.slice(scopeKey.indexOf("=") + 1);
+}
+
+/** "347 numbers of 2025, 2 twice, 1 missing" */
+export function summaryOf({ period, scopeKey, numbers, twice, disputed, missing }: SeriesList): string {
+  const series = [period, scopeOf(scopeKey)].filter((text) => text !== "").join(", ");
+  const counts = [
+    { count: twice.length, what: "twice" },
+    { count: disputed.length, what: "for several documents" },
+    { count: missing, what: "missing" },
+  ];
+  const phrases = counts.filter(({ count }) => count > 0).map(({ count, what }) => `, ${count} ${what}`);
+  return `${numbers.length} ${numbers.length === 1 ? "number" : "numbers"}${series === "" ? "" : ` of ${series}`}${phrases.join("")}`;
+}

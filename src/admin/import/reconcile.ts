@@ -1,0 +1,343 @@
+import type { Days } from "../../sequence/definition/closed-periods.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
+import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
+import { ListFault } from "../spreadsheet/errors.js";
+import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
+import { equalText, namesNumber, placerOf, rendererAt } from "./match-numbers.js";
+
+/** Numbers that were handed out at once. */
+export interface Issue {
+  readonly period: string;
+  readonly scopeKey: string;
+  readonly ranges: readonly { readonly first: number; readonly last: number }[];
+  readonly firstFullNumber: string;
+  readonly lastFullNumber: string;
+  readonly count: number;
+  /** "" if none was given. */
+  readonly documentRef: string;
+  /** RFC 3339. */
+  readonly time: string;
+  /** The document's, in days since 1970-01-01; undefined if unknown. */
+  readonly day?: number | undefined;
+}
+
+/** Numbers that no document carries: released, void, or only reserved. */
+export interface Ended {
+  readonly period: string;
+  readonly scopeKey: string;
+  readonly first: number;
+  readonly last: number;
+  readonly reason: string;
+  /** RFC 3339. */
+  readonly time: string;
+}
+
+export const FINDING_KINDS = ["absent", "unknown", "ended", "twice", "document", "void"] as const;
+
+export interface Finding {
+  /** Absent in the list, unknown to Folio, there although its number was given up, there for several documents, for another one, or void only there. */
+  readonly kind: (typeof FINDING_KINDS)[number];
+  readonly firstFullNumber: string;
+  readonly lastFullNumber: string;
+  readonly count: number;
+  /** Of the list; none for what is absent there. */
+  readonly lines: readonly Line[];
+  readonly listedDocuments: readonly string[];
+  readonly documentRef: string;
+  /** When it was handed out; "" for what never was. */
+  readonly time: string;
+  /** Why the number cannot be one of the sequence, or was given up; "" if unknown. */
+  readonly reason: string;
+}
+
+export interface ReconciliationOptions {
+  /** Whether the list's documents are compared: where the column clearly has them if absent. */
+  readonly documents?: "always" | "never" | undefined;
+  /** Leaves out numbers that the sequence would never write. */
+  readonly skipsOthers?: boolean;
+  /** Numbers of other days need not be in the list. */
+  readonly days?: Days | undefined;
+}
+
+interface Listed {
+  readonly fullNumber: string;
+  readonly lines: Line[];
+  readonly documents: Set<string>;
+  readonly dates: Set<string>;
+  readonly reason: string;
+  isIssued: boolean;
+  /** In all of its rows. */
+  isVoid: boolean;
+  ended: Ended | undefined;
+  /** Where none of its documents is the one that it was handed out for. */
+  other: Pick<Issue, "documentRef" | "time"> | undefined;
+}
+
+interface Absent {
+  readonly issue: Issue;
+  readonly firstFullNumber: string;
+  lastFullNumber: string;
+  lastCounter: number;
+  count: number;
+}
+
+/**
+ * Compares a list with the issued numbers. The list stays in memory. Issued numbers are streamed in, and kept only if the
+ * list lacks them.
+ */
+export class Reconciliation {
+  readonly #forms: readonly Definition[];
+  readonly #readers: readonly (readonly [Definition, ReturnType<typeof placeReader>])[];
+  readonly #listed: Listed[] = [];
+  readonly #byNumber = new Map<string, Listed>();
+  readonly #periods = { first: "\uffff", last: "" };
+  readonly #scopeKeys = new Set<string>();
+  readonly #absent: Absent[] = [];
+  /** By series, ascending in each. */
+  readonly #ended = new Map<string, Ended[]>();
+  readonly #options: ReconciliationOptions;
+  /** Of the list's dates. */
+  readonly #dates = { first: "\uffff", last: "" };
+  #issued = 0;
+  #othersLeftOut = 0;
+  /** Of the documents that both sides name. */
+  readonly #documents = { agreeing: 0, differing: 0 };
+
+  /**
+   * @param forms the sequence's definitions, newest first: its numbers may have looked otherwise before
+   * @throws ListFault
+   */
+  constructor(
+    forms: readonly Definition[],
+    list: Pick<NumberList, "each" | "hasCounters">,
+    options: ReconciliationOptions = {},
+  ) {
+    this.#options = options;
+    this.#forms = forms;
+    this.#readers = forms.map((form) => [form, placeReader(form)]);
+    this.#read(list);
+  }
+
+  get numbersListed(): number {
+    return this.#listed.length;
+  }
+
+  /** Of those that the list should have. */
+  get numbersIssued(): number {
+    return this.#issued;
+  }
+
+  /** Rows with numbers that the sequence would never write. */
+  get othersLeftOut(): number {
+    return this.#othersLeftOut;
+  }
+
+  /** The month that all dates of the list are in; undefined if they are in several, or if there are none. */
+  get month(): string | undefined {
+    const [first, last] = [this.#dates.first, this.#dates.last].map((date) => date.slice(0, "YYYY-MM".length));
+    return first === last ? first : undefined;
+  }
+
+  /** The list names documents, but hardly ever those that Folio knows: a column called Reference may have anything in it. */
+  get hasOtherDocuments(): boolean {
+    return this.#options.documents === undefined && !this.#comparesDocuments;
+  }
+
+  get #comparesDocuments(): boolean {
+    const { agreeing, differing } = this.#documents;
+    const { documents } = this.#options;
+    return documents === undefined ? agreeing >= differing : documents === "always";
+  }
+
+  /** Call this before adding any issued number, in ascending order per series. */
+  end(ended: Ended): void {
+    const series = `${ended.period}/${ended.scopeKey}`;
+    const known = this.#ended.get(series);
+    if (known === undefined) this.#ended.set(series, [ended]);
+    else known.push(ended);
+  }
+
+  issue(issue: Issue): void {
+    const isExpected = this.#expects(issue);
+    const step = stepOf(issue);
+    const textOf = this.#textsOf(issue);
+    const allEnded = this.#ended.get(`${issue.period}/${issue.scopeKey}`) ?? [];
+    for (const { first, last } of issue.ranges) {
+      for (let counter = first; counter <= last; counter += step) {
+        const fullNumber = textOf(counter);
+        const listed = this.#byNumber.get(fullNumber);
+        const ended = endedAt(allEnded, counter);
+        if (ended === undefined) this.#compare(issue, { counter, fullNumber, isExpected }, listed);
+        else if (listed !== undefined) Object.assign(listed, { isIssued: true, ended });
+      }
+    }
+  }
+
+  #compare(
+    issue: Issue,
+    { counter, fullNumber, isExpected }: Readonly<{ counter: number; fullNumber: string; isExpected: boolean }>,
+    listed: Listed | undefined,
+  ): void {
+    if (listed !== undefined) this.#meet(listed, issue);
+    else if (isExpected) this.#miss(issue, counter, fullNumber);
+    if (listed !== undefined || isExpected) this.#issued += 1;
+  }
+
+  /** A number that a forced reset handed out again is right with either document. */
+  #meet(listed: Listed, { documentRef, time }: Issue): void {
+    const isFirst = !listed.isIssued;
+    listed.isIssued = true;
+    const isCompared = documentRef !== "" && listed.documents.size > 0;
+    const isSame = !isCompared || listed.documents.has(equalText(documentRef));
+    if (isCompared) this.#documents[isSame ? "agreeing" : "differing"] += 1;
+    if (isSame) listed.other = undefined;
+    else if (isFirst || listed.other !== undefined) listed.other = { documentRef, time };
+  }
+
+  findings(): readonly Finding[] {
+    const hasDocuments = this.#comparesDocuments;
+    const isTwice = ({ documents, dates }: Listed) => dates.size > 1 || (hasDocuments && documents.size > 1);
+    const absent = this.#absent.map(({ issue, firstFullNumber, lastFullNumber, count }): Finding => {
+      const { documentRef, time } = issue;
+      const range = { firstFullNumber, lastFullNumber, count };
+      return { kind: "absent", ...range, lines: [], listedDocuments: [], documentRef, time, reason: "" };
+    });
+    return [
+      ...absent,
+      ...this.#listed.filter(({ isIssued }) => !isIssued).map((one) => findingOf("unknown", one)),
+      ...this.#listed
+        .filter(({ ended, isVoid }) => ended !== undefined && !isVoid)
+        .map((one) => findingOf("ended", one)),
+      ...this.#listed
+        .filter(({ isVoid, isIssued, ended }) => isVoid && isIssued && ended === undefined)
+        .map((one) => findingOf("void", one)),
+      ...this.#listed.filter(isTwice).map((one) => findingOf("twice", one)),
+      ...this.#listed
+        .filter(({ other }) => hasDocuments && other !== undefined)
+        .map((one) => findingOf("document", one)),
+    ];
+  }
+
+  #read(list: Pick<NumberList, "each" | "hasCounters">): void {
+    const placers = this.#forms.map((form) => placerOf(form, list.hasCounters));
+    list.each((row) => {
+      if (!namesNumber(row)) return;
+      const found = placers.map((place) => place(row));
+      const fitting = found.filter((one) => typeof one !== "string");
+      // A counter may have been written in any of the forms, a full number is.
+      const all = list.hasCounters ? fitting : fitting.slice(0, 1);
+      for (const [first] of all) if (first !== undefined) this.#expect(first.place);
+      const [numbers] = all;
+      if (numbers !== undefined) {
+        for (const place of numbers.keys()) {
+          const texts = all.flatMap((one) => one[place]?.fullNumber ?? []);
+          this.#enter(row, "", texts);
+        }
+      } else if (this.#options.skipsOthers === true) this.#othersLeftOut += 1;
+      else this.#enter(row, String(found[0]), [row.text]);
+    });
+  }
+
+  #enter({ line, documentRef, date, isVoid = false }: ListedNumber, reason: string, texts: readonly string[]): void {
+    const [fullNumber = ""] = texts;
+    let listed = this.#byNumber.get(fullNumber);
+    if (listed === undefined) {
+      if (this.#listed.length === ROWS_MAX) {
+        throw new ListFault(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
+      }
+      const empty = { lines: [], documents: new Set<string>(), dates: new Set<string>() };
+      listed = { fullNumber, ...empty, reason, isVoid, isIssued: false, ended: undefined, other: undefined };
+      this.#listed.push(listed);
+      for (const text of texts) this.#byNumber.set(text, listed);
+    }
+    listed.lines.push(line);
+    listed.isVoid &&= isVoid;
+    if (documentRef !== "") listed.documents.add(equalText(documentRef));
+    if (date === "") return;
+    listed.dates.add(date);
+    if (date < this.#dates.first) this.#dates.first = date;
+    if (date > this.#dates.last) this.#dates.last = date;
+  }
+
+  #expect({ period, scopeKey }: NumberPlace): void {
+    if (period < this.#periods.first) this.#periods.first = period;
+    if (period > this.#periods.last) this.#periods.last = period;
+    this.#scopeKeys.add(scopeKey);
+  }
+
+  /** A list of one year, or of one site, need not have the numbers of all. */
+  #expects({ period, scopeKey, day }: Issue): boolean {
+    const { days } = this.#options;
+    if (days !== undefined && (day === undefined || day < days.first || day > days.last)) return false;
+    return period >= this.#periods.first && period <= this.#periods.last && this.#scopeKeys.has(scopeKey);
+  }
+
+  #textsOf({ firstFullNumber, lastFullNumber, ranges }: Issue): (counter: number) => string {
+    if (firstFullNumber === lastFullNumber) return () => firstFullNumber;
+    const first = ranges[0]?.first;
+    for (const [form, read] of this.#readers) {
+      const found = read(firstFullNumber);
+      if (found === undefined || found.counter !== first || read(lastFullNumber) === undefined) continue;
+      return rendererAt(form, found.place);
+    }
+    throw new Error(`no definition writes both ${firstFullNumber} and ${lastFullNumber}`);
+  }
+
+  #miss(issue: Issue, counter: number, fullNumber: string): void {
+    const last = this.#absent.at(-1);
+    const isNext =
+      last !== undefined &&
+      last.lastCounter + (this.#forms[0]?.step ?? 1) === counter &&
+      last.issue.period === issue.period &&
+      last.issue.scopeKey === issue.scopeKey &&
+      last.issue.documentRef === issue.documentRef;
+    if (!isNext) {
+      this.#absent.push({
+        issue,
+        firstFullNumber: fullNumber,
+        lastFullNumber: fullNumber,
+        lastCounter: counter,
+        count: 1,
+      });
+      return;
+    }
+    last.lastFullNumber = fullNumber;
+    last.lastCounter = counter;
+    last.count += 1;
+  }
+}
+
+function endedAt(ranges: readonly Ended[], counter: number): Ended | undefined {
+  let low = 0;
+  let high = ranges.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((ranges[middle]?.last ?? counter) < counter) low = middle + 1;
+    else high = middle;
+  }
+  const found = ranges[low];
+  return found !== undefined && found.first <= counter ? found : undefined;
+}
+
+/** The sequence may have had another step when these were drawn. */
+function stepOf({ ranges, count }: Issue): number {
+  const distance = ranges.reduce((sum, { first, last }) => sum + last - first, 0);
+  return distance === 0 ? 1 : distance / (count - ranges.length);
+}
+
+function findingOf(kind: Finding["kind"], listed: Listed): Finding {
+  const { fullNumber, lines, documents, other, ended } = listed;
+  const evidence = kind === "document" ? other : kind === "ended" ? ended : undefined;
+  return {
+    kind,
+    firstFullNumber: fullNumber,
+    lastFullNumber: fullNumber,
+    count: 1,
+    lines,
+    listedDocuments: [...documents],
+    documentRef: kind === "document" ? (other?.documentRef ?? "") : "",
+    time: evidence?.time ?? "",
+    reason: kind === "ended" ? (ended?.reason ?? "") : listed.reason,
+  };
+}

@@ -1,0 +1,85 @@
+import { isUtf8 } from "node:buffer";
+import { ListFault } from "./errors.js";
+
+export interface ListText {
+  /** In UTF-8, without a byte-order mark. */
+  readonly bytes: Buffer;
+  /** What it was saved in. */
+  readonly encoding: string;
+  /** Nothing in the file says so: it is what most spreadsheets on Windows write. */
+  readonly isAssumed: boolean;
+}
+
+const MARKS = [
+  { encoding: "utf-8", mark: [0xef, 0xbb, 0xbf] },
+  { encoding: "utf-16le", mark: [0xff, 0xfe] },
+  { encoding: "utf-16be", mark: [0xfe, 0xff] },
+] as const;
+const SAMPLE_BYTES = 4096;
+const REPLACEMENT = "\ufffd";
+
+/**
+ * @param named by the user; undefined: found out
+ * @throws ListFault for bytes that are no text, or no text in the named encoding
+ */
+export function textOf(file: Buffer, named?: string): ListText {
+  if (named !== undefined) return { bytes: inUtf8(file, named), encoding: named, isAssumed: false };
+  const marked = MARKS.find(({ mark }) => mark.every((byte, place) => file[place] === byte));
+  const encoding = marked?.encoding ?? unmarkedUtf16(file);
+  if (encoding === "utf-8" && isUtf8(file)) return { bytes: file.subarray(3), encoding, isAssumed: false };
+  if (encoding !== undefined && encoding !== "utf-8") {
+    return { bytes: inUtf8(file, encoding), encoding, isAssumed: false };
+  }
+  if (file.includes(0)) throw new ListFault("it holds zero bytes, which no text has: expected CSV, xlsx or NDJSON");
+  if (isUtf8(file)) return { bytes: file, encoding: "utf-8", isAssumed: false };
+  requireNoUtf8(file);
+  return { bytes: inUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
+}
+
+export function encodingHint(assumed: string): string {
+  return `Read as ${assumed}: name the --encoding if letters look wrong.`;
+}
+
+/** Characters of several bytes do not come about by chance: a broken one among them is no reason to take all others for something else. */
+function requireNoUtf8(file: Buffer): void {
+  const text = file.toString("utf8");
+  const broken = text.indexOf(REPLACEMENT);
+  const whole = text.match(/[\u0080-\ufffc]/g)?.length ?? 0;
+  if (whole < text.split(REPLACEMENT).length) return;
+  const line = text.slice(0, broken).split(/\r\n|\n|\r/).length;
+  throw new ListFault(
+    "it is text in UTF-8, but for a character there: correct it, or name the file's --encoding",
+    line,
+  );
+}
+
+/** Plain text in UTF-16 has a zero in every second byte. */
+function unmarkedUtf16(file: Buffer): string | undefined {
+  const sample = file.subarray(0, SAMPLE_BYTES);
+  const zeros = [0, 0];
+  for (const [place, byte] of sample.entries()) if (byte === 0) zeros[place % 2] = (zeros[place % 2] ?? 0) + 1;
+  const [even = 0, odd = 0] = zeros;
+  if (odd > sample.length / 4 && even === 0) return "utf-16le";
+  return even > sample.length / 4 && odd === 0 ? "utf-16be" : undefined;
+}
+
+function inUtf8(file: Buffer, encoding: string): Buffer {
+  const decode = decoderOf(encoding);
+  try {
+    return Buffer.from(decode(file), "utf8");
+  } catch {
+    throw new ListFault(`it is not text in ${encoding}`);
+  }
+}
+
+function decoderOf(encoding: string): (bytes: Uint8Array) => string {
+  try {
+    const decoder = new TextDecoder(encoding, { fatal: true });
+    // Without `stream`, Node 20.18.3 and later read windows-1252 as Latin-1, which has no € or ’.
+    return (bytes) => decoder.decode(bytes, { stream: true }) + decoder.decode();
+  } catch {
+    throw new ListFault(
+      `${encoding} is no encoding; expected one such as utf-8, windows-1252, iso-8859-2 or shift_jis`,
+    );
+  }
+}

@@ -1,0 +1,85 @@
+import { ListFault } from "./errors.js";
+import { COLUMNS_MAX, ROWS_MAX, type Rows } from "./rows.js";
+
+const NEWLINE = 0x0a;
+/** So old Macs end lines. */
+const RETURN = 0x0d;
+/** So many objects are asked for their names. */
+const SAMPLE_OBJECTS = 100;
+
+interface Item {
+  readonly value: unknown;
+  readonly line: number;
+}
+
+/** An object a line, or a list of objects. @param text in UTF-8 */
+export function jsonRows(text: Buffer): Rows {
+  const items = () =>
+    text.subarray(0, 100).toString("latin1").trimStart().startsWith("[") ? listed(text) : lines(text);
+  const columnNames = namesIn(items());
+  return {
+    columnNames,
+    each: (visit, most = ROWS_MAX) => {
+      let rows = 0;
+      for (const item of items()) {
+        if (rows === most) {
+          if (most < ROWS_MAX) return;
+          throw new ListFault(`it has more than ${ROWS_MAX} rows: take it in parts`);
+        }
+        const fields = fieldsOf(item);
+        const cells = columnNames.map((name) => textOfField(fields[name]));
+        if (cells.some((cell) => cell !== "")) visit(cells, item.line);
+        rows += 1;
+      }
+    },
+  };
+}
+
+function namesIn(items: Iterable<Item>): readonly string[] {
+  const names = new Set<string>();
+  let objects = 0;
+  for (const item of items) {
+    for (const name of Object.keys(fieldsOf(item))) names.add(name);
+    if (names.size > COLUMNS_MAX) throw new ListFault(`it has more than ${COLUMNS_MAX} names`, item.line);
+    objects += 1;
+    if (objects === SAMPLE_OBJECTS) break;
+  }
+  return [...names];
+}
+
+function fieldsOf({ value, line }: Item): Readonly<Record<string, unknown>> {
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return { ...value };
+  throw new ListFault('expected an object such as {"full_number": "INV2025-0001"}', line);
+}
+
+function textOfField(field: unknown): string {
+  // Folio's own exports have lists, and write them so in CSV, too.
+  if (Array.isArray(field)) return JSON.stringify(field);
+  return field === undefined || field === null || typeof field === "object" ? "" : String(field).trim();
+}
+
+function* lines(text: Buffer): Iterable<Item> {
+  const end = text.includes(NEWLINE) ? NEWLINE : RETURN;
+  let begin = 0;
+  for (let line = 1; begin < text.length; line++) {
+    const newline = text.indexOf(end, begin);
+    const stop = newline === -1 ? text.length : newline;
+    const json = text.toString("utf8", begin, stop).trim();
+    begin = stop + 1;
+    if (json !== "") yield { value: parsed(json, line), line };
+  }
+}
+
+function* listed(text: Buffer): Iterable<Item> {
+  const list = parsed(text.toString("utf8"), undefined);
+  // In a list a line says little: objects are counted.
+  if (Array.isArray(list)) for (const [place, value] of list.entries()) yield { value, line: place + 1 };
+}
+
+function parsed(json: string, line: number | undefined): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    throw new ListFault(line === undefined ? "it is not valid JSON" : "expected one JSON object a line", line);
+  }
+}

@@ -1,0 +1,31 @@
+import { createReadStream } from "node:fs";
+import { ListFault } from "./errors.js";
+
+export const LIST_BYTES_MAX = 256 * 1024 * 1024;
+
+/**
+ * @param path "-" for the standard input
+ * @throws ListFault if it cannot be read, or is too large
+ */
+export async function listFile(path: string): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  try {
+    for await (const chunk of path === "-" ? process.stdin : createReadStream(path)) {
+      chunks.push(chunk as Buffer);
+      length += (chunk as Buffer).length;
+      // A path may lead to what never ends.
+      if (length > LIST_BYTES_MAX) break;
+    }
+  } catch (error) {
+    throw new ListFault(reasonOf(error as NodeJS.ErrnoException));
+  }
+  if (length > LIST_BYTES_MAX) throw new ListFault("it has more than 256 MB: take it in parts, a period each");
+  return Buffer.concat(chunks);
+}
+
+function reasonOf({ code, message }: NodeJS.ErrnoException): string {
+  if (code === "ENOENT") return "there is no such file";
+  if (code === "EISDIR") return "it is a folder, not a file";
+  return `it cannot be read: ${message}`;
+}

@@ -1,0 +1,108 @@
+import { shownByFormula } from "../../lib/spreadsheet-formula.js";
+import type { CellFormat } from "./cell-format.js";
+import { ListFault } from "./errors.js";
+import { COLUMNS_MAX, ROWS_MAX, type Sheet, type VisitRow } from "./rows.js";
+import { CellText, openWorkbook, type Workbook } from "./xlsx-package.js";
+import { readXml } from "./xml.js";
+
+const EXACT_DIGITS = 15;
+
+/** The sheets of an Excel workbook. @throws ListFault */
+export function sheetRows(file: Buffer): readonly Sheet[] {
+  const workbook = withFaults(() => openWorkbook(file));
+  return workbook.sheets.map(({ name, isHidden, xml }) => ({
+    name,
+    isHidden,
+    each: (visit, most = ROWS_MAX) => withFaults(() => eachRow(xml(), workbook, visit, most)),
+  }));
+}
+
+interface OpenCell {
+  readonly type: string;
+  readonly format: CellFormat | undefined;
+  readonly column: number;
+  value: string;
+  formula: string;
+}
+
+function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow, most: number): void {
+  const text = new CellText();
+  let line = 0;
+  let rows = 0;
+  let cells: string[] = [];
+  let column = 0;
+  let cell: OpenCell | undefined;
+  let inside = "";
+  readXml(xml, {
+    open: (name, attributes) => {
+      text.open(name);
+      if (name === "row") {
+        line = Number(attributes()["r"] ?? line + 1);
+        cells = [];
+        column = 0;
+      } else if (name === "c") {
+        const { r = "", t: type = "n", s = "0" } = attributes();
+        column = columnOf(r) ?? column;
+        cell = { type, format: formats[Number(s)], column, value: "", formula: "" };
+        column += 1;
+        text.clear();
+      } else if (name === "v" || name === "f") inside = name;
+    },
+    text: (value) => {
+      if (inside === "v" && cell !== undefined) cell.value += value;
+      else if (inside === "f" && cell !== undefined) cell.formula += value;
+      else text.add(value);
+    },
+    close: (name) => {
+      text.close(name);
+      if (name === inside) inside = "";
+      else if (name === "c" && cell !== undefined) {
+        const shown = (cell.type === "inlineStr" ? text.value : shownIn(cell, texts)).trim();
+        if (shown !== "") enterCell(cells, cell.column, shown, line);
+        cell = undefined;
+      } else if (name === "row" && cells.length > 0 && rows < most) {
+        visit(cells, line);
+        rows += 1;
+      }
+    },
+    isDone: () => rows >= most,
+  });
+}
+
+function enterCell(cells: string[], column: number, shown: string, line: number): void {
+  if (column >= COLUMNS_MAX) throw new ListFault(`it has more than ${COLUMNS_MAX} columns`, line);
+  while (cells.length <= column) cells.push("");
+  cells[column] = shown;
+}
+
+/** 27 of "AB12", from 0 on. */
+function columnOf(place: string): number | undefined {
+  const [letters] = /^[A-Z]{1,3}/.exec(place) ?? [];
+  if (letters === undefined) return undefined;
+  let column = 0;
+  for (const letter of letters) column = column * 26 + letter.charCodeAt(0) - 64;
+  return column - 1;
+}
+
+function shownIn({ type, value, formula, format }: OpenCell, texts: readonly string[]): string {
+  // Some programs leave it to the spreadsheet to work formulas out.
+  if (value === "" && formula !== "") return shownByFormula(`=${formula}`);
+  if (type === "s") return texts[Number(value)] ?? "";
+  // A day as ISO 8601 has it, without a zone: it is the one that the sheet shows.
+  if (type === "d") return value.slice(0, "YYYY-MM-DDThh:mm".length).replace("T00:00", "");
+  if (type !== "n" || value.trim() === "") return value;
+  const number = Number(value);
+  if (!Number.isFinite(number)) return value;
+  // Spreadsheets keep 15 digits: what they show of longer numbers is not what was typed.
+  if (Math.abs(number) >= 10 ** EXACT_DIGITS) return number.toExponential().toUpperCase();
+  return format?.(number) ?? String(number);
+}
+
+function withFaults<Result>(read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof ListFault) throw error;
+    throw new ListFault(`it is a damaged Excel workbook (${(error as Error).message}): save it again, or as CSV`);
+  }
+}

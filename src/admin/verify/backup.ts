@@ -1,0 +1,75 @@
+import { type BlockLinks, isJournalKey, linksOfBlock } from "../../raft/state-machine/journal.js";
+import type { SignedCheckpoint } from "./checkpoint.js";
+
+export interface JournalReport {
+  readonly entries: number;
+  readonly last: number | undefined;
+  /** The newest entry that a checkpoint proves. */
+  readonly provenTo: number | undefined;
+  /** Sentences. */
+  readonly faults: readonly string[];
+}
+
+/** A journal that was changed all over needs no longer list than this. */
+const FAULTS_MAX = 100;
+
+/** Goes through the rows of a backup: each entry of the journal names the one before it by its hash. */
+export class JournalCheck {
+  readonly #checkpoints: readonly SignedCheckpoint[];
+  readonly #compared = new Set<SignedCheckpoint>();
+  readonly #faults: string[] = [];
+  #entries = 0;
+  #last: number | undefined;
+  #link = "";
+  #provenTo: number | undefined;
+
+  /** @param checkpoints those of sequences are passed over */
+  constructor(checkpoints: readonly SignedCheckpoint[]) {
+    this.#checkpoints = checkpoints.filter(({ prefix }) => prefix === "");
+  }
+
+  read({ key, value }: { readonly key: string; readonly value: Uint8Array }): void {
+    if (!isJournalKey(key)) return;
+    const links = linksIn(value);
+    if (links === undefined) {
+      this.#fault(`${key} is no entry: it was altered`);
+      return;
+    }
+    const { index, previous, link } = links;
+    if (previous !== this.#link) {
+      const before = this.#last === undefined ? "the beginning" : `entry ${this.#last}`;
+      this.#fault(
+        `entry ${index} does not follow ${before}: one of them was altered, or others were removed or put between them`,
+      );
+    }
+    this.#entries++;
+    this.#last = index;
+    this.#link = link;
+    for (const checkpoint of this.#checkpoints) {
+      if (checkpoint.record !== index) continue;
+      this.#compared.add(checkpoint);
+      if (checkpoint.link === link) this.#provenTo = index;
+      else this.#fault(`up to entry ${index} this is not what the checkpoint of ${checkpoint.time} was made of`);
+    }
+  }
+
+  end(): JournalReport {
+    for (const checkpoint of this.#checkpoints) {
+      if (this.#compared.has(checkpoint)) continue;
+      this.#fault(`the checkpoint of ${checkpoint.time} was made at entry ${checkpoint.record}, which is not there`);
+    }
+    return { entries: this.#entries, last: this.#last, provenTo: this.#provenTo, faults: this.#faults };
+  }
+
+  #fault(sentence: string): void {
+    if (this.#faults.length < FAULTS_MAX) this.#faults.push(sentence);
+  }
+}
+
+function linksIn(block: Uint8Array): BlockLinks | undefined {
+  try {
+    return linksOfBlock(block);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,72 @@
+import { createPublicKey, verify } from "node:crypto";
+import { type Checkpoint, checkpointText } from "../../sequence/checkpoint-text.js";
+
+export interface SignedCheckpoint extends Checkpoint {
+  readonly publicKey: string;
+  /** Of before there were chains: how many records, and the link over them. undefined: an older version signed it. */
+  readonly earlier?: Pick<Checkpoint, "record" | "link"> | undefined;
+}
+
+/** A file holds no checkpoints, or not those that a node signed. */
+export class CheckpointFault extends Error {
+  override readonly name = "CheckpointFault";
+}
+
+const TEXTS = ["cluster_id", "prefix", "link", "time", "public_key", "signature"] as const;
+
+/**
+ * @param text an answer of GET /checkpoints, or one checkpoint of it
+ * @param trustedKey the only key that counts; undefined: whichever each one names
+ * @throws CheckpointFault
+ */
+export function readCheckpoints(text: string, trustedKey: string | undefined): readonly SignedCheckpoint[] {
+  let body: unknown;
+  try {
+    body = JSON.parse(text);
+  } catch {
+    throw new CheckpointFault("it is no JSON: expected an answer of GET /checkpoints");
+  }
+  const { checkpoints: listed, journal, earlier } = Object(body) as Readonly<Record<string, unknown>>;
+  const found: readonly unknown[] = Array.isArray(listed) ? [...listed, journal ?? []].flat() : [body];
+  const verified = [earlier ?? []].flat().map((one) => checked(Object(one), trustedKey));
+  return found.map((one) => {
+    const checkpoint = checked(Object(one), trustedKey);
+    return { ...checkpoint, earlier: verified.find(({ prefix }) => prefix === checkpoint.prefix) };
+  });
+}
+
+function checked(fields: Readonly<Record<string, unknown>>, trustedKey: string | undefined): SignedCheckpoint {
+  const { record } = fields;
+  const missing = TEXTS.find((name) => typeof fields[name] !== "string");
+  if (missing !== undefined || typeof record !== "number") {
+    throw new CheckpointFault(`a checkpoint has no ${missing ?? "record"}: expected an answer of GET /checkpoints`);
+  }
+  const text = (name: (typeof TEXTS)[number]) => String(fields[name]);
+  const checkpoint = {
+    clusterId: text("cluster_id"),
+    prefix: text("prefix"),
+    record,
+    link: text("link"),
+    time: text("time"),
+    publicKey: text("public_key"),
+  };
+  const which = `the checkpoint of ${checkpoint.prefix || "the journal"} at ${record}`;
+  if (trustedKey !== undefined && checkpoint.publicKey !== trustedKey) {
+    throw new CheckpointFault(`${which} was signed with another key, ${checkpoint.publicKey}`);
+  }
+  if (!isSigned(checkpoint, text("signature"))) {
+    throw new CheckpointFault(`${which} is not what was signed: the signature does not fit`);
+  }
+  return checkpoint;
+}
+
+function isSigned(checkpoint: SignedCheckpoint, signature: string): boolean {
+  try {
+    const key = createPublicKey({ key: Buffer.from(checkpoint.publicKey, "base64"), format: "der", type: "spki" });
+    const isRight = key.asymmetricKeyType === "ed25519";
+    return isRight && verify(null, Buffer.from(checkpointText(checkpoint)), key, Buffer.from(signature, "base64"));
+  } catch {
+    // No key at all.
+    return false;
+  }
+}

@@ -1,0 +1,242 @@
+import { EarlierRecords, type Links, nextLink, withoutLinks } from "../../sequence/machine/audit/hash-link.js";
+import type { SignedCheckpoint } from "./checkpoint.js";
+import { type Account, type ExportedRecord, NumberAccounts } from "./completeness.js";
+
+export interface Fault {
+  readonly kind: "altered" | "missing" | "inserted" | "moved" | "checkpoint";
+  /** Of the file; undefined where it concerns none. */
+  readonly line: number | undefined;
+  readonly detail: string;
+}
+
+export interface ExportReport {
+  readonly prefix: string;
+  /** Records in the chain. */
+  readonly records: number;
+  readonly first: number | undefined;
+  readonly last: number | undefined;
+  /** Records from before chains existed that no checkpoint proves. */
+  readonly unproven: number;
+  /** Records from before chains existed that a checkpoint proves. */
+  readonly earlier: number;
+  /** Whether a checkpoint shows that no such record is missing either; older ones do not tell of them. */
+  readonly isBeginningProven: boolean;
+  /** The newest record that a checkpoint proves. */
+  readonly provenTo: number | undefined;
+  readonly faults: readonly Fault[];
+  readonly accounts: readonly Account[];
+}
+
+interface Line {
+  readonly line: number;
+  readonly record: number;
+  readonly text: string;
+}
+
+/** A file that was changed all over needs no longer list than this. */
+const FAULTS_MAX = 100;
+
+/** Goes through an export line by line. Without a checkpoint only what does not fit together is found. */
+export class ExportCheck {
+  readonly #checkpoints: readonly SignedCheckpoint[];
+  readonly #isPart: boolean;
+  readonly #faults: Fault[] = [];
+  readonly #accounts = new NumberAccounts();
+  /** Records that did not come where they should have. */
+  readonly #missing: { readonly first: number; readonly last: number; fault: Fault | undefined }[] = [];
+  readonly #compared = new Set<SignedCheckpoint>();
+  #entry: Line[] = [];
+  #line = 0;
+  #prefix = "";
+  #records = 0;
+  readonly #earlier = new EarlierRecords();
+  /** The message id of the newest of them. */
+  #earlierId: readonly number[] = [];
+  #first: number | undefined;
+  #next: number | undefined;
+  #link: string | undefined;
+  #provenTo: number | undefined;
+
+  /**
+   * @param checkpoints of any sequences: those of others are passed over
+   * @param isPart the file need not begin with the first record
+   */
+  constructor(checkpoints: readonly SignedCheckpoint[], isPart = false) {
+    this.#checkpoints = checkpoints;
+    this.#isPart = isPart;
+  }
+
+  read(line: string): void {
+    this.#line++;
+    const { record: text, links } = withoutLinks(line);
+    const record = parsed(text);
+    const number = record?.["record"];
+    if (record === undefined || typeof number !== "number" || typeof record["prefix"] !== "string") {
+      this.#fault("altered", this.#line, "this is no record");
+      return;
+    }
+    this.#prefix ||= record["prefix"];
+    if (record["prefix"] !== this.#prefix) {
+      this.#fault("inserted", this.#line, `this is a record of ${record["prefix"]}, not of ${this.#prefix}`);
+      return;
+    }
+    if (number === 0) {
+      this.#readEarlier(record, text);
+      return;
+    }
+    if (this.#next === undefined && this.#entry.length === 0) this.#followEarlier(record);
+    this.#accounts.read(record);
+    this.#entry.push({ line: this.#line, record: number, text });
+    if (links !== undefined) this.#endEntry(links);
+  }
+
+  end(): ExportReport {
+    const [open] = this.#entry;
+    if (open !== undefined)
+      this.#fault("missing", open.line, "records behind this one are missing: it is not whole without them");
+    const last = this.#next === undefined ? undefined : this.#next - 1;
+    for (const checkpoint of this.#checkpoints) {
+      if (checkpoint.prefix !== this.#prefix || this.#compared.has(checkpoint)) continue;
+      const reach = last === undefined ? "none" : `records ${this.#first} to ${last}`;
+      const detail = `the checkpoint of ${checkpoint.time} was made at record ${checkpoint.record}, where the file has no such record: it has ${reach}`;
+      this.#fault("checkpoint", undefined, detail);
+    }
+    const { records: earlier } = this.#earlier;
+    const isEarlierProven = this.#compareEarlier();
+    return {
+      prefix: this.#prefix,
+      records: this.#records,
+      first: this.#first,
+      last,
+      unproven: isEarlierProven ? 0 : earlier,
+      earlier: isEarlierProven ? earlier : 0,
+      isBeginningProven: isEarlierProven,
+      provenTo: this.#provenTo,
+      faults: this.#faults,
+      accounts: this.#accounts.report(),
+    };
+  }
+
+  /** Such records come first, and the chain begins behind them. */
+  #readEarlier(record: ExportedRecord, text: string): void {
+    if (this.#next !== undefined || this.#entry.length > 0) {
+      this.#fault("inserted", this.#line, "this record is in no chain, though there was one when it was written");
+      return;
+    }
+    this.#followEarlier(record);
+    this.#earlier.add(text);
+    this.#accounts.read(record);
+  }
+
+  /** Message ids ascend, so that a record which was copied to the front shows. */
+  #followEarlier(record: ExportedRecord): void {
+    const id = String(record["message_id"]).split("-").map(Number);
+    const [index = 0, ordinal = 0] = id;
+    const [before = 0, ordinalBefore = -1] = this.#earlierId;
+    if (index < before || (index === before && ordinal <= ordinalBefore)) {
+      this.#fault("inserted", this.#line - 1, "this record was written later than the next one");
+    }
+    this.#earlierId = id;
+  }
+
+  /** @returns whether a checkpoint proves the records of before there were chains */
+  #compareEarlier(): boolean {
+    const { records } = this.#earlier;
+    const link = this.#earlier.link();
+    let isProven = false;
+    for (const { prefix, time, earlier: known } of this.#checkpoints) {
+      if (prefix !== this.#prefix || known === undefined) continue;
+      if (link === known.link) isProven = true;
+      else if (records >= known.record || !this.#isPart) {
+        const those = `${known.record} records from before there were chains`;
+        const detail = `the checkpoint of ${time} knows ${those}; the file has ${records === known.record ? "others" : records}`;
+        this.#fault(kindOf(records - known.record), undefined, detail);
+      }
+    }
+    return isProven;
+  }
+
+  #endEntry({ previous, link }: Links): void {
+    const lines = this.#entry;
+    this.#entry = [];
+    const [begin] = lines;
+    const end = lines.at(-1);
+    if (begin === undefined || end === undefined) return;
+    const places = lines.map((line) => this.#placeOf(line));
+    // An inserted or moved record must not affect the checks of later ones.
+    if (places.includes("behind")) return;
+    const isInOrder = !places.includes("ahead");
+    this.#records += lines.length;
+    const text = lines.map((line) => `${line.text}\n`).join("");
+    const isWhole = nextLink(previous, text) === link;
+    const records = begin === end ? `record ${end.record}` : `one of the records from ${begin.record} to ${end.record}`;
+    if (isInOrder && !isWhole) this.#fault("altered", begin.line, `${records} is not what was written`);
+    else if (isInOrder && this.#link !== undefined && previous !== this.#link) {
+      this.#fault("altered", begin.line, `${records} does not follow the previous record: one of them was rewritten`);
+    } else if (isInOrder && previous === "" && begin.record !== 1) {
+      this.#fault("altered", begin.line, `${records} claims to be the first of all`);
+    }
+    this.#link = link;
+    this.#compare(end, link);
+  }
+
+  /** Where the record stands by its number, after those before it. */
+  #placeOf({ record, line }: Line): "next" | "ahead" | "behind" {
+    const next = this.#next ?? (this.#isPart && this.#earlier.records === 0 ? record : 1);
+    this.#first ??= record;
+    if (record === next) {
+      this.#next = record + 1;
+      return "next";
+    }
+    if (record > next) {
+      const last = record - 1;
+      const missing = last === next ? `record ${next} is missing` : `the records from ${next} to ${last} are missing`;
+      this.#missing.push({ first: next, last, fault: this.#fault("missing", line, `${missing} before this line`) });
+      this.#next = record + 1;
+      return "ahead";
+    }
+    const missed = this.#missing.find(({ first, last }) => first <= record && record <= last);
+    if (missed === undefined) {
+      this.#fault("inserted", line, `record ${record} does not belong here, behind record ${next - 1}`);
+      return "behind";
+    }
+    // It was not missing after all.
+    const place = missed.fault === undefined ? -1 : this.#faults.indexOf(missed.fault);
+    if (place >= 0) this.#faults.splice(place, 1);
+    missed.fault = undefined;
+    this.#fault("moved", line, `record ${record} stands behind record ${next - 1}: the order was changed`);
+    return "behind";
+  }
+
+  #compare({ record, line }: Line, link: string): void {
+    for (const checkpoint of this.#checkpoints) {
+      if (checkpoint.prefix !== this.#prefix || checkpoint.record !== record) continue;
+      this.#compared.add(checkpoint);
+      if (checkpoint.link === link) this.#provenTo = record;
+      else {
+        const detail = `up to record ${record} this is not what the checkpoint of ${checkpoint.time} was made of`;
+        this.#fault("checkpoint", line, detail);
+      }
+    }
+  }
+
+  #fault(kind: Fault["kind"], line: number | undefined, detail: string): Fault {
+    const fault = { kind, line, detail };
+    if (this.#faults.length < FAULTS_MAX) this.#faults.push(fault);
+    return fault;
+  }
+}
+
+function kindOf(surplus: number): Fault["kind"] {
+  if (surplus === 0) return "altered";
+  return surplus > 0 ? "inserted" : "missing";
+}
+
+function parsed(text: string): ExportedRecord | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value !== null ? (value as ExportedRecord) : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,74 @@
+import { type Static, Type } from "typebox";
+import { type Checkpoint, checkpointText } from "../../sequence/checkpoint-text.js";
+import type { ChainHead, CheckpointsQuery } from "../../sequence/query.js";
+import type { CheckpointSigner } from "../backend.js";
+import { type CallPort, plainCall } from "../endpoint/endpoint.js";
+import { answerOf } from "../endpoint/results.js";
+import { checkpointsExample } from "../schema/examples.js";
+import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
+import { instant, nextPage } from "../schema/responses.js";
+
+export const checkpointSchema = Type.Object({
+  cluster_id: Type.String(),
+  prefix: Type.String(),
+  record: Type.Integer({ description: "The number of the newest record" }),
+  link: Type.String({ description: "SHA-256 over all records up to that one" }),
+  time: instant,
+  public_key: Type.String({ description: "Ed25519, SubjectPublicKeyInfo in base64" }),
+  signature: Type.String({ description: "Over the fields up to `time`, in this order, as JSON without blanks" }),
+});
+
+/** Checkpoints to store elsewhere, for verifying later exports. */
+export const LIST_CHECKPOINTS = plainCall({
+  name: "listCheckpoints",
+  route: "GET /checkpoints",
+  rpc: "listCheckpoints",
+  access: "reader",
+  tag: "audit",
+  summary: "How far the records of each sequence have come, signed, to be kept elsewhere",
+  fields: {
+    prefix: Type.Optional(prefixField),
+    after: Type.Optional(prefixField),
+    limit: Type.Optional(pageLimitField),
+  },
+  answer: Type.Object({
+    checkpoints: Type.Array(checkpointSchema),
+    journal: Type.Union([checkpointSchema, Type.Null()], {
+      description:
+        "Of everything that a backup holds; `record` is the number of an entry. Null on later pages and for one prefix",
+    }),
+    earlier: Type.Optional(
+      Type.Array(checkpointSchema, {
+        description:
+          "For each of the checkpoints, the records of before there were chains: `record` is how many, `link` is over all of them. Absent where there are no checkpoints",
+      }),
+    ),
+    next: nextPage,
+  }),
+  example: { answer: checkpointsExample },
+  carryOut: ({ prefix, after = "", limit = PAGE_LIMIT_DEFAULT }, { port }) =>
+    signedCheckpoints(port, { prefix, after, limit }),
+});
+
+export async function signedCheckpoints(
+  { backend, signer }: CallPort,
+  { prefix, after, limit }: Omit<CheckpointsQuery, "kind">,
+) {
+  const { answer } = await backend.query({ kind: "checkpoints", prefix, after, limit }, "linearizable");
+  const { heads, earlier, next, journal } = answerOf(answer, "checkpoints", prefix ?? "");
+  const { clusterId } = backend.cluster();
+  const time = new Date().toISOString();
+  const sign = (head: ChainHead) => signed({ clusterId, time, ...head }, signer);
+  return {
+    checkpoints: await Promise.all(heads.map(sign)),
+    journal: journal === undefined ? null : await sign(journal),
+    ...(earlier.length === 0 ? {} : { earlier: await Promise.all(earlier.map(sign)) }),
+    next: next ?? null,
+  };
+}
+
+async function signed(checkpoint: Checkpoint, signer: CheckpointSigner): Promise<Static<typeof checkpointSchema>> {
+  const { clusterId, prefix, record, link, time } = checkpoint;
+  const { publicKey, signature } = await signer.sign(checkpointText(checkpoint));
+  return { cluster_id: clusterId, prefix, record, link, time, public_key: publicKey, signature };
+}

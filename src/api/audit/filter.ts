@@ -1,0 +1,44 @@
+import { type Static, Type } from "typebox";
+import { kindsChosen } from "../../sequence/audit-trail.js";
+import type { AuditFilter } from "../../sequence/query.js";
+import { isDay } from "../schema/calendar-day.js";
+import { auditKindField, INSTANT_EXPECTED, instantField, textField } from "../schema/fields.js";
+import { invalidField } from "../schema/problem.js";
+
+/** What of the journal a caller wants, as a query string says it. */
+export const filterProperties = {
+  kind: Type.Optional(auditKindField),
+  from: Type.Optional(instantField),
+  to: Type.Optional(instantField),
+  client_id: Type.Optional(textField),
+  generated_by: Type.Optional(textField),
+  correlation_id: Type.Optional(textField),
+  document_ref: Type.Optional(textField),
+  site: Type.Optional(textField),
+};
+
+const filterSchema = Type.Object(filterProperties);
+
+/** @throws Problem VALIDATION_ERROR */
+export function auditFilter(query: Static<typeof filterSchema>): AuditFilter {
+  return {
+    ...(query.kind === undefined ? {} : { kinds: kindsChosen(query.kind) }),
+    ...(query.from === undefined ? {} : { from: timeOf("from", query.from) }),
+    ...(query.to === undefined ? {} : { to: timeOf("to", query.to) }),
+    ...(query.client_id === undefined ? {} : { clientId: query.client_id }),
+    ...(query.generated_by === undefined ? {} : { generatedBy: query.generated_by }),
+    ...(query.correlation_id === undefined ? {} : { correlationId: query.correlation_id }),
+    ...(query.document_ref === undefined ? {} : { documentRef: query.document_ref }),
+    ...(query.site === undefined ? {} : { site: query.site }),
+  };
+}
+
+const DAY_LENGTH = "YYYY-MM-DD".length;
+
+/** @throws Problem VALIDATION_ERROR for a day that does not exist */
+export function timeOf(field: string, text: string): number {
+  const time = Date.parse(text);
+  // Date.parse takes 30 February for 2 March.
+  if (Number.isNaN(time) || !isDay(text.slice(0, DAY_LENGTH))) throw invalidField(field, INSTANT_EXPECTED);
+  return time;
+}

@@ -1,0 +1,129 @@
+import { type Static, Type } from "typebox";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
+import type { Gap, GapPlace } from "../../sequence/slot-query.js";
+import type { SlotState } from "../../sequence/state/slot-states.js";
+import { plainCall } from "../endpoint/endpoint.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { answerOf } from "../endpoint/results.js";
+import { gapsExample } from "../schema/examples.js";
+import {
+  gapStateField,
+  LATER_PAGE_EXPECTED,
+  laterPageField,
+  PAGE_LIMIT_DEFAULT,
+  pageLimitField,
+  prefixField,
+} from "../schema/fields.js";
+import { invalidField } from "../schema/problem.js";
+import { nextPage, nullableText } from "../schema/responses.js";
+
+const gapSchema = Type.Object({
+  state: Type.String(),
+  period: Type.String(),
+  scope_key: Type.String({ description: "Whose counter it is, such as site=SIN" }),
+  first_counter: Type.Integer(),
+  last_counter: Type.Integer(),
+  count: Type.Integer(),
+  first_full_number: nullableText,
+  last_full_number: nullableText,
+  since: nullableText,
+  reason: Type.String(),
+  message_id: Type.String({ description: "The command that made them so, as the audit trail has it" }),
+  principal: Type.String(),
+  client_id: Type.String(),
+  generated_by: Type.String(),
+  document_ref: Type.String({ description: "Whose they had been" }),
+  declare_by: Type.String({
+    description: "Until when an authority has to hear that they were not used, YYYY-MM-DD; empty: it need not",
+  }),
+});
+
+export const LIST_GAPS = plainCall({
+  name: "listGaps",
+  route: "GET /gaps/:prefix",
+  rpc: "listGaps",
+  access: "reader",
+  tag: "audit",
+  summary: "Numbers that no document carries: who made them so, when and why",
+  fields: {
+    prefix: prefixField,
+    state: Type.Optional(gapStateField),
+    after: Type.Optional(laterPageField),
+    limit: Type.Optional(pageLimitField),
+  },
+  answer: Type.Object({ prefix: Type.String(), gaps: Type.Array(gapSchema), next: nextPage }),
+  example: { answer: gapsExample },
+  carryOut: async (
+    { prefix, state, after: place = "", limit = PAGE_LIMIT_DEFAULT },
+    { port: { backend }, reading },
+  ) => {
+    const states = state === undefined ? GAP_STATES : [state];
+    const after = place === "" ? undefined : gapPlaceOf(place);
+    const { answer } = await backend.query({ kind: "gaps", prefix, after, limit, states }, "linearizable", reading);
+    const { gaps, next } = answerOf(answer, "gaps", prefix);
+    const known = gaps.length === 0 ? undefined : await backend.query({ kind: "definition", prefix }, "local");
+    const definition = known?.answer.kind === "definition" ? known.answer.definition : undefined;
+    const listed = gaps.map((gap) => gapOf(gap, definition));
+    return { prefix, gaps: listed, next: next === undefined ? null : textOfPlace(next) };
+  },
+});
+
+/** The states of a number that no document uses. */
+const GAP_STATES = ["reserved", "released", "void", "skipped"] as const satisfies readonly SlotState[];
+
+const GAP_PLACE = /^([0-9A-Z-]{0,11})~([0-9]{1,15})~(-?[0-9]{1,16})~(.*)$/;
+
+function textOfPlace({ period, epoch, counter, scopeKey }: GapPlace): string {
+  return [period, epoch, counter, scopeKey].join("~");
+}
+
+function gapPlaceOf(text: string): GapPlace {
+  const [, period = "", epoch, counter, scopeKey = ""] = GAP_PLACE.exec(text) ?? [];
+  if (epoch === undefined || !Number.isSafeInteger(Number(counter))) {
+    throw invalidField("after", LATER_PAGE_EXPECTED);
+  }
+  return { period, epoch: Number(epoch), counter: Number(counter), scopeKey };
+}
+
+function gapOf({ numbers, draw, changes, ...gap }: Gap, definition: Definition | undefined): Static<typeof gapSchema> {
+  const { period, scopeKey, first, last, count, state } = gap;
+  const record = changes.at(-1) ?? draw;
+  // The reservation expired, so there is no release record.
+  const hasRunOut = state === "released" && record?.kind === "reserved";
+  const time = record && record.time + (hasRunOut ? (record.limitMs ?? 0) : 0);
+  const since = time === undefined ? undefined : instantText(time);
+  // The command that skipped a slot may name a document that belongs to another number.
+  const documents = (draw === undefined ? [] : [draw, ...changes])
+    .map((one) => one?.documentRef ?? "")
+    .filter((text) => text !== "");
+  return {
+    state,
+    period,
+    scope_key: scopeKey,
+    first_counter: first,
+    last_counter: last,
+    count,
+    first_full_number: numbers?.first ?? null,
+    last_full_number: numbers?.last ?? null,
+    since: since ?? null,
+    reason: hasRunOut ? "the reservation ran out" : (record?.reason ?? ""),
+    message_id: record?.messageId ?? "",
+    principal: record?.principal ?? "",
+    client_id: record?.clientId ?? "",
+    generated_by: record?.generatedBy ?? "",
+    document_ref: documents.at(-1) ?? "",
+    declare_by: declaredBy(gap, time, definition),
+  };
+}
+
+/** Void numbers were used, and skipped ones may have been, unless they are missing inside an imported list. */
+function declaredBy(
+  { state, listedOn }: Pick<Gap, "state" | "listedOn">,
+  time: number | undefined,
+  definition: Definition | undefined,
+): string {
+  const isUnused = state === "released" || (state === "skipped" && listedOn !== undefined);
+  const since = listedOn ?? time;
+  return isUnused && since !== undefined && definition !== undefined ? declareUnusedBy(definition, since) : "";
+}

@@ -1,0 +1,54 @@
+import { type Static, Type } from "typebox";
+import type { AuditQuery } from "../../sequence/query.js";
+import { type CallContext, plainCall } from "../endpoint/endpoint.js";
+import { answerOf } from "../endpoint/results.js";
+import { auditExample } from "../schema/examples.js";
+import { messageIdField, orderField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
+import { nextPage } from "../schema/responses.js";
+import { auditFilter, filterProperties } from "./filter.js";
+import { recordOf, recordSchema } from "./record-schema.js";
+
+const pageFields = {
+  after: Type.Optional(messageIdField),
+  limit: Type.Optional(pageLimitField),
+  order: Type.Optional(orderField),
+  ...filterProperties,
+};
+const anyFields = Type.Object({ ...pageFields, prefix: Type.Optional(prefixField) });
+const page = {
+  access: "reader",
+  tag: "audit",
+  answer: Type.Object({ records: Type.Array(recordSchema), next: nextPage }),
+  example: { answer: auditExample },
+} as const;
+
+/** Over gRPC records are messages of their own (list-rpc.ts). */
+export const LIST_RECORDS = plainCall({
+  ...page,
+  name: "listRecords",
+  route: "GET /audit/:prefix",
+  summary: "Every draw, reset and change of definition, in pages",
+  fields: { prefix: prefixField, ...pageFields },
+  carryOut: recordsOf,
+});
+
+export const LIST_ALL_RECORDS = plainCall({
+  ...page,
+  name: "listAllRecords",
+  route: "GET /audit",
+  summary: "The same of all sequences",
+  fields: anyFields.properties,
+  carryOut: recordsOf,
+});
+
+async function recordsOf(
+  { prefix, after = "", limit = PAGE_LIMIT_DEFAULT, order, ...filter }: Static<typeof anyFields>,
+  { port, reading }: CallContext,
+) {
+  const newestFirst = order === "desc" ? { newestFirst: true } : {};
+  const about = prefix === undefined ? {} : { prefix };
+  const query: AuditQuery = { kind: "audit", ...newestFirst, ...about, after, limit, filter: auditFilter(filter) };
+  const { answer } = await port.backend.query(query, "linearizable", reading);
+  const { records, next } = answerOf(answer, "audit", prefix ?? "");
+  return { records: records.map(recordOf), next: next ?? null };
+}

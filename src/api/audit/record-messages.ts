@@ -1,0 +1,83 @@
+import { Event, type WatchRequest } from "../../generated/sequentialid/sequential_id.js";
+import type { AuditFilter, EventRecord } from "../../sequence/query.js";
+import { auditKindRule, instantRule, textRule } from "../schema/grpc-validators.js";
+import { snakeCase } from "../schema/problem.js";
+import { auditFilter, timeOf } from "./filter.js";
+import { type AuditedEvent, recordOf } from "./record-schema.js";
+
+/** What requests for events and for the audit trail have in common, and what both answer. */
+
+type Filtered = Pick<WatchRequest, "kind" | "site" | "documentRef" | "clientId" | "generatedBy" | "correlationId"> & {
+  readonly fromTime?: string;
+  readonly toTime?: string;
+};
+
+/** @throws Problem VALIDATION_ERROR */
+export function filterOf(request: Filtered): AuditFilter {
+  const { kind, site, documentRef, clientId, generatedBy, correlationId, fromTime = "", toTime = "" } = request;
+  auditKindRule(kind, "kind");
+  instantRule(fromTime, "from_time");
+  instantRule(toTime, "to_time");
+  const texts = {
+    site,
+    document_ref: documentRef,
+    client_id: clientId,
+    generated_by: generatedBy,
+    correlation_id: correlationId,
+  };
+  for (const [name, text] of Object.entries(texts)) textRule(text, name);
+  const given = Object.entries({ ...texts, kind }).filter(([, text]) => text !== "");
+  return { ...auditFilter(Object.fromEntries(given)), ...timesOf(fromTime, toTime) };
+}
+
+/** @throws Problem VALIDATION_ERROR for a day that does not exist */
+export function timesOf(fromTime: string, toTime: string): Pick<AuditFilter, "from" | "to"> {
+  return {
+    ...(fromTime === "" ? {} : { from: timeOf("from_time", fromTime) }),
+    ...(toTime === "" ? {} : { to: timeOf("to_time", toTime) }),
+  };
+}
+
+export function eventOf({ numbers = [], cursor = "", ...record }: EventRecord): Event {
+  const { messageId, kind, prefix, principal, clientId, generatedBy, correlationId, requestId } = record;
+  const { time, ...audited } = recordOf(record);
+  return {
+    messageId,
+    kind,
+    prefix,
+    time,
+    principal,
+    clientId,
+    generatedBy,
+    correlationId,
+    requestId,
+    period: record.period ?? "",
+    epoch: BigInt(record.epoch ?? 0),
+    scopeKey: record.scopeKey ?? "",
+    site: record.site ?? "",
+    partition: record.partition ?? "",
+    documentType: record.documentType ?? "",
+    count: BigInt(record.count ?? 0),
+    ranges: (record.ranges ?? []).map(({ first, last }) => ({
+      firstCounter: BigInt(first),
+      lastCounter: BigInt(last),
+    })),
+    firstFullNumber: record.firstFullNumber ?? "",
+    lastFullNumber: record.lastFullNumber ?? "",
+    documentRef: record.documentRef ?? "",
+    documentDate: record.documentDate ?? "",
+    details: detailsOf(audited),
+    numbers: numbers.map(({ counter, fullNumber }) => ({ counter: BigInt(counter), fullNumber })),
+    cursor,
+  };
+}
+
+/** REST's names of what has a field of its own. */
+const FIELDS: ReadonlySet<string> = new Set(Object.keys(Event.create()).map(snakeCase));
+
+function detailsOf(audited: Omit<AuditedEvent, "time">): Record<string, string> {
+  const details = Object.entries(audited).filter(([name, value]) => !FIELDS.has(name) && value !== "");
+  return Object.fromEntries(
+    details.map(([name, value]) => [name, typeof value === "string" ? value : JSON.stringify(value)]),
+  );
+}

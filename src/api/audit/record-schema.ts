@@ -1,0 +1,91 @@
+import { type Static, type TSchema, Type } from "typebox";
+import { AUDIT_FIELDS } from "../../sequence/audit-trail.js";
+import type { AuditValues } from "../../sequence/command-kind.js";
+import type { AuditRecord, EventRecord } from "../../sequence/query.js";
+import type { NumberRange } from "../../sequence/result.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { namedChange } from "../schema/field-names.js";
+import { snakeCase } from "../schema/problem.js";
+import { instant } from "../schema/responses.js";
+
+/** A record of the journal as the audit trail and the events show it. */
+
+interface AuditValue {
+  readonly schema: TSchema;
+  write(value: unknown): unknown;
+}
+
+const asItIs = (value: unknown) => value;
+const rangeSchema = Type.Object({ first_counter: Type.Integer(), last_counter: Type.Integer() });
+const rangeOf = ({ first, last }: NumberRange) => ({ first_counter: first, last_counter: last });
+
+const AUDIT_VALUES: { readonly [Kind in keyof AuditValues]: AuditValue } = {
+  text: { schema: Type.String(), write: asItIs },
+  integer: { schema: Type.Integer(), write: asItIs },
+  flag: { schema: Type.Boolean(), write: asItIs },
+  range: { schema: rangeSchema, write: rangeOf },
+  ranges: { schema: Type.Array(rangeSchema), write: (ranges: readonly NumberRange[]) => ranges.map(rangeOf) },
+  settings: { schema: Type.Object({}, { additionalProperties: true }), write: namedChange },
+};
+
+const AUDITED = Object.entries(AUDIT_FIELDS).map(
+  ([name, kind]) => [name as keyof typeof AUDIT_FIELDS, AUDIT_VALUES[kind]] as const,
+);
+
+const eventSchema = Type.Object({
+  message_id: Type.String(),
+  kind: Type.String(),
+  prefix: Type.String(),
+  time: instant,
+  principal: Type.String(),
+  client_id: Type.String(),
+  generated_by: Type.String(),
+  correlation_id: Type.String(),
+  request_id: Type.String(),
+});
+export type AuditedEvent = Static<typeof eventSchema> & Readonly<Record<string, unknown>>;
+
+const details = AUDITED.map(([name, { schema }]) => [snakeCase(name), Type.Optional(schema)]);
+const recordProperties = { ...eventSchema.properties, ...Object.fromEntries(details) };
+export const recordSchema = Type.Unsafe<AuditedEvent>(Type.Object(recordProperties));
+
+const numbersSchema = Type.Array(Type.Object({ counter: Type.Integer(), full_number: Type.String() }), {
+  description: "With expand=true: every number of the event",
+});
+export const numberedRecordSchema = Type.Unsafe<AuditedEvent>(
+  Type.Object({
+    ...recordProperties,
+    numbers: Type.Optional(numbersSchema),
+    cursor: Type.Optional(Type.String({ description: "Pass as `after` to resume after this event" })),
+  }),
+);
+
+/** Every field that a command's file names for the audit trail is described and written here: none can be left out. */
+export function recordOf(record: AuditRecord): AuditedEvent {
+  const { messageId, kind, prefix, time, principal, clientId, generatedBy, correlationId, requestId } = record;
+  const details = AUDITED.flatMap(([name, value]) => {
+    const field = record[name];
+    return field === undefined ? [] : [[snakeCase(name), value.write(field)]];
+  });
+  return {
+    message_id: messageId,
+    kind,
+    prefix,
+    time: instantText(time),
+    principal,
+    client_id: clientId,
+    generated_by: generatedBy,
+    correlation_id: correlationId,
+    request_id: requestId,
+    ...Object.fromEntries(details),
+  };
+}
+
+export function numberedRecordOf({ numbers, cursor, ...record }: EventRecord): AuditedEvent {
+  const named = numbers?.map(({ counter, fullNumber }) => ({ counter, full_number: fullNumber }));
+  return {
+    ...recordOf(record),
+    ...(named === undefined ? {} : { numbers: named }),
+    ...(cursor === undefined ? {} : { cursor }),
+  };
+}

@@ -1,0 +1,89 @@
+import { type Static, Type } from "typebox";
+import type { SeriesCount, SeriesPlace } from "../../sequence/slot-query.js";
+import { plainCall } from "../endpoint/endpoint.js";
+import { answerOf } from "../endpoint/results.js";
+import { validationExample } from "../schema/examples.js";
+import {
+  flagField,
+  LATER_PAGE_EXPECTED,
+  laterPageField,
+  PAGE_LIMIT_DEFAULT,
+  pageLimitField,
+  prefixField,
+} from "../schema/fields.js";
+import { invalidField } from "../schema/problem.js";
+import { nextPage, nullableInteger } from "../schema/responses.js";
+
+const countSchema = Type.Object({
+  prefix: Type.String(),
+  period: Type.String(),
+  scope_key: Type.String(),
+  first_counter: nullableInteger,
+  last_counter: nullableInteger,
+  issued: Type.Integer(),
+  reserved: Type.Integer(),
+  confirmed: Type.Integer(),
+  released: Type.Integer(),
+  void: Type.Integer(),
+  skipped: Type.Integer(),
+  problems: Type.Array(Type.String()),
+});
+
+export const VALIDATE_NUMBERS = plainCall({
+  name: "validateNumbers",
+  route: "GET /validate",
+  rpc: "validate",
+  access: "reader",
+  tag: "audit",
+  summary: "Whether every number from first to last is accounted for, series by series",
+  fields: {
+    prefix: Type.Optional(prefixField),
+    issued_twice: Type.Optional(flagField),
+    after: Type.Optional(laterPageField),
+    limit: Type.Optional(pageLimitField),
+  },
+  answer: Type.Object({
+    valid: Type.Boolean({
+      description:
+        "Every number from first to last is in exactly one state, and none was issued twice without a release",
+    }),
+    series: Type.Array(countSchema),
+    next: nextPage,
+  }),
+  example: { answer: validationExample },
+  carryOut: async (
+    { prefix, after: place = "", limit = PAGE_LIMIT_DEFAULT, issued_twice = false },
+    { port, reading },
+  ) => {
+    const after = place === "" ? undefined : seriesPlaceOf(place);
+    const query = { kind: "validation", prefix, after, limit, onlyRepeated: issued_twice } as const;
+    const { answer } = await port.backend.query(query, "linearizable", reading);
+    const { series, isMore } = answerOf(answer, "validation", prefix ?? "");
+    const last = isMore ? series.at(-1) : undefined;
+    return {
+      valid: series.every(({ problems }) => problems.length === 0),
+      series: series.map(countOf),
+      next: last === undefined ? null : [last.prefix, last.period, last.scopeKey].join("~"),
+    };
+  },
+});
+
+const SERIES_PLACE = /^([A-Za-z0-9._-]{1,50})~([0-9A-Z-]{0,11})~(.*)$/;
+
+function seriesPlaceOf(text: string): SeriesPlace {
+  const [, prefix, period = "", scopeKey = ""] = SERIES_PLACE.exec(text) ?? [];
+  if (prefix === undefined) throw invalidField("after", LATER_PAGE_EXPECTED);
+  return { prefix, period, scopeKey };
+}
+
+function countOf({ prefix, period, scopeKey, first, last, states, problems }: SeriesCount): Static<typeof countSchema> {
+  return {
+    prefix,
+    period,
+    scope_key: scopeKey,
+    first_counter: first ?? null,
+    last_counter: last ?? null,
+    ...states,
+    problems: [...problems],
+  };
+}

@@ -1,0 +1,285 @@
+import { hash, timingSafeEqual } from "node:crypto";
+import type { Bearer, KnownTokens } from "./jwt.js";
+import { FixedWindowLimiter } from "./rate-limit.js";
+import { isRole, mayActAs, type Role } from "./roles.js";
+
+/** The principal of calls that need no key and carry none. */
+export const ANONYMOUS = "anonymous";
+
+export type Authorisation =
+  | {
+      readonly ok: true;
+      /** ANONYMOUS, the caller's name, or that of a key without one, which does not give the key away. */
+      readonly principal: string;
+      /** What the same caller may have been called before, its keys' own names first; absent: nothing else. */
+      readonly earlierPrincipals?: readonly string[];
+      /** By an administrator's key; absent: not. */
+      readonly isAdministrator?: true;
+      /** Which of the keys that the cluster holds it was; absent: one of this node's settings, or none. */
+      readonly keyId?: string;
+      /** How many calls a minute it may make at each node; absent: as many as others. */
+      readonly callsPerMinute?: number;
+      /** It may change some sequences only, or numbers of some sites. */
+      readonly isHeld?: true;
+      /** Which ones, and it reads no others; absent: it reads all. */
+      readonly readsOnly?: readonly string[];
+    }
+  | {
+      readonly ok: false;
+      readonly refusal: {
+        readonly code: "UNAUTHENTICATED" | "FORBIDDEN";
+        /** A sentence for the caller. */
+        readonly detail: string;
+        /** Who it is, where that is known. */
+        readonly principal?: string;
+      };
+    };
+
+/** A key of a caller that has a lasting name: whichever of its keys it sends, it is the same caller. */
+interface NamedKey {
+  readonly name: string;
+  readonly key: string;
+}
+
+/** Keys as the environment has them: with the name of their caller, or bare. */
+export interface KeySettings {
+  readonly clients: readonly (string | NamedKey)[];
+  readonly admins: readonly (string | NamedKey)[];
+}
+
+/** What the cluster holds of a caller, beside what this node's settings say. */
+interface ClusterKey {
+  readonly holder: {
+    readonly name: string;
+    readonly role: string;
+    readonly formerNames: readonly string[];
+    readonly limits: {
+      readonly prefixes: readonly string[];
+      readonly sites: readonly string[];
+      readonly callsPerMinute: number;
+    };
+  };
+  readonly key: { readonly digest: string };
+}
+
+/** The keys that the cluster holds, as this node knows them now. */
+export interface ClusterKeys {
+  /** The roles of all clients that have a key. */
+  readonly roles: ReadonlySet<string>;
+  /** API keys are mandatory. */
+  readonly isClosed: boolean;
+  /** @param digest SHA-256, in hexadecimal */
+  find(digest: string): FoundKey | undefined;
+  /** @param id as `find` gives it */
+  findById(id: string): FoundKey | undefined;
+}
+
+type FoundKey = ClusterKey & { readonly id: string };
+
+const NO_KEYS: ClusterKeys = {
+  roles: new Set(),
+  isClosed: false,
+  find: () => undefined,
+  findById: () => undefined,
+};
+
+interface HeldKey {
+  readonly digest: Buffer;
+  readonly authorisation: Authorisation & { readonly ok: true };
+}
+
+/** Who may call: what the edges ask. */
+export type CallerAccess = Pick<ApiKeys, "tokens" | "authorise" | "waits">;
+
+/** Longer than any key in use, and short enough to be hashed in passing. */
+const KEY_LENGTH_MAX = 512;
+const PRINCIPAL_DIGITS = 8;
+const MINUTE_MS = 60_000;
+
+/**
+ * Who is calling, by X-API-Key (REST) or x-api-key (gRPC metadata). Only SHA-256 digests are held.
+ * A presented key is hashed once and compared with every held digest by timingSafeEqual, without
+ * stopping at a match, so that the time taken says nothing about any key. Results are not cached:
+ * a lookup by the presented text would not be constant time, and the digest costs about a microsecond.
+ */
+export class ApiKeys {
+  #clients: readonly HeldKey[] = [];
+  #admins: readonly HeldKey[] = [];
+  readonly #anonymous: Authorisation = { ok: true, principal: ANONYMOUS };
+  readonly #cluster: ClusterKeys;
+
+  /** Undefined: callers send keys only. */
+  readonly tokens: KnownTokens | undefined;
+  readonly #ownCalls: FixedWindowLimiter;
+
+  /**
+   * @param cluster default: no cluster keys
+   * @param tokens default: no token is accepted
+   * @param now milliseconds that never go back
+   */
+  constructor(keys: KeySettings, cluster: ClusterKeys = NO_KEYS, tokens?: KnownTokens, now = () => performance.now()) {
+    this.tokens = tokens;
+    this.#ownCalls = new FixedWindowLimiter({ limit: Number.POSITIVE_INFINITY, windowMs: MINUTE_MS, now });
+    this.#cluster = cluster;
+    this.replace(keys);
+  }
+
+  /** From now on these are the keys of this node's settings. */
+  replace(keys: KeySettings): void {
+    const all = [...keys.clients, ...keys.admins];
+    // A client may have called anonymously before keys became mandatory. While they aren't, anonymous calls belong to others.
+    const before = keys.clients.length === 0 ? [] : [ANONYMOUS];
+    this.#clients = keys.clients.map((key) => held(key, all, before));
+    this.#admins = keys.admins.map((key) => {
+      const { digest, authorisation } = held(key, all, before);
+      return { digest, authorisation: { ...authorisation, isAdministrator: true } };
+    });
+  }
+
+  /**
+   * Without keys for readers and drawers, their calls are open to all callers; without any for operators and
+   * administrators, theirs are refused. Each role includes the lower ones.
+   * @param key as presented; undefined or empty when there is none
+   * @param bearer of a token: then no key counts
+   */
+  authorise(key: string | undefined, needed: Role, bearer?: Bearer): Authorisation {
+    if (bearer !== undefined) return this.#authoriseBearer(bearer, needed);
+    const { roles } = this.#cluster;
+    const isForClients = mayActAs("drawer", needed);
+    if (!isForClients && this.#admins.length === 0 && !roles.has("operator") && !roles.has("administrator")) {
+      return refused("FORBIDDEN", "administrator calls are refused: this node has no ADMIN_API_KEYS");
+    }
+    const hasClients = this.tokens?.areNeeded === true || this.#clients.length > 0 || this.#cluster.isClosed;
+    const open = isForClients && !hasClients;
+    if (key === undefined || key === "") {
+      return open ? this.#anonymous : refused("UNAUTHENTICATED", "this call needs a key in X-API-Key");
+    }
+    if (open && this.#admins.length === 0 && roles.size === 0) return this.#anonymous;
+    return this.#compare(key, needed, open);
+  }
+
+  /** Whether the cluster's keys have made API keys mandatory. */
+  get isClosed(): boolean {
+    return this.#cluster.isClosed;
+  }
+
+  /** Whether the cluster holds that key, and not this node's settings. */
+  isHeldByCluster(key: string | undefined): boolean {
+    if (key === undefined || key.length > KEY_LENGTH_MAX) return false;
+    return this.#cluster.find(digestOf(key).toString("hex")) !== undefined;
+  }
+
+  /**
+   * Spends a call of the caller's own budget, if it has one.
+   * @returns how long it has to wait where there is nothing left, ms
+   */
+  waits({ principal, callsPerMinute }: Authorisation & { readonly ok: true }): number | undefined {
+    if (callsPerMinute === undefined) return undefined;
+    const { current, resetMs } = this.#ownCalls.spend(principal);
+    return current <= callsPerMinute ? undefined : resetMs;
+  }
+
+  #compare(key: string, needed: Role, open: boolean): Authorisation {
+    if (key.length > KEY_LENGTH_MAX) return open ? this.#anonymous : unknownKey();
+    const digest = digestOf(key);
+    const admin = match(this.#admins, digest);
+    const client = match(this.#clients, digest);
+    if (admin !== undefined) return admin.authorisation;
+    if (client !== undefined) return judged(client.authorisation, "drawer", needed);
+    const held = this.#cluster.find(digest.toString("hex"));
+    return held === undefined ? (open ? this.#anonymous : unknownKey()) : this.#holderOf(held, needed, open);
+  }
+
+  #authoriseBearer(bearer: Bearer, needed: Role): Authorisation {
+    if ("fault" in bearer)
+      return refused("UNAUTHENTICATED", `the token in Authorization does not count: ${bearer.fault}`);
+    if ("keyId" in bearer) {
+      const held = this.#cluster.findById(bearer.keyId);
+      const ended = "the key that the token in Authorization stands for has ended";
+      return held === undefined ? refused("UNAUTHENTICATED", ended) : this.#holderOf(held, needed, false);
+    }
+    const { principal, role } = bearer;
+    return judged(
+      { ok: true, principal, ...(role === "administrator" ? { isAdministrator: true } : {}) },
+      role,
+      needed,
+    );
+  }
+
+  #holderOf(held: FoundKey, needed: Role, open: boolean): Authorisation {
+    if (!isRole(held.holder.role)) return unknownKey();
+    const { name, formerNames, limits } = held.holder;
+    const isHeld = limits.prefixes.length + limits.sites.length > 0;
+    // Earlier versions made such keys. What administrators do concerns all sequences.
+    const isDemoted = isHeld && held.holder.role === "administrator";
+    const role = isDemoted ? "operator" : held.holder.role;
+    const authorisation: Authorisation = {
+      ok: true,
+      principal: name,
+      // As with keys from settings: this client may have called anonymously before.
+      earlierPrincipals: [...formerNames, ...(open ? [] : [ANONYMOUS])],
+      keyId: held.id,
+      ...(limits.callsPerMinute === 0 ? {} : { callsPerMinute: limits.callsPerMinute }),
+      ...(isHeld ? { isHeld: true } : {}),
+      ...(limits.prefixes.length === 0 ? {} : { readsOnly: limits.prefixes }),
+      ...(role === "administrator" ? { isAdministrator: true } : {}),
+    };
+    if (!isDemoted || needed !== "administrator") return judged(authorisation, role, needed);
+    const why = `the key of ${name} is held to sequences or sites, so it counts as an operator's`;
+    return { ok: false, refusal: { code: "FORBIDDEN", detail: why, principal: name } };
+  }
+}
+
+const BEARER = /^Bearer +(?<token>\S+) *$/i;
+
+/** @param authorization the header of that name */
+export function tokenIn(authorization: string | undefined): string | undefined {
+  return authorization === undefined ? undefined : BEARER.exec(authorization)?.groups?.["token"];
+}
+
+function judged(authorisation: Authorisation & { readonly ok: true }, role: Role, needed: Role): Authorisation {
+  if (mayActAs(role, needed)) return authorisation;
+  const detail = `this call needs the role ${needed}, and ${authorisation.principal} has the role ${role}`;
+  return { ok: false, refusal: { code: "FORBIDDEN", detail, principal: authorisation.principal } };
+}
+
+function match(held: readonly HeldKey[], digest: Buffer): HeldKey | undefined {
+  let found: HeldKey | undefined;
+  for (const candidate of held) {
+    if (timingSafeEqual(candidate.digest, digest)) found = candidate;
+  }
+  return found;
+}
+
+function held(setting: string | NamedKey, all: readonly (string | NamedKey)[], before: readonly string[]): HeldKey {
+  if (typeof setting === "string") {
+    const digest = digestOf(setting);
+    return { digest, authorisation: { ok: true, principal: nameOfKey(digest), ...earlier(before) } };
+  }
+  const { name, key } = setting;
+  const digest = digestOf(key);
+  const others = all.flatMap((other) => (typeof other === "object" && other.name === name ? [other.key] : []));
+  const names = [key, ...others].map((one) => nameOfKey(digestOf(one)));
+  return { digest, authorisation: { ok: true, principal: name, ...earlier([...new Set([...names, ...before])]) } };
+}
+
+function earlier(names: readonly string[]): { readonly earlierPrincipals?: readonly string[] } {
+  return names.length === 0 ? {} : { earlierPrincipals: names };
+}
+
+/** The name that identifies a key without a client name. */
+function nameOfKey(digest: Buffer): string {
+  return `key:${digest.toString("hex").slice(0, PRINCIPAL_DIGITS)}`;
+}
+
+function digestOf(key: string): Buffer {
+  return hash("sha256", key, "buffer");
+}
+
+function unknownKey(): Authorisation {
+  return refused("UNAUTHENTICATED", "the key in X-API-Key is not known here");
+}
+
+function refused(code: "UNAUTHENTICATED" | "FORBIDDEN", detail: string): Authorisation {
+  return { ok: false, refusal: { code, detail } };
+}

@@ -1,0 +1,248 @@
+import { createHash, randomBytes } from "node:crypto";
+import { type Static, Type } from "typebox";
+import type { ChangeKey } from "../../sequence/command.js";
+import { type KeyLimits, limitsProblem } from "../../sequence/state/api-keys.js";
+import { withPlainBlanks } from "../../sequence/state/normalize.js";
+import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
+import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
+import { type CallContext, plainCall, type RestCallPort } from "../endpoint/endpoint.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { answerOf, resultOf } from "../endpoint/results.js";
+import { authorFieldsOf } from "../rest/request-context.js";
+import { provenance } from "../schema/caller.js";
+import { flagField, integer, prefixField, textField, word } from "../schema/fields.js";
+import { invalidField, problemOfRefusal, snakeCase } from "../schema/problem.js";
+import { authorProperties } from "../schema/requests.js";
+import { instant, nullable } from "../schema/responses.js";
+
+/** Who has an API key, and what it may do. Like all that concerns the cluster itself, it is for REST only. */
+
+/** Too long to guess, so an unsalted digest is enough to hide it. */
+const KEY_BYTES = 24;
+const DAY_SECONDS = 86_400;
+const OVERLAP_MAX = 90 * DAY_SECONDS;
+const PREFIXES_MAX = 100;
+const CALLS_MAX = 10_000_000;
+
+const meanings = ROLES.map((role) => `${role}: ${ROLE_MEANINGS[role]}`).join(". ");
+const roleField = Type.Unsafe<string>({ ...word(ROLES), description: meanings });
+const nameField = Type.String({ minLength: 1, maxLength: 63, description: CALLER_NAME_EXPECTED, examples: ["erp"] });
+const prefixesField = Type.Array(prefixField, {
+  maxItems: PREFIXES_MAX,
+  description: "Sequences that it may change and read; none: all",
+});
+const sitesField = Type.Array(textField, {
+  maxItems: PREFIXES_MAX,
+  description: "Sites that it may change numbers of; none: all, and those of no site",
+});
+const callsField = integer(0, CALLS_MAX, " (calls a minute at each node; 0: as many as others)");
+const limitFields = {
+  prefixes: Type.Optional(prefixesField),
+  sites: Type.Optional(sitesField),
+  calls_per_minute: Type.Optional(callsField),
+};
+
+const holder = {
+  name: Type.String(),
+  role: Type.String(),
+  prefixes: Type.Array(Type.String()),
+  sites: Type.Array(Type.String()),
+  calls_per_minute: Type.Integer(),
+};
+const holderAnswer = Type.Object({
+  ...holder,
+  warning: Type.Optional(Type.String({ description: "Present if this call made keys mandatory" })),
+});
+const madeAnswer = Type.Object({
+  ...holderAnswer.properties,
+  key: Type.String({ description: "Shown this once: the cluster keeps its digest only" }),
+});
+const erp = { name: "erp", role: "drawer", prefixes: ["INV"], sites: [], calls_per_minute: 0 };
+const made = { ...erp, key: "folio_0Jk1mVh2y3kq4rB8c5WnLx6tZ7pQ9sDu" };
+
+const shared = { access: "administrator", tag: "administration" } as const;
+
+type Wanted = Omit<ChangeKey, "kind" | "provenance" | "digest" | "overlapMs"> & Partial<ChangeKey>;
+
+export const LIST_KEYS = plainCall({
+  ...shared,
+  name: "listKeys",
+  route: "GET /keys",
+  summary: "Who has a key that the cluster holds; those of the nodes' settings are not among them",
+  fields: { with_keyless: Type.Optional(flagField) },
+  answer: Type.Object({
+    callers: Type.Array(
+      Type.Object({
+        ...holder,
+        former_names: Type.Array(Type.String()),
+        keys: Type.Array(Type.Object({ id: Type.String(), made_at: instant, ends_at: nullable(instant) })),
+        changed_at: instant,
+        changed_by: Type.String(),
+      }),
+    ),
+    keyless: Type.Optional(
+      Type.Object(
+        { draws: Type.Integer({ description: "In the last 24 hours" }), warning: Type.String() },
+        { description: "With with_keyless=true, while calls without a key are accepted" },
+      ),
+    ),
+  }),
+  example: {
+    answer: {
+      callers: [
+        {
+          ...erp,
+          former_names: [],
+          keys: [{ id: "9f86d081", made_at: "2026-11-20T08:00:00.000Z", ends_at: null }],
+          changed_at: "2026-11-20T08:00:00.000Z",
+          changed_by: "ops",
+        },
+      ],
+    },
+  },
+  carryOut: async ({ with_keyless: withKeyless = false }, { port }) => {
+    const { answer } = await port.backend.query({ kind: "keyHolders" }, "linearizable");
+    const { holders } = answerOf(answer, "keyHolders", "");
+    return {
+      callers: holders.map(({ name, role, limits, formerNames, keys, changedAt, changedBy }) => ({
+        name,
+        role,
+        ...limitsAnswer(limits),
+        former_names: [...formerNames],
+        keys: keys.map(({ digest, madeAt, endsAt }) => ({
+          id: digest.slice(0, 8),
+          made_at: instantText(madeAt),
+          ends_at: endsAt === undefined ? null : instantText(endsAt),
+        })),
+        changed_at: instantText(changedAt),
+        changed_by: changedBy,
+      })),
+      ...(withKeyless && port.isOpen() ? { keyless: await keylessUse(port) } : {}),
+    };
+  },
+});
+
+async function keylessUse({ activity }: RestCallPort) {
+  const { draws, isComplete } = await activity.keylessDraws(Date.now());
+  const counted = `${isComplete ? "" : "at least "}${draws} ${draws === 1 ? "draw" : "draws"}`;
+  const warning = `${counted} came without a key in the last 24 hours. The first key that isn't an administrator's makes keys mandatory for all callers, permanently`;
+  return { draws, warning };
+}
+
+const KEYS_MANDATORY = "from now on, calls without a key are refused (401), even if you revoke this key";
+
+export const MAKE_KEY = plainCall({
+  ...shared,
+  name: "makeKey",
+  route: "POST /keys",
+  summary: "Make a key for a caller that has none",
+  fields: { name: nameField, role: roleField, ...limitFields, ...authorProperties },
+  status: 201,
+  answer: madeAnswer,
+  example: { fields: { name: "shop", role: "drawer", prefixes: ["INV"] }, answer: made },
+  carryOut: async ({ name, role, ...given }, asked) => {
+    const { key, digest } = newKey();
+    const wanted = { action: "make", name: soundName(name, "name"), role, limits: limitsOf(given), digest };
+    return { ...(await change(wanted, given, asked)), key };
+  },
+});
+
+export const ROTATE_KEY = plainCall({
+  ...shared,
+  name: "rotateKey",
+  route: "POST /keys/:name/rotate",
+  summary: "Create another key for a client; older ones stay valid for a while",
+  fields: {
+    name: nameField,
+    overlap_seconds: Type.Optional(integer(0, OVERLAP_MAX, " (seconds)")),
+    ...authorProperties,
+  },
+  answer: madeAnswer,
+  example: { fields: { overlap_seconds: DAY_SECONDS }, answer: made },
+  carryOut: async ({ name, overlap_seconds = DAY_SECONDS, ...given }, asked) => {
+    const { key, digest } = newKey();
+    const wanted = { action: "rotate", name, digest, overlapMs: overlap_seconds * 1000 };
+    return { ...(await change(wanted, given, asked)), key };
+  },
+});
+
+export const CHANGE_KEY = plainCall({
+  ...shared,
+  name: "changeKey",
+  route: "POST /keys/:name",
+  summary: "Give a caller another name, role or other sequences; its keys stay, and it stays the same caller",
+  fields: {
+    name: nameField,
+    new_name: Type.Optional(nameField),
+    role: Type.Optional(roleField),
+    ...limitFields,
+    ...authorProperties,
+  },
+  answer: holderAnswer,
+  example: { fields: { new_name: "erp-emea" }, answer: erp },
+  carryOut: ({ name, new_name, role, ...given }, asked) => {
+    const newName = new_name === undefined ? {} : { newName: soundName(new_name, "new_name") };
+    const newRole = role === undefined ? {} : { role };
+    return change({ action: "change", name, ...newName, ...newRole, limits: limitsOf(given) }, given, asked);
+  },
+});
+
+export const END_KEY = plainCall({
+  ...shared,
+  name: "endKey",
+  route: "DELETE /keys/:name",
+  summary: "End all keys of a caller at once",
+  fields: { name: nameField, ...authorProperties },
+  answer: holderAnswer,
+  example: { answer: erp },
+  carryOut: ({ name, ...given }, asked) => change({ action: "end", name }, given, asked),
+});
+
+/** Made before it is proposed: neither the log nor a backup ever holds it. */
+function newKey(): { readonly key: string; readonly digest: string } {
+  const key = `folio_${randomBytes(KEY_BYTES).toString("base64url")}`;
+  return { key, digest: createHash("sha256").update(key).digest("hex") };
+}
+
+function soundName(name: string, field: string): string {
+  if (!isCallerName(name)) throw invalidField(field, CALLER_NAME_EXPECTED);
+  return name;
+}
+
+async function change(
+  wanted: Wanted,
+  given: object,
+  asked: CallContext<RestCallPort>,
+): Promise<Static<typeof holderAnswer>> {
+  const problem = wanted.role === undefined ? undefined : limitsProblem(wanted.role, wanted.limits ?? {});
+  if (problem !== undefined) throw problemOfRefusal(problem, snakeCase);
+  const author = provenance(authorFieldsOf(given), asked.caller);
+  const command: ChangeKey = { digest: "", overlapMs: 0, ...wanted, kind: "changeKey", provenance: author };
+  const wasOpen = asked.port.isOpen();
+  const { name, role, limits } = resultOf(
+    await asked.port.backend.propose(command, asked.proposing),
+    "keyChanged",
+    snakeCase,
+  );
+  const warning = wasOpen && !asked.port.isOpen() ? { warning: KEYS_MANDATORY } : {};
+  return { name, role, ...limitsAnswer(limits), ...warning };
+}
+
+interface LimitsBody {
+  readonly prefixes?: readonly string[];
+  readonly sites?: readonly string[];
+  readonly calls_per_minute?: number;
+}
+
+function limitsOf({ prefixes, sites, calls_per_minute }: LimitsBody): Partial<KeyLimits> {
+  return {
+    ...(prefixes === undefined ? {} : { prefixes }),
+    // Normalised as in commands (sequence/state/normalize.ts).
+    ...(sites === undefined ? {} : { sites: sites.map((site) => withPlainBlanks(site.normalize("NFC"))) }),
+    ...(calls_per_minute === undefined ? {} : { callsPerMinute: calls_per_minute }),
+  };
+}
+
+function limitsAnswer({ prefixes, sites, callsPerMinute }: KeyLimits) {
+  return { prefixes: [...prefixes], sites: [...sites], calls_per_minute: callsPerMinute };
+}

@@ -1,0 +1,49 @@
+import { Readable } from "node:stream";
+import type { Logger } from "pino";
+import { Type } from "typebox";
+import type { Administration, Consistency } from "../backend.js";
+import { begun } from "../rest/primed-stream.js";
+import type { RestApp } from "../rest/types.js";
+import { consistencyField } from "../schema/fields.js";
+import { Problem } from "../schema/problem.js";
+import { closed } from "../schema/requests.js";
+import { problemResponses } from "../schema/responses.js";
+
+const MEDIA_TYPE = "application/octet-stream";
+const consistency = Type.Unsafe<Consistency>({
+  ...consistencyField,
+  description:
+    "linearizable: fails unless the node catches up with the leader within two seconds; local: the node's state as it is, " +
+    "which may be stale. By default the node tries the first, then falls back to the second",
+});
+
+/** GET /cluster/backup: a consistent copy of the asked node's state, as `folio restore` takes it. */
+export function backupRoutes(app: RestApp, administration: Administration, logger: Logger): void {
+  const file = { description: "A backup file", content: { [MEDIA_TYPE]: { schema: { type: "string" } } } };
+  app.get(
+    "/cluster/backup",
+    {
+      // A HEAD would take a whole copy to say nothing about it.
+      exposeHeadRoute: false,
+      config: { access: "administrator" },
+      schema: {
+        operationId: "downloadBackup",
+        tags: ["administration"],
+        summary: "A consistent, checksummed copy of this node's state, streamed while draws continue",
+        querystring: Type.Object({ consistency: Type.Optional(consistency) }, closed),
+        response: { 200: file, ...problemResponses },
+      },
+    },
+    async (request, reply) => {
+      const chunks = await begun(administration.backup(request.query.consistency), (error) => {
+        logger.error({ request_id: request.id, err: error }, "a backup broke off");
+      });
+      if (chunks === undefined) throw new Problem("NOT_EXECUTED", "this node has no state to copy yet");
+      reply
+        .header("cache-control", "no-store")
+        .header("content-type", MEDIA_TYPE)
+        .header("content-disposition", 'attachment; filename="folio.backup"');
+      return reply.send(Readable.from(chunks, { objectMode: false }));
+    },
+  );
+}

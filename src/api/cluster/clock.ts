@@ -1,0 +1,39 @@
+import { Type } from "typebox";
+import type { ClockSetBack } from "../../sequence/result.js";
+import { plainCall } from "../endpoint/endpoint.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { resultOf } from "../endpoint/results.js";
+import { authorFieldsOf } from "../rest/request-context.js";
+import { provenance } from "../schema/caller.js";
+import { reasonField } from "../schema/fields.js";
+import { authorProperties } from "../schema/requests.js";
+import { instant } from "../schema/responses.js";
+
+/** Like all that concerns the cluster itself, it is for REST only. */
+export const SET_CLOCK_BACK = plainCall({
+  name: "setClockBack",
+  route: "POST /cluster/clock",
+  access: "administrator",
+  tag: "administration",
+  summary: "Set the cluster's clock back to the present, after all nodes' clocks were ahead",
+  fields: { reason: reasonField, ...authorProperties },
+  answer: Type.Object({ message: Type.String(), previous_time: instant, time: instant }),
+  example: {
+    fields: { reason: "all clocks were a year ahead" },
+    answer: {
+      message: "the cluster's clock was set back from 2027-11-20T08:00:00.000Z to 2026-11-20T08:01:30.000Z",
+      previous_time: "2027-11-20T08:00:00.000Z",
+      time: "2026-11-20T08:01:30.000Z",
+    },
+  },
+  carryOut: async ({ reason, ...author }, { port, caller, proposing }) => {
+    const command = { kind: "setClockBack", provenance: provenance(authorFieldsOf(author), caller), reason } as const;
+    const done = resultOf(await port.backend.propose(command, proposing), "clockSetBack", (field) => field);
+    return { message: sentenceOf(done), previous_time: instantText(done.from), time: instantText(done.to) };
+  },
+});
+
+function sentenceOf({ from, to }: ClockSetBack): string {
+  if (from === to) return `the cluster's clock is not ahead of the leader's: it stays at ${instantText(to)}`;
+  return `the cluster's clock was set back from ${instantText(from)} to ${instantText(to)}`;
+}

@@ -1,0 +1,122 @@
+import type { onRequestHookHandler } from "fastify";
+import { Type } from "typebox";
+import { letMonitors } from "../rest/hooks/monitoring-auth.js";
+import type { RestApp, RestOptions } from "../rest/types.js";
+import { nullableInteger, problemResponses } from "../schema/responses.js";
+
+/** The second of each is what an older service called it, as are some members of the answers. */
+const LIVE_PATHS = ["/livez", "/health/live"];
+const READY_PATHS = ["/ready", "/readyz", "/health/ready"];
+
+const refusal = { "4xx": problemResponses["4xx"] };
+
+/** No key of the API is needed, whatever is configured. */
+const OPEN = { tags: ["health"] };
+
+/**
+ * /livez, /ready, /health and /metrics have no rate limit. Only the last two can require a key, because probes send none.
+ */
+export function healthRoutes(app: RestApp, { backend, metrics, version, monitors }: RestOptions): void {
+  const onRequest = letMonitors(monitors);
+  const live = Type.Object({ status: Type.String() });
+  for (const path of LIVE_PATHS) {
+    const summary = "200 while the process runs";
+    const schema = { ...OPEN, ...operationOf(path), summary, response: { 200: live, ...refusal } };
+    app.get(path, { schema }, async () => ({ status: path === "/livez" ? "live" : "alive" }));
+  }
+
+  const warning = Type.Optional(Type.String({ description: "Problems that don't stop requests yet" }));
+  const readiness = Type.Object({
+    status: Type.String({ description: "ready or not ready" }),
+    ready: Type.Boolean(),
+    reason: Type.String(),
+    warning,
+  });
+  for (const path of READY_PATHS) {
+    const summary = "200 while this node serves";
+    const response = { 200: readiness, 503: readiness, ...refusal };
+    app.get(path, { schema: { ...OPEN, ...operationOf(path), summary, response } }, async (_request, reply) => {
+      const { ready, reason, warning } = backend.cluster();
+      reply.code(ready ? 200 : 503).header("cache-control", "no-store");
+      return { status: ready ? "ready" : "not ready", ready, reason, ...warned(warning) };
+    });
+  }
+
+  const health = Type.Object({
+    status: Type.String({ description: "ok, degraded (serves, without a quorum in touch) or unavailable" }),
+    ready: Type.Boolean(),
+    healthy: Type.Boolean({ description: "As ready" }),
+    reason: Type.String(),
+    warning,
+    cluster_healthy: Type.Boolean(),
+    cluster_id: Type.String(),
+    node_id: Type.Integer(),
+    leader_id: nullableInteger,
+    term: Type.Integer(),
+    commit_index: Type.Integer(),
+    applied_index: Type.Integer(),
+    version: Type.String(),
+    uptime_seconds: Type.Number(),
+  });
+  const summary = "Details; 503 while this node does not serve";
+  app.get(
+    "/health",
+    {
+      onRequest,
+      schema: { ...OPEN, operationId: "getHealth", summary, response: { 200: health, 503: health, ...refusal } },
+    },
+    async (_request, reply) => {
+      const view = backend.cluster();
+      reply.code(view.ready ? 200 : 503).header("cache-control", "no-store");
+      return {
+        status: view.ready ? (view.healthy ? "ok" : "degraded") : "unavailable",
+        ready: view.ready,
+        healthy: view.ready,
+        reason: view.reason,
+        ...warned(view.warning),
+        cluster_healthy: view.healthy,
+        cluster_id: view.clusterId,
+        node_id: view.nodeId,
+        leader_id: view.leaderId ?? null,
+        term: view.term,
+        commit_index: view.commitIndex,
+        applied_index: view.appliedIndex,
+        version,
+        uptime_seconds: Math.round(process.uptime()),
+      };
+    },
+  );
+  metricsRoute(app, metrics, onRequest);
+}
+
+function metricsRoute(app: RestApp, metrics: RestOptions["metrics"], onRequest: onRequestHookHandler): void {
+  const exposition = { description: "Prometheus text format", type: "string" } as const;
+  app.get(
+    "/metrics",
+    {
+      onRequest,
+      schema: {
+        ...OPEN,
+        operationId: "getMetrics",
+        summary: "Metrics",
+        produces: ["text/plain"],
+        response: { 200: exposition, ...refusal },
+      },
+    },
+    async (_request, reply) => {
+      reply.header("content-type", metrics.contentType);
+      return metrics.metrics();
+    },
+  );
+}
+
+/** Only where there is one: monitoring may compare whole answers. */
+function warned(warning: string): { readonly warning?: string } {
+  return warning === "" ? {} : { warning };
+}
+
+/** /health/live as getHealthLive. The older service's paths are deprecated. */
+function operationOf(path: string): { readonly operationId: string; readonly deprecated?: true } {
+  const operationId = `get${path.replace(/\/(.)/g, (_slash, letter: string) => letter.toUpperCase())}`;
+  return path.startsWith("/health/") ? { operationId, deprecated: true } : { operationId };
+}

@@ -1,0 +1,123 @@
+import { type Static, Type } from "typebox";
+import type { Administration, MembershipChange, MembershipOutcome } from "../backend.js";
+import { type CallContext, plainCall } from "../endpoint/endpoint.js";
+import { memberExample, membershipExample } from "../schema/examples.js";
+import {
+  flagField,
+  NODE_ID_EXPECTED,
+  NODE_ID_MAX,
+  nodeIdField,
+  nodeIdText,
+  PEER_ADDRESS_EXPECTED,
+  peerAddressField,
+} from "../schema/fields.js";
+import { invalidField, Problem } from "../schema/problem.js";
+import { nullableInteger } from "../schema/responses.js";
+
+/** Who belongs to the cluster, and who leads it. */
+
+const PORT_MAX = 65_535;
+
+const membershipAnswer = Type.Object({
+  message: Type.String(),
+  leader_id: nullableInteger,
+  members: Type.Array(Type.Object({ id: Type.Integer(), kind: Type.String(), address: Type.String() })),
+});
+const shared = {
+  access: "administrator",
+  tag: "administration",
+  answer: membershipAnswer,
+  // A node that is still starting is waited for longer than connections may be silent.
+  silenceMs: 20_000,
+} as const;
+const example = { answer: membershipExample };
+
+type AskedOfCluster = CallContext<{ readonly administration: Administration }>;
+
+async function change(wanted: MembershipChange, { port, caller, proposing }: AskedOfCluster) {
+  const { principal, requestId } = caller;
+  return answerOf(
+    wanted,
+    await port.administration.changeMembers(wanted, proposing?.deadlineMs, { principal, requestId }),
+  );
+}
+
+export const ADD_MEMBER = plainCall({
+  ...shared,
+  name: "addMember",
+  route: "POST /cluster/members",
+  summary: "Let a node in that runs at this address: as a learner, with voter as a voter once it has caught up",
+  fields: { id: nodeIdField, address: peerAddressField, voter: Type.Optional(flagField) },
+  example: { ...example, fields: memberExample },
+  carryOut: ({ id, address, voter = false }, asked) =>
+    change({ kind: "add", id, address: withSoundPort(address), voter }, asked),
+});
+
+export const PROMOTE_MEMBER = plainCall({
+  ...shared,
+  name: "promoteMember",
+  route: "POST /cluster/members/:id/promote",
+  summary: "Make a learner that has caught up a voter",
+  fields: { id: nodeIdText },
+  example,
+  carryOut: ({ id }, asked) => change({ kind: "promote", id: idOf(id) }, asked),
+});
+
+export const REMOVE_MEMBER = plainCall({
+  ...shared,
+  name: "removeMember",
+  route: "DELETE /cluster/members/:id",
+  summary: "Remove a node; the leader, too",
+  fields: { id: nodeIdText },
+  example,
+  carryOut: ({ id }, asked) => change({ kind: "remove", id: idOf(id) }, asked),
+});
+
+export const TRANSFER_LEADERSHIP = plainCall({
+  ...shared,
+  name: "transferLeadership",
+  route: "POST /cluster/leader",
+  summary: "Hand leadership over, to the given voter or to the one with the most complete log",
+  fields: { id: Type.Optional(nodeIdField) },
+  example: { ...example, fields: { id: 2 } },
+  carryOut: ({ id }, asked) => change({ kind: "transfer", id }, asked),
+});
+
+/** The path is not coerced, as no part of a request is. */
+function idOf(text: string): number {
+  if (Number(text) > NODE_ID_MAX) throw invalidField("id", NODE_ID_EXPECTED);
+  return Number(text);
+}
+
+function withSoundPort(address: string): string {
+  const port = Number(address.slice(address.lastIndexOf(":") + 1));
+  if (port > PORT_MAX) throw invalidField("address", PEER_ADDRESS_EXPECTED);
+  return address;
+}
+
+function answerOf(change: MembershipChange, outcome: MembershipOutcome): Static<typeof membershipAnswer> {
+  if (outcome.kind === "refused") throw new Problem("CONFLICT", outcome.detail);
+  if (outcome.kind === "absent") throw new Problem("NOT_FOUND", outcome.detail);
+  const { members, leaderId } = outcome;
+  return {
+    message: messageOf(change, outcome),
+    leader_id: leaderId ?? null,
+    members: members.map(({ id, kind, address }) => ({ id, kind, address })),
+  };
+}
+
+function messageOf(change: MembershipChange, done: Extract<MembershipOutcome, { readonly kind: "done" }>): string {
+  switch (change.kind) {
+    case "add":
+    case "promote": {
+      const kind = done.members.find(({ id }) => id === change.id)?.kind;
+      if (kind === undefined) return `node ${change.id} was let in and has been removed since`;
+      const pending = change.kind === "add" && change.voter && kind === "learner";
+      return `node ${change.id} is a ${kind}${pending ? ", which has not caught up yet: promote it later" : ""}`;
+    }
+    case "remove":
+      return `node ${change.id} is no member any more`;
+    case "transfer":
+      return done.leaderId === undefined ? "leadership was handed over" : `node ${done.leaderId} leads`;
+  }
+}

@@ -1,0 +1,36 @@
+import { Type } from "typebox";
+import { plainCall } from "../endpoint/endpoint.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { resultOf } from "../endpoint/results.js";
+import { authorFieldsOf } from "../rest/request-context.js";
+import { provenance } from "../schema/caller.js";
+import { authorProperties } from "../schema/requests.js";
+import { instant } from "../schema/responses.js";
+
+const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
+
+/** Like all that concerns the cluster itself, it is for REST only. */
+export const NOTE_BACKUP = plainCall({
+  name: "noteBackup",
+  route: "POST /cluster/backups",
+  access: "administrator",
+  tag: "administration",
+  summary: "Tell the cluster that a backup was made and is good; nodes then say how old the last one is",
+  fields: {
+    index: Type.Integer({ ...whole, description: "The newest log entry that the backup holds: its header says it" }),
+    bytes: Type.Integer({ ...whole, description: "How large the backup is" }),
+    ...authorProperties,
+  },
+  answer: Type.Object({ time: instant }),
+  example: { fields: { index: 1, bytes: 29_350 }, answer: { time: "2026-11-20T08:01:30.000Z" } },
+  carryOut: async ({ index, bytes, ...author }, { port, caller, proposing }) => {
+    const command = {
+      kind: "noteBackup",
+      provenance: provenance(authorFieldsOf(author), caller),
+      index,
+      bytes,
+    } as const;
+    const result = await port.backend.propose(command, proposing);
+    return { time: instantText(resultOf(result, "backupNoted", (field) => field).time) };
+  },
+});

@@ -1,0 +1,120 @@
+import type { FastifyReply } from "fastify";
+import { Type } from "typebox";
+import { ANONYMOUS } from "../auth/api-keys.js";
+import type { KeyTokens } from "../auth/token-issuer.js";
+import { clientCredentialsOf } from "../rest/hooks/auth.js";
+import type { RestApp } from "../rest/types.js";
+import { invalidField, Problem } from "../schema/problem.js";
+import { problemResponses } from "../schema/responses.js";
+
+const FORM = "application/x-www-form-urlencoded";
+const FORM_LENGTH_MAX = 4096;
+
+const body = Type.Object(
+  {
+    grant_type: Type.Literal("client_credentials", { description: "The only way to ask for one" }),
+    client_id: Type.Optional(Type.String({ description: "The key's name, where Authorization has none" })),
+    client_secret: Type.Optional(Type.String({ description: "The key, where Authorization has none" })),
+  },
+  // What else the standard's clients send is to be ignored (RFC 6749, 3.2).
+  { additionalProperties: true, examples: [{ grant_type: "client_credentials" }] },
+);
+const answer = Type.Object(
+  { access_token: Type.String(), token_type: Type.String(), expires_in: Type.Integer() },
+  { examples: [{ access_token: "eyJhbGciOiJIUzI1NiJ9…", token_type: "Bearer", expires_in: 3600 }] },
+);
+
+const content = {
+  "application/json": {
+    schema: Type.Object({
+      error: Type.String({ examples: ["invalid_client"] }),
+      error_description: Type.String(),
+    }),
+  },
+};
+
+/** What the standard's clients read of an error (RFC 6749, 5.2). */
+function standardCode({ code, errors }: Problem, body: unknown): string {
+  switch (code) {
+    case "UNAUTHENTICATED":
+      return "invalid_client";
+    case "FORBIDDEN":
+      return "unauthorized_client";
+    case "VALIDATION_ERROR":
+      return errors[0]?.field === "grant_type" && Object(body).grant_type !== undefined
+        ? "unsupported_grant_type"
+        : "invalid_request";
+    case "RATE_LIMIT_EXCEEDED":
+    case "NOT_EXECUTED":
+      return "temporarily_unavailable";
+    case "INTERNAL_ERROR":
+      return "server_error";
+    default:
+      return "invalid_request";
+  }
+}
+
+/** Beside what other errors have. */
+function standardError(problem: Problem, payload: string, reply: FastifyReply): string {
+  const error = standardCode(problem, reply.request.body);
+  if (error === "invalid_client") reply.header("www-authenticate", 'Basic realm="folio"');
+  if (error === "unauthorized_client") reply.code(400);
+  reply.header("content-type", "application/json");
+  // It may hold no other characters.
+  const description = problem.message.replaceAll('"', "'").replaceAll(/[^\x20-\x5b\x5d-\x7e]/g, "?");
+  return JSON.stringify({ error, error_description: description, ...JSON.parse(payload) });
+}
+
+/** POST /token: the client credentials grant (RFC 6749, 4.4). */
+export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void {
+  app.register((scope: RestApp, _options, done) => {
+    // As the standard has it; JSON goes, too, as everywhere.
+    scope.addContentTypeParser(FORM, { parseAs: "string", bodyLimit: FORM_LENGTH_MAX }, (_request, text, parsed) => {
+      const fields = [...new URLSearchParams(String(text))];
+      const names = fields.map(([name]) => name);
+      const repeated = names.find((name, place) => names.indexOf(name) < place);
+      if (repeated === undefined) parsed(null, Object.fromEntries(fields));
+      else parsed(invalidField(repeated, "sent once"));
+    });
+    scope.addHook("onSend", async (request, reply, payload) => {
+      const { problem } = request;
+      return problem === undefined ? payload : standardError(problem, String(payload), reply);
+    });
+    scope.post(
+      "/token",
+      {
+        config: { access: "reader", takesClientCredentials: true, isForHeld: true },
+        schema: {
+          operationId: "getToken",
+          tags: ["administration"],
+          summary:
+            "Get a token that stands for a key for an hour; the key may come as the client_secret, with its name as client_id, by Basic authentication or in the body",
+          body,
+          response: { 200: answer, ...problemResponses, "4xx": { description: "As RFC 6749 has it (5.2)", content } },
+        },
+      },
+      async (request, reply) => {
+        const { keyId, bearer, principal, earlierPrincipals = [] } = request;
+        // Otherwise a stolen token could be renewed forever.
+        if (bearer !== undefined) throw new Problem("UNAUTHENTICATED", "a token is given for a key, not a token");
+        if (principal === ANONYMOUS) throw new Problem("UNAUTHENTICATED", "this call needs a key as the client_secret");
+        if (keyId === undefined) {
+          throw new Problem(
+            "FORBIDDEN",
+            "tokens are for keys that the cluster holds (`folio keys`), and this is not one of them",
+          );
+        }
+        const { names } = clientCredentialsOf(request);
+        const known = [principal, ...earlierPrincipals].filter((name) => name !== ANONYMOUS);
+        // A renamed client can keep using its former name.
+        if (names.length > 0 && !names.some((name) => known.includes(name))) {
+          throw new Problem("UNAUTHENTICATED", "the client_id must be the name that the key was made for");
+        }
+        reply.header("cache-control", "no-store");
+        const { token, seconds } = await tokens.issue(keyId);
+        return { access_token: token, token_type: "Bearer", expires_in: seconds };
+      },
+    );
+    done();
+  });
+}

@@ -1,0 +1,93 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { OperatingFailure } from "../../lib/errors.js";
+import type { Command, Draw, Provenance } from "../../sequence/command.js";
+import type { CommandResult } from "../../sequence/result.js";
+import type { Backend } from "../backend.js";
+import { SITES_SEQUENCE } from "../legacy/site-responses.js";
+
+const AGAIN_MS = 50;
+
+export interface Place {
+  readonly site: string;
+  readonly partition: string;
+  readonly documentType: string;
+}
+
+export const PLACES = [
+  { site: "site-1", partition: "partition-a", documentType: "on-cycle" },
+  { site: "site-1", partition: "partition-b", documentType: "off-cycle" },
+  { site: "site-2", partition: "partition-a", documentType: "simulated" },
+  { site: "site-2", partition: "partition-b", documentType: "on-cycle" },
+] as const satisfies readonly Place[];
+
+/** Draws as a caller would, one number at a time. */
+export class DemoNumbers {
+  readonly #backend: Backend;
+  readonly #provenance: Provenance;
+
+  constructor(backend: Backend, provenance: Provenance) {
+    this.#backend = backend;
+    this.#provenance = provenance;
+  }
+
+  /** Released numbers are drawn again here. @throws OperatingFailure */
+  async open(): Promise<void> {
+    await this.#propose({
+      kind: "configure",
+      provenance: this.#provenance,
+      prefix: SITES_SEQUENCE,
+      change: { gapPolicy: "reuse" },
+      ifAbsent: true,
+    });
+  }
+
+  /** @throws OperatingFailure, Error for a refusal */
+  async next(place: Place): Promise<number> {
+    return counterOf(await this.#propose(this.#draw(place, "")));
+  }
+
+  /** Asks until there is an answer: the document's name makes sure that it gets one number only. */
+  async nextFor(documentRef: string, place: Place, signal: AbortSignal): Promise<number> {
+    for (;;) {
+      try {
+        return counterOf(await this.#propose(this.#draw(place, documentRef)));
+      } catch (error) {
+        if (!(error instanceof OperatingFailure) || signal.aborted) throw error;
+        await pause(AGAIN_MS);
+      }
+    }
+  }
+
+  async release(counter: number, reason: string): Promise<void> {
+    const provenance = this.#provenance;
+    const number = { prefix: SITES_SEQUENCE, counter, period: "", scopeKey: "", fullNumber: "", messageId: "" };
+    await this.#propose({ kind: "release", provenance, reservation: "", reason, ...number });
+  }
+
+  async #propose(command: Command): Promise<CommandResult> {
+    const result = await this.#backend.propose(command);
+    if (result.kind === "refused") throw new Error(result.detail);
+    return result;
+  }
+
+  #draw(scope: Place, documentRef: string): Draw {
+    return {
+      kind: "draw",
+      provenance: this.#provenance,
+      prefix: SITES_SEQUENCE,
+      count: 1,
+      batch: false,
+      contiguous: false,
+      scope,
+      documentDate: "",
+      documentRef,
+      idempotencyKey: "",
+    };
+  }
+}
+
+function counterOf(result: CommandResult): number {
+  const counter = result.kind === "drawn" ? result.ranges[0]?.first : undefined;
+  if (counter === undefined) throw new Error(`a draw gives a number, not ${result.kind}`);
+  return counter;
+}

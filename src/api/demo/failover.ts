@@ -1,0 +1,94 @@
+import { performance } from "node:perf_hooks";
+import { setTimeout as pause } from "node:timers/promises";
+import type { Administration, Backend, MemberView } from "../backend.js";
+import { type DemoNumbers, PLACES } from "./drawer.js";
+import { countOf, type DemoReport, judge, verdictText } from "./report.js";
+
+const CALLERS = 16;
+const BEFORE_MS = 1000;
+const AFTER_MS = 2000;
+const LOOK_EVERY_MS = 5;
+/** Elections take less than a second, so after this long the demonstration reports a failure. */
+const GIVE_UP_MS = 15_000;
+
+export interface Failover {
+  readonly backend: Backend;
+  readonly administration: Administration;
+  readonly numbers: DemoNumbers;
+  /** Names the documents of this run: a number belongs to each of them for good. */
+  readonly run: string;
+  /** Ends the node's process at once, as a power cut would. */
+  readonly kill: (leader: MemberView) => Promise<void>;
+}
+
+/** The leader is killed while numbers are drawn, and they go on. */
+export async function failoverDemo({ backend, administration, numbers, run, kill }: Failover): Promise<DemoReport> {
+  const name = "Failover Demo";
+  const present = backend.cluster().nodes.filter(({ reachable, kind }) => reachable && kind === "voter").length;
+  const refused = (summary: string) => ({ name, steps: [summary], sequences: [], success: false, summary });
+  if (present < 3)
+    return refused(`It takes three nodes that run, and there ${present === 1 ? "is" : "are"} ${present}.`);
+  const steps: string[] = [];
+  const self = backend.cluster().nodeId;
+  if (backend.cluster().leaderId === self) {
+    await administration.changeMembers({ kind: "transfer", id: undefined });
+    steps.push(`Node ${self} hands leadership over: it draws the numbers here, so another one has to die.`);
+  }
+  const leader = await leaderOtherThan(backend, [self]);
+  if (leader === undefined) return refused("No other node took over leadership in time.");
+
+  const ending = new AbortController();
+  const drawing = drawUntil(ending.signal, numbers, run);
+  await pause(BEFORE_MS);
+  steps.push(`Node ${leader.id} leads. ${CALLERS} callers draw numbers at node ${self}.`);
+  const killedMs = performance.now();
+  await kill(leader);
+  steps.push(`Node ${leader.id} is killed without a warning.`);
+  const next = await leaderOtherThan(backend, [leader.id]);
+  const vacantMs = performance.now() - killedMs;
+  if (next !== undefined) steps.push(`After ${Math.round(vacantMs)} ms node ${next.id} leads.`);
+  await pause(AFTER_MS);
+  ending.abort();
+  const { drawn, longestMs, failures } = await drawing;
+
+  const verdict = judge(drawn);
+  const success = next !== undefined && failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
+  steps.push(`${countOf(drawn.length, "number")} were drawn meanwhile, ${verdictText(verdict)}.`);
+  steps.push(`No caller waited longer than ${Math.round(longestMs)} ms.`);
+  if (failures.length > 0) steps.push(`ERROR: ${countOf(failures.length, "call")} failed: ${failures[0]}`);
+  const summary = success
+    ? `The leader died, and numbers went on after ${Math.round(longestMs)} ms: ${drawn.length} drawn, none twice, none missing.`
+    : "The leader died, and not all went well: the steps say what.";
+  return { name, steps, sequences: drawn, success, summary };
+}
+
+async function leaderOtherThan(backend: Backend, others: readonly number[]): Promise<MemberView | undefined> {
+  for (const giveUpMs = performance.now() + GIVE_UP_MS; performance.now() < giveUpMs; ) {
+    const { leaderId, nodes, healthy } = backend.cluster();
+    const leader = nodes.find(({ id }) => id === leaderId);
+    if (leader !== undefined && healthy && !others.includes(leader.id)) return leader;
+    await pause(LOOK_EVERY_MS);
+  }
+  return undefined;
+}
+
+async function drawUntil(signal: AbortSignal, numbers: DemoNumbers, run: string) {
+  const drawn: number[] = [];
+  const failures: string[] = [];
+  let longestMs = 0;
+  const call = async (_: unknown, caller: number): Promise<void> => {
+    for (let count = 0; !signal.aborted; count++) {
+      const startedMs = performance.now();
+      try {
+        drawn.push(
+          await numbers.nextFor(`${run}-${caller}-${count}`, PLACES[caller % PLACES.length] ?? PLACES[0], signal),
+        );
+      } catch (error) {
+        failures.push(error instanceof Error ? error.message : String(error));
+      }
+      longestMs = Math.max(longestMs, performance.now() - startedMs);
+    }
+  };
+  await Promise.all(Array.from({ length: CALLERS }, call));
+  return { drawn, failures, longestMs };
+}

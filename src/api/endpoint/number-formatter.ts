@@ -1,0 +1,129 @@
+import { invariant } from "../../lib/assert.js";
+import { fewLeft } from "../../sequence/draws/remaining.js";
+import { NumberRenderers, type RenderNumber } from "../../sequence/format/render.js";
+import type { Drawn, NumberRange } from "../../sequence/result.js";
+import { FULL_NUMBERS_MAX } from "../schema/fields.js";
+
+/** What both edges answer to draws, before each gives it its own field names. */
+
+export interface AnsweredNumber {
+  readonly counter: number;
+  readonly fullNumber: string;
+}
+
+export interface AnsweredRange {
+  readonly firstCounter: number;
+  readonly lastCounter: number;
+  readonly firstFullNumber: string;
+  readonly lastFullNumber: string;
+}
+
+/** Numbers, and what tells how they are written. */
+export type WrittenNumbers = Pick<Drawn, "definition" | "date" | "scope" | "ranges">;
+
+/** How many numbers are left, where they are few; undefined otherwise. */
+function remainingOf({ definition, ranges, reused }: Drawn): number | undefined {
+  const last = ranges.at(-1)?.last;
+  // A number that was released says nothing of where the counter is.
+  return last === undefined || reused !== undefined ? undefined : fewLeft(definition, last);
+}
+
+export function remainingField(drawn: Drawn): { readonly remaining?: number } {
+  const remaining = remainingOf(drawn);
+  return remaining === undefined ? {} : { remaining };
+}
+
+/** A retry gets the same answer as the draw that created the sequence: its caller may have missed that one. */
+export function hasCreated({ created, replayed, definition, time, ranges }: Omit<Drawn, "kind">): boolean {
+  if (!replayed) return created;
+  return !definition.explicit && time === definition.createdAt && ranges[0]?.first === definition.start;
+}
+
+export function createdField(drawn: Omit<Drawn, "kind">): { readonly created?: true } {
+  return hasCreated(drawn) ? { created: true } : {};
+}
+
+export function remainingInt64(drawn: Drawn): bigint | undefined {
+  const remaining = remainingOf(drawn);
+  return remaining === undefined ? undefined : BigInt(remaining);
+}
+
+/** Answers to draws; one per edge, since it remembers how the numbers of each definition are written. */
+export class DrawAnswers {
+  readonly #renderers = new NumberRenderers();
+  #time = 0;
+  #timeText = instantText(0);
+
+  /** The number of a single draw. */
+  number(drawn: Drawn): AnsweredNumber {
+    const counter = firstRange(drawn).first;
+    return { counter, fullNumber: this.#renderer(drawn)(counter) };
+  }
+
+  /** The ranges of a batch in the order drawn, with the full numbers at their ends. */
+  ranges(drawn: Drawn): readonly AnsweredRange[] {
+    const render = this.#renderer(drawn);
+    return drawn.ranges.map(({ first, last }) => ({
+      firstCounter: first,
+      lastCounter: last,
+      firstFullNumber: render(first),
+      lastFullNumber: render(last),
+    }));
+  }
+
+  /** Every single number of a batch of at most FULL_NUMBERS_MAX, in the order drawn. */
+  numbers(drawn: Drawn): AnsweredNumber[] {
+    invariant(drawn.count <= FULL_NUMBERS_MAX, "no answer holds more full numbers than the limit");
+    const numbers = this.written(drawn);
+    invariant(numbers.length === drawn.count, "the ranges of a draw hold exactly its count of numbers");
+    return numbers;
+  }
+
+  /** Each of the numbers: at most FULL_NUMBERS_MAX. */
+  written(numbers: WrittenNumbers): AnsweredNumber[] {
+    const render = this.#renderer(numbers);
+    const { step } = numbers.definition;
+    const written: AnsweredNumber[] = [];
+    for (const { first, last } of numbers.ranges) {
+      for (let counter = first; counter <= last; counter += step) {
+        written.push({ counter, fullNumber: render(counter) });
+      }
+    }
+    return written;
+  }
+
+  fullNumbers(drawn: Drawn): string[] {
+    return this.numbers(drawn).map(({ fullNumber }) => fullNumber);
+  }
+
+  /** When it was drawn. All draws of an entry share its time, so the last text is kept. */
+  generatedAt(drawn: Drawn): string {
+    if (drawn.time !== this.#time) {
+      this.#time = drawn.time;
+      this.#timeText = instantText(drawn.time);
+    }
+    return this.#timeText;
+  }
+
+  #renderer(drawn: WrittenNumbers): RenderNumber {
+    return this.#renderers.renderer(drawn.definition, drawn.date, drawn.scope);
+  }
+}
+
+/** The first and the last counter of a draw, in the order drawn. */
+export function drawnEnds(drawn: Drawn): NumberRange {
+  const lastRange = drawn.ranges.at(-1);
+  invariant(lastRange !== undefined, "a draw has at least one range");
+  return { first: firstRange(drawn).first, last: lastRange.last };
+}
+
+/** RFC 3339, UTC. @param time ms since the epoch */
+export function instantText(time: number): string {
+  return new Date(time).toISOString();
+}
+
+function firstRange(drawn: Drawn): NumberRange {
+  const range = drawn.ranges[0];
+  invariant(range !== undefined, "a draw has at least one range");
+  return range;
+}

@@ -1,0 +1,80 @@
+import { CLUSTER_KINDS } from "../../sequence/audit-trail.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import type { DefinitionsQuery } from "../../sequence/query.js";
+import { ANONYMOUS } from "../auth/api-keys.js";
+import type { Backend, Consistency } from "../backend.js";
+import { Problem } from "../schema/problem.js";
+import { answerOf } from "./results.js";
+
+/** The caller, with its restrictions. */
+interface HeldCaller {
+  readonly principal: string;
+  /** Sequences that it is held to; undefined: none. */
+  readonly readsOnly?: readonly string[] | undefined;
+  readonly isAdministrator?: boolean;
+}
+
+/** What a call is about, whatever was sent for it. */
+interface CallSubject {
+  /** The sequences that it names; undefined and "" are none. */
+  readonly named: () => readonly unknown[];
+  /** The one that is meant where it names none; undefined: all. */
+  readonly preset?: string | undefined;
+  /** Of records. */
+  readonly kind?: unknown;
+  readonly isChange: boolean;
+}
+
+const OF_CLUSTER: ReadonlySet<unknown> = new Set(["cluster", ...CLUSTER_KINDS]);
+
+export function mayRead({ readsOnly }: Pick<HeldCaller, "readsOnly">, prefix: unknown): boolean {
+  return readsOnly?.some((one) => one === prefix) !== false;
+}
+
+/** Of a reservation's id. */
+export function reservedPrefix(id: unknown): unknown {
+  return typeof id === "string" ? id.split("~", 1)[0] : undefined;
+}
+
+/** Why the call is refused before anything else is looked at; undefined: it is not. */
+export function heldProblem(caller: HeldCaller, { named, preset, kind, isChange }: CallSubject): Problem | undefined {
+  const { readsOnly, principal } = caller;
+  if (readsOnly !== undefined) {
+    const own = `the key of ${principal} is held to ${readsOnly.join(", ")}`;
+    const meant = named().filter((prefix) => prefix !== undefined && prefix !== "");
+    if (meant.length === 0 && preset !== undefined) meant.push(preset);
+    if (meant.length === 0) return new Problem("FORBIDDEN", `${own}: name one as prefix`, { principal });
+    const other = meant.find((prefix) => !mayRead(caller, prefix));
+    if (other !== undefined) {
+      const message = `${own}, and ${isChange ? "may change" : "reads"} nothing of ${String(other)}`;
+      const errors = [{ field: "prefix", expected: `one of ${readsOnly.join(", ")}`, message }];
+      return new Problem("FORBIDDEN", message, { principal, errors });
+    }
+  }
+  return OF_CLUSTER.has(kind) ? clusterProblem(caller) : undefined;
+}
+
+/** Records of keys and members reveal who has which key, so they are for administrators only. */
+function clusterProblem({ principal, isAdministrator = false }: HeldCaller): Problem | undefined {
+  if (isAdministrator) return undefined;
+  const code = principal === ANONYMOUS ? "UNAUTHENTICATED" : "FORBIDDEN";
+  return new Problem(code, "records of the cluster itself need an administrator's key", { principal });
+}
+
+/** A page of the sequences that the caller may know of. */
+export async function definitionsFor(
+  { readsOnly }: Pick<HeldCaller, "readsOnly">,
+  backend: Backend,
+  { after, limit, start = "" }: Omit<DefinitionsQuery, "kind">,
+  consistency: Consistency,
+): Promise<{ readonly definitions: readonly Definition[]; readonly next?: string | undefined }> {
+  if (readsOnly === undefined) {
+    const { answer } = await backend.query({ kind: "definitions", after, limit, start }, consistency);
+    return answerOf(answer, "definitions", after);
+  }
+  const own = [...new Set(readsOnly)].sort().filter((prefix) => prefix > after && prefix.startsWith(start));
+  const page = own.slice(0, limit);
+  const readings = await Promise.all(page.map((prefix) => backend.query({ kind: "definition", prefix }, consistency)));
+  const definitions = readings.flatMap(({ answer }) => (answer.kind === "definition" ? [answer.definition] : []));
+  return { definitions, next: own.length > limit ? page.at(-1) : undefined };
+}

@@ -1,0 +1,168 @@
+import { Readable } from "node:stream";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Logger } from "pino";
+import { type Static, Type } from "typebox";
+import type { EventsAnswer, EventsQuery } from "../../sequence/query.js";
+import { auditFilter, filterProperties } from "../audit/filter.js";
+import { numberedRecordOf, numberedRecordSchema } from "../audit/record-schema.js";
+import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
+import { whileAdmitted } from "../auth/stream-auth.js";
+import type { Backend } from "../backend.js";
+import { untilClosed } from "../rest/disconnect.js";
+import { begun } from "../rest/primed-stream.js";
+import type { RestApp } from "../rest/types.js";
+import { eventsExample } from "../schema/examples.js";
+import {
+  eventsAfterField,
+  flagField,
+  PAGE_LIMIT_DEFAULT,
+  pageLimitField,
+  prefixField,
+  waitSecondsField,
+} from "../schema/fields.js";
+import { Problem, problemOf } from "../schema/problem.js";
+import { closed } from "../schema/requests.js";
+import { problemResponses } from "../schema/responses.js";
+import { EventFeed } from "./feed.js";
+import { acceptsEventStream, comeAgain, EVENT_STREAM, eventStream, streamedPage } from "./sse.js";
+
+const SECOND_MS = 1000;
+/** Well before a silent socket is taken for dead, here (api/rest-app.ts) or by a proxy. */
+const STREAM_QUIET_MS = 10 * SECOND_MS;
+
+const ticketField = Type.String({ maxLength: 16_384, description: "a ticket, where no key can be sent" });
+const querystring = Type.Object(
+  {
+    after: Type.Optional(eventsAfterField),
+    limit: Type.Optional(pageLimitField),
+    wait_seconds: Type.Optional(waitSecondsField),
+    prefix: Type.Optional(prefixField),
+    expand: Type.Optional(flagField),
+    ticket: Type.Optional(ticketField),
+    ...filterProperties,
+  },
+  closed,
+);
+/** What a client of server-sent events sends when it connects again: it wins over the URL's `after`, which is that of its beginning. */
+const headers = Type.Object({ "last-event-id": Type.Optional(eventsAfterField) });
+
+const eventsAnswer = Type.Object({
+  events: Type.Array(numberedRecordSchema),
+  next: Type.String({ description: "Pass as `after`" }),
+});
+const streamSchema = { type: "string", description: "The data of each event is such an event, its id the message id" };
+const content = {
+  "application/json": { schema: eventsAnswer, example: eventsExample },
+  [EVENT_STREAM]: { schema: Type.Unsafe<Readable>(streamSchema) },
+};
+
+/** GET /events: the audit trail of all sequences as it grows, in pages that wait or as a stream. */
+export function eventRoutes(
+  app: RestApp,
+  { backend, tickets, logger }: { readonly backend: Backend; readonly tickets: EventTickets; readonly logger: Logger },
+): void {
+  ticketRoute(app, tickets);
+  const feed = new EventFeed(backend);
+  app.addHook("preClose", async () => feed.stop());
+  app.get(
+    "/events",
+    {
+      exposeHeadRoute: false,
+      config: { access: "reader", takesTicket: true },
+      onSend: keepBrowsersRetrying,
+      schema: {
+        operationId: "listEvents",
+        tags: ["audit"],
+        summary: "What happened after an event, or happens within some seconds; or a stream of it",
+        querystring,
+        headers,
+        response: { 200: { description: "Events, oldest first", content }, ...problemResponses },
+      },
+    },
+    async (request, reply) => {
+      const { wait_seconds: waitSeconds = 0 } = request.query;
+      const query = eventsQuery(request.query, request.headers["last-event-id"]);
+      const signal = untilClosed(reply);
+      reply.header("cache-control", "no-store");
+      if (!acceptsEventStream(request.headers.accept)) {
+        const quietMs = waitSeconds * SECOND_MS;
+        // Until the next request the socket may be silent for that much longer.
+        reply.raw.setTimeout(app.server.timeout + quietMs, () => reply.raw.destroy());
+        const { records, next } = await firstEvents(
+          feed.follow(query, { quietMs, signal }, (page) => page),
+          waitSeconds > 0,
+          query,
+        );
+        return { events: records.map(numberedRecordOf), next };
+      }
+      const pages = await begun(feed.follow(query, { quietMs: STREAM_QUIET_MS, signal }, streamedPage), (error) => {
+        if (problemOf(error).code === "INTERNAL_ERROR") {
+          logger.error({ request_id: request.id, err: error }, "a stream of events broke off");
+        }
+      });
+      if (pages === undefined) throw new Problem("NOT_EXECUTED", "The node is shutting down.");
+      reply.header("content-type", EVENT_STREAM).header("x-accel-buffering", "no");
+      return reply.send(
+        Readable.from(eventStream(whileAdmitted(pages, () => request.mayStay())), { objectMode: false }),
+      );
+    },
+  );
+}
+
+/** For an EventSource, a temporary error becomes an empty stream, so that it reconnects. */
+async function keepBrowsersRetrying(request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> {
+  const seconds = request.problem?.retryAfterSeconds;
+  const stream = seconds === undefined ? undefined : comeAgain(request.headers, seconds);
+  if (stream === undefined) return payload;
+  reply.code(200).header("content-type", EVENT_STREAM);
+  return stream;
+}
+
+/** POST /events/ticket: for pages, which can send no key with an EventSource. */
+function ticketRoute(app: RestApp, tickets: EventTickets): void {
+  const answer = Type.Object(
+    { ticket: Type.String(), expires_in: Type.Integer({ description: "Seconds within which a stream has to begin" }) },
+    { examples: [{ ticket: "eyJhbGciOiJkaXIiLCJlbmMi…", expires_in: TICKET_SECONDS }] },
+  );
+  app.post(
+    "/events/ticket",
+    {
+      config: { access: "reader", isForHeld: true },
+      schema: {
+        operationId: "getEventTicket",
+        tags: ["audit"],
+        summary: "Get a ticket with which a browser's EventSource may follow events, as `ticket` in its URL",
+        response: { 200: answer, ...problemResponses },
+      },
+    },
+    async ({ headers }, reply) => {
+      const { "x-api-key": key, authorization } = headers;
+      reply.header("cache-control", "no-store");
+      const ticket = await tickets.issue({ key: key === undefined ? undefined : String(key), authorization });
+      return { ticket, expires_in: TICKET_SECONDS };
+    },
+  );
+}
+
+function eventsQuery(query: Static<typeof querystring>, lastEventId: string | undefined): EventsQuery {
+  const { limit = PAGE_LIMIT_DEFAULT, expand = false, prefix } = query;
+  const after = lastEventId ?? query.after ?? "";
+  const asked = { kind: "events", after, limit, filter: auditFilter(query), expand } as const;
+  return prefix === undefined ? asked : { ...asked, prefix };
+}
+
+/** The first page that has any, or else what there is when the time is over. */
+async function firstEvents(
+  pages: AsyncIterable<EventsAnswer>,
+  isPatient: boolean,
+  { after }: EventsQuery,
+): Promise<Pick<EventsAnswer, "records" | "next">> {
+  let last: Pick<EventsAnswer, "records" | "next"> = { records: [], next: after };
+  let count = 0;
+  for await (const page of pages) {
+    last = page;
+    count++;
+    if (page.records.length > 0 || !isPatient || count > 1) break;
+  }
+  return last;
+}

@@ -1,0 +1,53 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { EventRecord, EventsAnswer } from "../../sequence/query.js";
+import { numberedRecordOf } from "../audit/record-schema.js";
+import { SENT_FOR_PAGES } from "../rest/hooks/cors.js";
+
+/** Server-sent events, as the HTML standard has them (9.2). */
+export const EVENT_STREAM = "text/event-stream";
+/** How long a client waits before it connects again. */
+const RECONNECT_MS = 1000;
+
+/**
+ * When no more pages can be read here the stream just ends: the client connects again, to whichever node, and goes on.
+ * @param pages as `streamedPage` writes them
+ */
+export async function* eventStream(pages: AsyncIterable<string>): AsyncGenerator<string, void, undefined> {
+  yield `retry: ${RECONNECT_MS}\n\n`;
+  try {
+    yield* pages;
+  } catch {
+    // The source of the pages has already logged the error.
+  }
+}
+
+/**
+ * Clients send the last id that they saw as Last-Event-ID. Each page ends with an id without an event, because filters may have skipped
+ * many events since the last one. An empty page also shows proxies that the connection is alive.
+ */
+export function streamedPage({ records, next }: EventsAnswer): string {
+  return `${records.map(eventOf).join("")}id: ${next}\n\n`;
+}
+
+function eventOf(record: EventRecord): string {
+  return `id: ${record.cursor ?? record.messageId}\ndata: ${JSON.stringify(numberedRecordOf(record))}\n\n`;
+}
+
+/** Whether the client asks for a stream; quality values are for those who take either. */
+export function acceptsEventStream(accept: string | undefined): boolean {
+  return accepts(accept, EVENT_STREAM);
+}
+
+/** Whether the header names the type itself. */
+export function accepts(accept: string | undefined, type: string): boolean {
+  return (accept ?? "").split(",").some((range) => range.split(";", 1)[0]?.trim().toLowerCase() === type);
+}
+
+/**
+ * Browsers give up an EventSource at any status but 200, so they get an empty stream with a retry time instead.
+ * @returns that stream's body; undefined if the client isn't a browser's EventSource
+ */
+export function comeAgain(headers: IncomingHttpHeaders, seconds: number): string | undefined {
+  const isOfPage = SENT_FOR_PAGES.some((name) => headers[name] !== undefined);
+  return isOfPage && acceptsEventStream(headers.accept) ? `retry: ${seconds * 1000}\n\n` : undefined;
+}

@@ -1,0 +1,92 @@
+import { Server, type ServiceDefinition, type UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { Backend, CheckpointSigner } from "./backend.js";
+import { DrawAnswers } from "./endpoint/number-formatter.js";
+import type { DrawStreamRpc, Rpc, StreamingRpc } from "./endpoint/rpc.js";
+import { EventFeed } from "./events/feed.js";
+import { ServingStatus } from "./grpc/health.js";
+import { addReflection } from "./grpc/reflection.js";
+import { RequestIds } from "./grpc/request-id.js";
+import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "./grpc/server.js";
+import { innerOptions, serverOptions } from "./grpc/server-options.js";
+import { type GuestProtocol, olderDefinition, sequentialIdDefinition } from "./grpc/service-definitions.js";
+import { streaming } from "./grpc/streaming.js";
+import { type UnaryEdge, unary } from "./grpc/unary.js";
+import { sequenceRpcs } from "./grpc-service.js";
+import { olderRpcs } from "./legacy/counter-rpcs.js";
+import { drawStream } from "./numbers/draw-stream.js";
+import { RequestLog, type RequestLogOptions } from "./observability/request-log.js";
+
+export interface GrpcServerOptions
+  extends Omit<UnaryEdge, "requestIds" | "requestLog">,
+    RequestLogOptions,
+    Omit<GrpcPortOptions, "leaves" | "ends"> {
+  readonly backend: Backend;
+  readonly guests: readonly GuestService[];
+  readonly signer: CheckpointSigner;
+  /** Of this software, for Health's details. */
+  readonly version: string;
+  /** Callers come by way of this node's front processes, many on one connection. */
+  readonly isBehindFronts?: boolean;
+}
+
+/** SequentialIDService in both packages, those of guests, grpc.health.v1.Health and server reflection. */
+export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
+  const { backend } = options;
+  const server = new Server(options.isBehindFronts === true ? innerOptions : serverOptions);
+  const serving = new ServingStatus(() => backend.cluster().ready);
+  const edge: UnaryEdge = { ...options, requestIds: new RequestIds(), requestLog: new RequestLog(options) };
+  const feed = new EventFeed(backend);
+  const [leaving, closing] = [new AbortController(), new AbortController()];
+  for (const [definition, rpcs] of services({ ...options, feed, leaving: leaving.signal }, closing.signal)) {
+    server.addService(definition, handlersOf(Object.entries(rpcs), edge));
+  }
+  serving.addToServer(server);
+  addReflection(server, options.guests);
+  return openGrpcPort(server, {
+    ...options,
+    leaves: () => leaving.abort(),
+    ends: () => {
+      serving.stop();
+      feed.stop();
+      closing.abort();
+    },
+  });
+}
+
+export interface GuestService extends GuestProtocol {
+  /** @param closing aborted when the node stops */
+  readonly rpcs: (closing: AbortSignal) => Readonly<Record<string, AnyRpc>>;
+}
+
+type AnyRpc = Rpc<unknown, unknown> | StreamingRpc<unknown, unknown> | DrawStreamRpc;
+type Service = readonly [definition: ServiceDefinition, rpcs: Readonly<Record<string, AnyRpc>>];
+
+/** Folio's own services. Health and reflection, which libraries add, need no key. */
+export function services(
+  options: Pick<GrpcServerOptions, "backend" | "guests" | "signer" | "version"> & {
+    readonly feed: EventFeed;
+    readonly leaving: AbortSignal;
+  },
+  closing: AbortSignal,
+): readonly Service[] {
+  const { backend, version } = options;
+  return [
+    [sequentialIdDefinition, { ...sequenceRpcs({ backend, answers: new DrawAnswers() }, { ...options, closing }) }],
+    [olderDefinition, { ...olderRpcs(backend, version) }],
+    ...options.guests.map(({ definition, rpcs }): Service => [definition, rpcs(closing)]),
+  ];
+}
+
+/** @throws Error for an RPC that got past the compiler without a role: it would be open to any caller */
+export function handlersOf(
+  rpcs: readonly (readonly [name: string, rpc: AnyRpc])[],
+  edge: UnaryEdge,
+): UntypedServiceImplementation {
+  return Object.fromEntries(rpcs.map(([name, rpc]) => [name, handlerOf(name, rpc, edge)]));
+}
+
+function handlerOf(name: string, rpc: AnyRpc, edge: UnaryEdge) {
+  if (rpc.access === undefined) throw new Error(`${name} does not say who may call it`);
+  if ("run" in rpc) return unary(name, rpc, edge);
+  return "stream" in rpc ? streaming(name, rpc, edge) : drawStream(rpc, edge);
+}

@@ -1,0 +1,198 @@
+import { type Static, Type } from "typebox";
+import { OperatingFailure } from "../../lib/errors.js";
+import type { TakeOver } from "../../sequence/command.js";
+import type { CommandResult } from "../../sequence/result.js";
+import type { Backend, ProposeOptions } from "../backend.js";
+import { plainCall } from "../endpoint/endpoint.js";
+import { answerOf, resultOf } from "../endpoint/results.js";
+import { authorFieldsOf } from "../rest/request-context.js";
+import { provenance } from "../schema/caller.js";
+import {
+  countField,
+  documentDateField,
+  flagField,
+  fullNumberField,
+  prefixField,
+  reasonField,
+  textField,
+} from "../schema/fields.js";
+import { invalidField, Problem, problemOf } from "../schema/problem.js";
+import { authorProperties, closed } from "../schema/requests.js";
+import { oldNumbers } from "./parse-numbers.js";
+import { importedSeriesOf, importedSeriesSchema, listedCount, type Taken } from "./series-summary.js";
+
+const TAKE_OVER_MAX = 1000;
+/** The most imports in flight per call, which bounds how long concurrent draws wait. */
+const UNDER_WAY_MAX = 100;
+
+const listed = Type.Object(
+  {
+    full_number: fullNumberField,
+    count: Type.Optional(countField),
+    document_ref: Type.Optional(textField),
+    document_date: Type.Optional(documentDateField),
+  },
+  closed,
+);
+const answer = Type.Object({
+  prefix: Type.String(),
+  taken_over: Type.Integer({ description: "How many numbers are new here" }),
+  repeated: Type.Integer({ description: "How many the sequence had already" }),
+  series: Type.Array(importedSeriesSchema),
+});
+
+/** To send them again changes nothing. */
+export const TAKE_OVER = plainCall({
+  name: "takeNumbersOver",
+  route: "POST /import/:prefix",
+  rpc: "importNumbers",
+  access: "operator",
+  tag: "administration",
+  summary: "Take over numbers that another system issued; their series count on behind them",
+  fields: {
+    prefix: prefixField,
+    numbers: Type.Array(listed, {
+      minItems: 1,
+      maxItems: TAKE_OVER_MAX,
+      description: `1 to ${TAKE_OVER_MAX} numbers, ascending`,
+    }),
+    reason: reasonField,
+    dry_run: Type.Optional(flagField),
+    behind: Type.Optional(
+      Type.Array(fullNumberField, {
+        maxItems: TAKE_OVER_MAX,
+        description: "of a dry run in several calls: the last number of each series that earlier calls had",
+      }),
+    ),
+    ...authorProperties,
+  },
+  bodyBytesMax: 1_048_576,
+  answer,
+  example: {
+    fields: {
+      numbers: [
+        { full_number: "INV2025-0001", document_ref: "invoice-17" },
+        { full_number: "INV2025-0002", count: 346 },
+      ],
+      reason: "taken over from the old system",
+    },
+    answer: {
+      prefix: "INV",
+      taken_over: 347,
+      repeated: 0,
+      series: [
+        {
+          period: "2025",
+          scope_key: "",
+          first_full_number: "INV2025-0001",
+          last_full_number: "INV2025-0347",
+          count: 347,
+          missing: 0,
+        },
+      ],
+    },
+  },
+  carryOut: async (given, { port: { backend }, caller, proposing }) => {
+    const { prefix, numbers, reason, behind = [], dry_run: isRehearsed = false } = given;
+    if (behind.length > 0 && !isRehearsed) throw invalidField("behind", "left out unless dry_run is true");
+    const known = await backend.query({ kind: "definition", prefix }, "linearizable");
+    const { definition } = answerOf(known.answer, "definition", prefix);
+    const about = { kind: "takeOver", prefix, reason, provenance: provenance(authorFieldsOf(given), caller) } as const;
+    const commands = oldNumbers(definition, numbers, nameInNumbers).map((one): TakeOver => ({ ...about, ...one }));
+    if (!isRehearsed) return answerTo(prefix, await carryOut(backend, commands, proposing));
+    const before = oldNumbers(
+      definition,
+      behind.map((text) => ({ full_number: text })),
+      nameInBehind,
+    ).map((one): TakeOver => ({ ...about, ...one }));
+    return answerTo(prefix, await rehearse(backend, prefix, before, commands));
+  },
+});
+
+async function carryOut(
+  backend: Backend,
+  commands: readonly TakeOver[],
+  options: ProposeOptions | undefined,
+): Promise<readonly Taken[]> {
+  const outcomes = await proposeInOrder(backend, commands, options);
+  const taken: Taken[] = [];
+  let done = 0;
+  for (const [place, outcome] of outcomes.entries()) {
+    if (outcome.status === "rejected") throw failureAfter(done, outcome.reason);
+    const one = resultOf(outcome.value, "takenOver", (field) => nameInNumbers(place, field));
+    done += one.count;
+    taken.push(one);
+  }
+  return taken;
+}
+
+/** Stops after the first command that fails or has an unknown outcome. */
+async function proposeInOrder(
+  backend: Backend,
+  commands: readonly TakeOver[],
+  options: ProposeOptions | undefined,
+): Promise<readonly PromiseSettledResult<CommandResult>[]> {
+  const outcomes: Promise<PromiseSettledResult<CommandResult>>[] = [];
+  for (const command of commands) {
+    const earlier = await outcomes.at(-UNDER_WAY_MAX);
+    if (earlier?.status === "rejected") break;
+    outcomes.push(settled(backend.propose(command, options)));
+  }
+  return Promise.all(outcomes);
+}
+
+async function settled<Value>(proposed: Promise<Value>): Promise<PromiseSettledResult<Value>> {
+  const [outcome] = await Promise.allSettled([proposed]);
+  return outcome;
+}
+
+/** NOT_EXECUTED would be wrong for the call if some of its commands have run. */
+function failureAfter(done: number, reason: unknown): Problem {
+  const isPart = done > 0 && reason instanceof OperatingFailure && reason.code === "NOT_EXECUTED";
+  if (!isPart) return problemOf(reason);
+  return new Problem(
+    "OUTCOME_UNKNOWN",
+    `${done} numbers were taken over, then: ${reason.message} Send all of them again.`,
+  );
+}
+
+/** @param before what earlier calls had: as if it were there */
+async function rehearse(
+  backend: Backend,
+  prefix: string,
+  before: readonly TakeOver[],
+  commands: readonly TakeOver[],
+): Promise<readonly Taken[]> {
+  const { level } = backend.cluster();
+  const query = { kind: "takeOverRehearsal", prefix, commands: [...before, ...commands], level } as const;
+  const { answer } = await backend.query(query, "linearizable");
+  const { results } = answerOf(answer, "takeOverRehearsal", prefix);
+  // Earlier calls have judged their numbers. Without their dates and documents, they might be refused here.
+  return results
+    .slice(before.length)
+    .map((result, place) => resultOf(result, "takenOver", (field) => nameInNumbers(place, field)));
+}
+
+function answerTo(prefix: string, taken: readonly Taken[]): Static<typeof answer> {
+  const counts = { taken_over: 0, repeated: 0 };
+  for (const one of taken) {
+    const added = one.repeated ? 0 : one.count;
+    counts.taken_over += added;
+    counts.repeated += listedCount(one) - added;
+  }
+  return { prefix, ...counts, series: importedSeriesOf(taken) };
+}
+
+const FIELD_NAMES: Readonly<Record<string, string>> = {
+  count: "count",
+  documentRef: "document_ref",
+  documentDate: "document_date",
+};
+
+function nameInNumbers(place: number, field: string): string {
+  return `numbers/${place}/${FIELD_NAMES[field] ?? "full_number"}`;
+}
+
+function nameInBehind(place: number): string {
+  return `behind/${place}`;
+}

@@ -1,0 +1,45 @@
+import { type TProperties, type TSchema, Type } from "typebox";
+import { withStrays } from "../schema/unknown-fields.js";
+
+const DOCUMENT =
+  "one number for each document is what POST /api/v1/next gives; here an Idempotency-Key makes a call safe to repeat";
+const KEY = "send the header Idempotency-Key";
+
+/** Names from other calls and other systems, each with what these calls take instead. */
+const INSTEAD: Readonly<Record<string, string>> = {
+  site: "siteId",
+  partition: "partitionId",
+  type: "invoiceType",
+  document_type: "invoiceType",
+  sequence: "prefix",
+  quantity: "count",
+  amount: "count",
+  number: "sequenceNumber",
+  counter: "sequenceNumber",
+  full_number: "sequenceNumber",
+  idempotency_key: KEY,
+  document_ref: DOCUMENT,
+};
+
+/** What the older service took and did nothing with. */
+const WITHOUT_EFFECT = ["requestTime", "metadata"];
+
+/** Other fields pass: callers of the older service send some. */
+export function open<Fields extends TProperties>(fields: Fields, examples: readonly object[] = []) {
+  const names = Object.keys(fields);
+  const instead = Object.entries(INSTEAD).map(([name, meant]) => {
+    const isTaken = meant.includes(" ") || names.includes(meant);
+    return [name, isTaken ? meant : "this call does not take it"] as const;
+  });
+  const options = { additionalProperties: true, ...(examples.length === 0 ? {} : { examples: [...examples] }) };
+  return withStrays(Type.Object(fields, options), {
+    older: { instead: Object.fromEntries(instead) },
+    sentBack: WITHOUT_EFFECT,
+  });
+}
+
+/** For a call that takes all its input from the query. */
+export function nothingBut(query: TProperties): TSchema {
+  const instead = Object.fromEntries(Object.keys(query).map((name) => [name, "send it in the query"]));
+  return withStrays(Type.Object({}, { additionalProperties: true, examples: [{}] }), { older: { instead } });
+}

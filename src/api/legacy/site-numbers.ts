@@ -1,0 +1,167 @@
+import type { Provenance } from "../../sequence/command.js";
+import { defaultDefinition } from "../../sequence/definition/definition.js";
+import type { ScopeValues } from "../../sequence/definition/template/template.js";
+import { ONE_CALL_LEVEL } from "../../sequence/draws/idempotency-keys.js";
+import { HELD_KEYS_LEVEL } from "../../sequence/draws/idempotent-call.js";
+import type { StatusAnswer } from "../../sequence/query.js";
+import type { CommandResult } from "../../sequence/result.js";
+import { RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
+import type { Backend, Reading } from "../backend.js";
+import { answerOf, resultOf } from "../endpoint/results.js";
+import { KEY_HEADER } from "../rest/request-context.js";
+import { SITES_SEQUENCE } from "./site-responses.js";
+
+/** Numbers of this type are for bills that may never be sent. */
+const SUPPRESSED = "suppressed";
+
+export interface SiteDraw {
+  readonly prefix: string;
+  readonly scope: ScopeValues;
+  readonly count: number;
+  readonly idempotencyKey: string;
+}
+
+export interface SiteNumbersDrawn {
+  readonly counters: readonly number[];
+  /** At least one had been released before. */
+  readonly gapFilled: boolean;
+  /** An earlier call under the same key drew them. */
+  readonly replayed: boolean;
+  readonly counter: number;
+}
+
+/** Numbers for several sites, over the same commands as any other call. */
+export class SiteNumbers {
+  readonly #backend: Backend;
+  /** The sequence that all sites share is there. */
+  #isOpen = false;
+
+  constructor(backend: Backend) {
+    this.#backend = backend;
+  }
+
+  async draw(asked: SiteDraw, provenance: Provenance): Promise<SiteNumbersDrawn> {
+    const { prefix, scope } = asked;
+    if (prefix === SITES_SEQUENCE && !this.#isOpen) await this.#open(provenance);
+    const result = await (scope.documentType === SUPPRESSED
+      ? this.#hold(asked, provenance)
+      : this.#take(asked, provenance, 0));
+    const drawn = result.kind === "reserved" ? result : resultOf(result, "drawn", fieldName);
+    const { step } = drawn.definition;
+    const counters = drawn.ranges.flatMap(({ first, last }) =>
+      Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
+    );
+    const { answer } = await this.status(prefix, scope);
+    return {
+      counters: counters.sort((one, other) => one - other),
+      gapFilled: (drawn.reused?.length ?? 0) > 0,
+      replayed: drawn.replayed,
+      counter: answer.currentCounter,
+    };
+  }
+
+  async #hold(asked: SiteDraw, provenance: Provenance): Promise<CommandResult> {
+    const heldMs = await this.#heldMs(asked.prefix);
+    const result = await this.#take(asked, provenance, heldMs);
+    const isMismatch = result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH";
+    if (!isMismatch || this.#backend.cluster().level < HELD_KEYS_LEVEL) return result;
+    // If the setting changed from or to 0 since the first attempt, the key stands for the other command.
+    return this.#take(asked, provenance, heldMs === 0 ? RESERVED_MS_MAX : 0);
+  }
+
+  /** @param heldMs 0: draws the numbers; otherwise reserves them */
+  #take({ prefix, scope, count, idempotencyKey }: SiteDraw, provenance: Provenance, heldMs: number) {
+    const asked = { provenance, prefix, count, scope, documentDate: "" };
+    if (heldMs === 0) {
+      return this.#backend.propose({
+        kind: "draw",
+        ...asked,
+        batch: true,
+        contiguous: false,
+        documentRef: "",
+        idempotencyKey,
+      });
+    }
+    // Members of an earlier level know no such keys.
+    const key = this.#backend.cluster().level < ONE_CALL_LEVEL ? {} : { idempotencyKey };
+    return this.#backend.propose({ kind: "reserve", ...asked, limitMs: heldMs, late: false, ...key });
+  }
+
+  /** How long such a number is held; 0: until a caller releases it. */
+  async #heldMs(prefix: string): Promise<number> {
+    const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
+    const { suppressedSeconds } =
+      answer.kind === "absent" ? defaultDefinition(prefix, 0) : answerOf(answer, "definition", prefix).definition;
+    return suppressedSeconds * 1000;
+  }
+
+  /** A sequence that doesn't exist yet is reported as having drawn nothing. */
+  async status(
+    prefix: string,
+    scope: ScopeValues,
+  ): Promise<Omit<Reading, "answer"> & { readonly answer: StatusFigures }> {
+    const reading = await this.#backend.query({ kind: "status", prefix, scope }, "local");
+    if (reading.answer.kind === "absent") return { ...reading, answer: UNUSED };
+    return { ...reading, answer: answerOf(reading.answer, "status", prefix) };
+  }
+
+  /** The same of several counters together. */
+  async standing(prefix: string, series: readonly ScopeValues[]): Promise<StatusFigures> {
+    let figures = UNUSED;
+    for (const scope of series) {
+      const { currentCounter, released, totalGenerated } = (await this.status(prefix, scope)).answer;
+      figures = {
+        currentCounter: figures.currentCounter + currentCounter,
+        released: figures.released + released,
+        // All counters of a sequence have this in common.
+        totalGenerated,
+      };
+    }
+    return figures;
+  }
+
+  /** The counter begins anew at its first number; the audit trail stays. */
+  async reset(prefix: string, series: readonly ScopeValues[], provenance: Provenance): Promise<void> {
+    const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
+    if (answer.kind === "absent") return;
+    const { start, step } = answerOf(answer, "definition", prefix).definition;
+    const newValue = Math.max(0, start - step);
+    const reset = { kind: "reset", provenance, prefix, period: "", newValue, force: true } as const;
+    for (const scope of series) {
+      const done = await this.#backend.propose({ ...reset, scope, reason: "reset of all sites" });
+      resultOf(done, "reset", fieldName);
+    }
+  }
+
+  /**
+   * These callers expect that released numbers are drawn again. A definition that is there already stays, a sequence that was
+   * deleted comes back as any other does, and where sequences have to be defined, the draw is refused.
+   */
+  async #open(provenance: Provenance): Promise<void> {
+    const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");
+    if (answer.kind === "absent" && answer.needsDefinition === true) return;
+    if (answer.kind !== "absent" || answer.wasDeleted === true) {
+      this.#isOpen = true;
+      return;
+    }
+    const change = { gapPolicy: "reuse" } as const;
+    const opening = { kind: "configure", provenance, prefix: SITES_SEQUENCE, change, ifAbsent: true } as const;
+    resultOf(await this.#backend.propose(opening), "configured", fieldName);
+    this.#isOpen = true;
+  }
+}
+
+type StatusFigures = Pick<StatusAnswer, "currentCounter" | "released" | "totalGenerated">;
+const UNUSED: StatusFigures = { currentCounter: 0, released: 0, totalGenerated: 0 };
+
+const NAMES: Readonly<Record<string, string>> = {
+  site: "siteId",
+  partition: "partitionId",
+  documentType: "invoiceType",
+  idempotencyKey: KEY_HEADER,
+};
+
+/** What these callers call a field of a command. */
+export function fieldName(field: string): string {
+  return NAMES[field] ?? field;
+}

@@ -1,0 +1,38 @@
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { type Problem, problemOf } from "../schema/problem.js";
+import { exactTime, plainTime } from "./site-responses.js";
+
+/** Reports a failure in the shape of the normal response. */
+export async function attempt(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  echo: object,
+  work: () => Promise<object>,
+): Promise<string> {
+  try {
+    return send(reply, await work());
+  } catch (error) {
+    const problem = problemOf(error);
+    // Rethrow unexpected errors, so that they are logged.
+    if (problem.code === "INTERNAL_ERROR") throw error;
+    request.problem = problem;
+    const { retryAfterSeconds } = problem;
+    if (retryAfterSeconds !== undefined) reply.header("retry-after", retryAfterSeconds);
+    const failure = { success: false, ...echo, error: problem.message, message: problem.message };
+    return send(reply.status(problem.status >= 500 ? 500 : 400), { ...failure, timestamp: plainTime(Date.now()) });
+  }
+}
+
+export function send(reply: FastifyReply, answer: object): string {
+  reply.header("cache-control", "no-store").type("application/json; charset=utf-8");
+  return JSON.stringify(answer, undefined, 2);
+}
+
+/** As the older service answered requests that it could not read. */
+export function sendOlderError(problem: Problem, request: FastifyRequest, reply: FastifyReply): FastifyReply {
+  request.problem = problem;
+  const [path = ""] = request.url.split("?");
+  const { message } = problem;
+  const answer = { timestamp: `${exactTime(Date.now())}+00:00`, status: 400, error: "Bad Request", message, path };
+  return reply.status(400).send(send(reply, answer));
+}

@@ -1,0 +1,75 @@
+import type { AuditRecord } from "../../sequence/query.js";
+import { instantText } from "../endpoint/number-formatter.js";
+
+/** What callers of the older service for several sites read: names and values are its own. */
+
+export const SITES_SEQUENCE = "INVOICE";
+export const STRATEGY = "global-sequential";
+
+/** Which node answered. */
+export interface AnsweringNode {
+  readonly nodeId: string;
+  readonly instanceId: string;
+}
+
+/** Without fraction and zone, which is UTC. */
+export function plainTime(time: number): string {
+  return instantText(time).slice(0, "2026-11-20T08:30:00".length);
+}
+
+/** With a fraction, without the zone. */
+export function exactTime(time: number): string {
+  return instantText(time).slice(0, -1);
+}
+
+const OPERATIONS: { readonly [Kind in AuditRecord["kind"]]?: string } = {
+  drawn: "GENERATE",
+  reserved: "RESERVE",
+  released: "RELEASE",
+};
+
+export const SITE_AUDIT_KINDS = ["drawn", "reserved", "released"] as const satisfies readonly AuditRecord["kind"][];
+
+/** One record for each number, the highest first. */
+export function siteRecordsOf(record: AuditRecord, node: AnsweringNode, step: number): object[] {
+  const counters = (record.ranges ?? []).flatMap(({ first, last }) =>
+    Array.from({ length: Math.min(RECORDS_MAX, (last - first) / step + 1) }, (_, place) => last - place * step),
+  );
+  return counters
+    .slice(0, RECORDS_MAX)
+    .sort((one, other) => other - one)
+    .map((counter) => siteRecordOf(record, node, counter));
+}
+
+const RECORDS_MAX = 1000;
+
+function siteRecordOf(record: AuditRecord, node: AnsweringNode, counter: number): object {
+  const { kind, time, messageId, site = "", partition = "", documentType = "", reason, reused = [] } = record;
+  const isReleased = kind === "released";
+  const isRecovered = reused.some(({ first, last }) => counter >= first && counter <= last);
+  const timestamp = plainTime(time);
+  return {
+    auditId: `AUDIT-${time}-${messageId}`,
+    sequenceNumber: counter,
+    siteId: site,
+    partitionId: partition,
+    ...(isReleased ? {} : { invoiceType: documentType }),
+    operationType: isRecovered ? "RECOVER" : (OPERATIONS[kind] ?? kind.toUpperCase()),
+    status: isReleased ? "RELEASED" : isRecovered ? "RECOVERED" : "ACTIVE",
+    ...(isReleased ? { reason } : {}),
+    description: isReleased ? `released: ${reason}` : `drawn for ${site}:${partition}`,
+    timestamp,
+    ...(isReleased ? { releaseTime: timestamp } : {}),
+    ...(isRecovered ? { recoveryTime: timestamp } : {}),
+    ...node,
+    gapFilled: isRecovered,
+    globalCounter: 0,
+    ...(isReleased ? {} : { requestId: record.correlationId || record.requestId }),
+    processingTimeMs: 0,
+    sitePartitionKey: `${site}:${partition}`,
+    fullKey: `${site}:${partition}:${documentType}`,
+    active: !isReleased && !isRecovered,
+    released: isReleased,
+    recovered: isRecovered,
+  };
+}

@@ -1,0 +1,389 @@
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Logger } from "pino";
+import { type Static, type TProperties, Type } from "typebox";
+import { defaultDefinition } from "../../sequence/definition/definition.js";
+import type { AuditRecord } from "../../sequence/query.js";
+import type { ProposeOptions } from "../backend.js";
+import type { CommandPort } from "../endpoint/custom-endpoint.js";
+import { answerOf } from "../endpoint/results.js";
+import { whileWaiting } from "../rest/disconnect.js";
+import { callerOf, idempotencyKeyOf, proposeOptionsOf } from "../rest/request-context.js";
+import type { RestApp } from "../rest/types.js";
+import { strayValidator, withoutBody } from "../rest/validator.js";
+import { provenance, scopeValues } from "../schema/caller.js";
+import { FULL_NUMBERS_MAX, nameField, pageLimitField, prefixField, reasonField } from "../schema/fields.js";
+import { problemOf } from "../schema/problem.js";
+import { idempotencyHeaders } from "../schema/requests.js";
+import { problemResponses } from "../schema/responses.js";
+import { strayLog } from "../schema/unknown-fields.js";
+import { placedAs, withSites } from "./site-audit.js";
+import { SiteCalls, siteFigures } from "./site-call-metrics.js";
+import { ANSWER_EXAMPLES, drawExample, releaseExample } from "./site-examples.js";
+import { nothingBut, open } from "./site-fields.js";
+import { SiteNumbers } from "./site-numbers.js";
+import { releaseForSite } from "./site-release.js";
+import { attempt, send, sendOlderError } from "./site-replies.js";
+import {
+  type AnsweringNode,
+  exactTime,
+  plainTime,
+  SITE_AUDIT_KINDS,
+  SITES_SEQUENCE,
+  STRATEGY,
+  siteRecordsOf,
+} from "./site-responses.js";
+import { type AskedSeries, type FoundSeries, seriesAskedFor } from "./site-series.js";
+import { SiteStatistics } from "./site-statistics.js";
+
+const GET_COUNT_MAX = 100;
+const GAPS_MAX = 10_000;
+
+const countField = (most: number) =>
+  Type.Optional(Type.Integer({ minimum: 1, maximum: most, description: `an integer from 1 to ${most}` }));
+const counterField = Type.Integer({
+  minimum: 1,
+  maximum: Number.MAX_SAFE_INTEGER,
+  description: "an integer from 1 on",
+});
+const place = { siteId: nameField, partitionId: nameField };
+const ofSequence = { prefix: Type.Optional(prefixField) };
+/** Where a sequence has a counter for each site, partition or type: which one is meant. */
+const ofSeries = {
+  ...ofSequence,
+  siteId: Type.Optional(nameField),
+  partitionId: Type.Optional(nameField),
+  invoiceType: Type.Optional(nameField),
+};
+const drawFields = { ...ofSequence, ...place, invoiceType: nameField, requestId: Type.Optional(nameField) };
+const postFields = { ...drawFields, count: countField(FULL_NUMBERS_MAX) };
+type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
+
+interface SiteOptions extends CommandPort {
+  /** Drawers may reset the sites' default sequence, but no other. */
+  readonly isDemo: boolean;
+  readonly logger: Pick<Logger, "info">;
+}
+
+/** /sequence/…: numbers for several sites, as the callers of an older service ask for them and read them. */
+export async function siteRoutes(app: RestApp, options: SiteOptions): Promise<void> {
+  await app.register(
+    (scope, _options, done) => {
+      const typed = scope as unknown as RestApp;
+      typed.setValidatorCompiler(strayValidator(strayLog(options.logger)));
+      // Everything else is answered as elsewhere.
+      typed.setErrorHandler((error, request, reply) => {
+        const problem = problemOf(error);
+        if (problem.code !== "VALIDATION_ERROR") throw error;
+        return sendOlderError(problem, request, reply);
+      });
+      new SiteRoutes(options).add(typed);
+      done();
+    },
+    { prefix: "/sequence" },
+  );
+}
+
+class SiteRoutes {
+  readonly #port: CommandPort;
+  readonly #isDemo: boolean;
+  readonly #numbers: SiteNumbers;
+  readonly #statistics = new Map<string, SiteStatistics>();
+  readonly #calls = new SiteCalls();
+
+  constructor({ isDemo, logger: _, ...port }: SiteOptions) {
+    this.#port = port;
+    this.#isDemo = isDemo;
+    this.#numbers = new SiteNumbers(port.backend);
+  }
+
+  add(app: RestApp): void {
+    this.#addChanges(app);
+    const config = { access: "reader", defaultPrefix: SITES_SEQUENCE } as const;
+    const read = (
+      url: string,
+      summary: string,
+      fields: TProperties,
+      answer: (request: FastifyRequest, reading: ProposeOptions) => Promise<object>,
+    ) =>
+      app.get(
+        url,
+        { config, schema: { ...described(url, "get", summary), querystring: open(fields) } },
+        async (request, reply) => send(reply, await answer(request, whileWaiting(reply))),
+      );
+    read("/stats", "How much was drawn, by site and partition", ofSeries, (request, reading) =>
+      this.#stats(askedFor(request), reading),
+    );
+    read("/health", "Whether numbers can be drawn", ofSeries, (request) => this.#health(askedFor(request)));
+    read("/gaps", "Released numbers that wait to be drawn again", ofSeries, async (request, reading) => {
+      const gaps = await this.#gaps(askedFor(request), reading);
+      return { gaps, count: gaps.length, nextGap: gaps[0] ?? -1, timestamp: exactTime(Date.now()) };
+    });
+    read(
+      "/validate",
+      "Whether there are gaps, or numbers that were issued twice",
+      ofSeries,
+      async (request, reading) => {
+        const asked = askedFor(request);
+        const [gaps, duplicates] = [await this.#gaps(asked, reading), await this.#duplicates(asked, reading)];
+        const summary = `${gaps.length || "no"} gaps, ${duplicates.length || "no"} duplicates`;
+        return { valid: gaps.length + duplicates.length === 0, gaps, duplicates, summary };
+      },
+    );
+    const page = { ...ofSeries, limit: Type.Optional(pageLimitField) };
+    read("/audit", "What happened to all numbers, newest first", page, (request, reading) =>
+      this.#audit(request, reading),
+    );
+    app.get(
+      "/audit/:sequenceNumber",
+      {
+        config,
+        schema: {
+          ...described("/audit/number", "get", "What happened to one number, newest first"),
+          params: Type.Object({ sequenceNumber: Type.String({ pattern: "^[0-9]{1,15}$", description: "a number" }) }),
+          querystring: open(page),
+        },
+      },
+      async (request, reply) =>
+        send(reply, await this.#auditOf(request, Number(request.params.sequenceNumber), whileWaiting(reply))),
+    );
+  }
+
+  #addChanges(app: RestApp): void {
+    const config = { access: "drawer", defaultPrefix: SITES_SEQUENCE } as const;
+    const querystring = open({ ...drawFields, count: countField(GET_COUNT_MAX) });
+    const headers = idempotencyHeaders;
+    app.get(
+      "/next",
+      {
+        config,
+        exposeHeadRoute: false,
+        schema: { ...described("/next", "get", "Draw numbers for a site"), headers, querystring },
+      },
+      (request, reply) => this.#next(request.query, request, reply),
+    );
+    const body = open(postFields, [drawExample]);
+    app.post(
+      "/next",
+      { config, schema: { ...described("/next", "post", "Draw numbers for a site"), headers, body } },
+      (request, reply) => this.#next(request.body, request, reply),
+    );
+    const named = { ...place, requestId: Type.Optional(nameField) };
+    const given = { ...ofSeries, sequenceNumber: counterField, ...named, reason: reasonField };
+    const released = open(given, [releaseExample]);
+    app.post(
+      "/release",
+      { config, schema: { ...described("/release", "post", "Give a number back"), headers, body: released } },
+      (request, reply) => this.#release(request.body, request, reply),
+    );
+    app.post(
+      "/reset",
+      {
+        config: {
+          access: "operator",
+          defaultPrefix: SITES_SEQUENCE,
+          ...(this.#isDemo ? { drawersPrefix: SITES_SEQUENCE } : {}),
+        },
+        schema: {
+          ...described("/reset", "post", "Restart at the first number; the audit trail is kept"),
+          querystring: open(ofSeries),
+          body: nothingBut(ofSeries),
+        },
+        preValidation: withoutBody,
+      },
+      async (request, reply) => {
+        const author = provenance({}, callerOf(request));
+        const message = "the counter begins anew; the audit trail stays";
+        return attempt(request, reply, {}, async () => {
+          const asked = askedFor(request);
+          await this.#numbers.reset(asked.prefix, (await this.#seriesOf(asked)).series, author);
+          return { success: true, message, timestamp: exactTime(Date.now()) };
+        });
+      },
+    );
+  }
+
+  get #node(): AnsweringNode {
+    const { nodeId } = this.#port.backend.cluster();
+    return { nodeId: `node-${nodeId}`, instanceId: `Folio node ${nodeId}` };
+  }
+
+  #next(fields: DrawFields, request: FastifyRequest, reply: FastifyReply): Promise<string> {
+    const { siteId, partitionId, invoiceType, count = 1, prefix = SITES_SEQUENCE } = fields;
+    const began = performance.now();
+    const requestId = fields.requestId ?? `REQ-${Date.now()}-${this.#calls.count % 1000}`;
+    const echo = { siteId, partitionId, invoiceType, requestId, ...this.#node, strategy: STRATEGY };
+    const scope = { site: siteId, partition: partitionId, documentType: invoiceType };
+    return attempt(request, reply, echo, async () => {
+      const idempotencyKey = idempotencyKeyOf(request) ?? "";
+      const author = provenance({ correlationId: requestId }, callerOf(request));
+      const drawn = await this.#numbers.draw({ prefix, scope, count, idempotencyKey }, author);
+      const processingTimeMs = Math.round(performance.now() - began);
+      this.#calls.add(processingTimeMs);
+      if (drawn.replayed) reply.header("idempotency-replayed", "true");
+      return {
+        sequenceNumbers: drawn.counters,
+        firstSequenceNumber: drawn.counters[0],
+        sequenceCount: drawn.counters.length,
+        success: true,
+        gapFilled: drawn.gapFilled,
+        replayed: drawn.replayed,
+        globalCounter: drawn.counter,
+        timestamp: plainTime(Date.now()),
+        ...echo,
+        processingTimeMs,
+      };
+    });
+  }
+
+  #release(
+    fields: {
+      readonly sequenceNumber: number;
+      readonly siteId: string;
+      readonly partitionId: string;
+      readonly invoiceType?: string;
+      readonly reason: string;
+      readonly prefix?: string;
+      readonly requestId?: string;
+    },
+    request: FastifyRequest,
+    reply: FastifyReply,
+  ): Promise<string> {
+    const { sequenceNumber, siteId, partitionId, invoiceType = "", reason, prefix = SITES_SEQUENCE } = fields;
+    const scope = { site: siteId, partition: partitionId, documentType: invoiceType };
+    return attempt(request, reply, { sequenceNumber }, async () => {
+      const author = provenance({}, callerOf(request));
+      const idempotencyKey = idempotencyKeyOf(request) ?? "";
+      const released = { prefix, counter: sequenceNumber, scope, reason, idempotencyKey };
+      const changed = await releaseForSite(this.#port.backend, released, author, proposeOptionsOf(request));
+      if (!changed) reply.header("idempotency-replayed", "true");
+      const message = changed
+        ? `number ${sequenceNumber} was released: ${reason}`
+        : `number ${sequenceNumber} was released before, and nothing changed`;
+      return { success: true, sequenceNumber, message, replayed: !changed, timestamp: exactTime(Date.now()) };
+    });
+  }
+
+  #statisticsOf(prefix: string): SiteStatistics {
+    return this.#statistics.get(prefix) ?? new SiteStatistics(this.#port.backend, prefix);
+  }
+
+  #seriesOf(asked: AskedSeries): Promise<FoundSeries> {
+    return seriesAskedFor(this.#port.backend, asked, this.#statisticsOf(asked.prefix));
+  }
+
+  async #gaps(asked: AskedSeries, reading: ProposeOptions): Promise<readonly number[]> {
+    const { prefix } = asked;
+    const { scopeKey } = await this.#seriesOf(asked);
+    const query = { kind: "gaps", prefix, after: undefined, limit: 1000, states: ["released"] } as const;
+    const { answer } = await this.#port.backend.query(query, "linearizable", reading);
+    if (answer.kind === "absent") return [];
+    const counters: number[] = [];
+    for (const { first, last, count, ...gap } of answerOf(answer, "gaps", prefix).gaps) {
+      if (scopeKey !== undefined && scopeKey !== gap.scopeKey) continue;
+      const step = count === 1 ? 1 : (last - first) / (count - 1);
+      for (let counter = first; counter <= last && counters.length < GAPS_MAX; counter += step) counters.push(counter);
+    }
+    return counters.sort((one, other) => one - other);
+  }
+
+  /** Issued twice without a release in between. */
+  async #duplicates(asked: AskedSeries, reading: ProposeOptions): Promise<readonly number[]> {
+    const { prefix } = asked;
+    const { scopeKey } = await this.#seriesOf(asked);
+    const query = { kind: "validation", prefix, after: undefined, limit: 1000, onlyRepeated: true } as const;
+    const { answer } = await this.#port.backend.query(query, "linearizable", reading);
+    if (answer.kind === "absent") return [];
+    const series = answerOf(answer, "validation", prefix).series.filter(
+      (one) => scopeKey === undefined || scopeKey === one.scopeKey,
+    );
+    const counters = new Set(series.flatMap(({ repeated }) => repeated.map(({ counter }) => counter)));
+    return [...counters].sort((one, other) => one - other);
+  }
+
+  async #stats(asked: AskedSeries, reading: ProposeOptions): Promise<object> {
+    const { prefix } = asked;
+    const statistics = this.#statisticsOf(prefix);
+    const answer = await this.#numbers.standing(prefix, (await this.#seriesOf(asked)).series);
+    // Don't keep statistics for a sequence that has drawn nothing.
+    if (answer.totalGenerated > 0) this.#statistics.set(prefix, statistics);
+    await statistics.read();
+    const gaps = answer.released === 0 ? [] : await this.#gaps(asked, reading);
+    return siteFigures({
+      statistics,
+      gaps,
+      currentCounter: answer.currentCounter,
+      calls: this.#calls,
+      view: this.#port.backend.cluster(),
+    });
+  }
+
+  async #health(asked: AskedSeries): Promise<object> {
+    const answer = await this.#numbers.standing(asked.prefix, (await this.#seriesOf(asked)).series);
+    const { ready, healthy: clusterHealthy } = this.#port.backend.cluster();
+    const healthy = ready && clusterHealthy;
+    return {
+      status: healthy ? "UP" : "DOWN",
+      healthy,
+      currentCounter: answer.currentCounter,
+      totalGenerated: answer.totalGenerated,
+      availableGaps: answer.released,
+      systemHealthy: ready,
+      clusterHealthy,
+      timestamp: exactTime(Date.now()),
+    };
+  }
+
+  async #audit(request: FastifyRequest, reading: ProposeOptions): Promise<object> {
+    const { limit = 100 } = request.query as { readonly limit?: number };
+    const prefix = prefixOf(request);
+    const filter = { kinds: SITE_AUDIT_KINDS };
+    const query = { kind: "audit", prefix, newestFirst: true, after: "", limit, filter } as const;
+    const { answer } = await this.#port.backend.query(query, "linearizable", reading);
+    if (answer.kind === "absent") return [];
+    const { records } = answerOf(answer, "audit", prefix);
+    const known = await this.#port.backend.query({ kind: "definition", prefix }, "local");
+    // The trail of one that was deleted stays.
+    const definition = known.answer.kind === "definition" ? known.answer.definition : defaultDefinition(prefix, 0);
+    const placed = await withSites(this.#port.backend, definition, records);
+    return placed.flatMap((record) => siteRecordsOf(record, this.#node, definition.step)).slice(0, limit);
+  }
+
+  async #auditOf(request: FastifyRequest, counter: number, reading: ProposeOptions): Promise<object> {
+    const asked = askedFor(request);
+    const { prefix } = asked;
+    const records: AuditRecord[] = [];
+    for (const scope of (await this.#seriesOf(asked)).series) {
+      const query = { kind: "counter", prefix, counter, period: "", scope } as const;
+      const { answer } = await this.#port.backend.query(query, "linearizable", reading);
+      if (answer.kind === "absent") return [];
+      for (const { draw, changes } of answerOf(answer, "number", prefix).numbers) {
+        records.push(draw, ...changes.map((change) => placedAs(draw, change)));
+      }
+    }
+    const ofNumber = records.map((record) => ({ ...record, ranges: [{ first: counter, last: counter }] }));
+    // Each counter's own are in order already.
+    return ofNumber
+      .reverse()
+      .sort((one, other) => other.time - one.time)
+      .flatMap((record) => siteRecordsOf(record, this.#node, 1));
+  }
+}
+
+function prefixOf({ query }: FastifyRequest): string {
+  return (query as { readonly prefix?: string }).prefix ?? SITES_SEQUENCE;
+}
+
+function askedFor(request: FastifyRequest): AskedSeries {
+  const { siteId: site, partitionId: partition, invoiceType: documentType } = request.query as Partial<DrawFields>;
+  return { prefix: prefixOf(request), place: scopeValues({ site, partition, documentType }) };
+}
+
+function described(url: string, method: string, summary: string) {
+  const name = url.slice(1).replace("/", "-");
+  return {
+    tags: ["numbers"],
+    operationId: `${method}-sites-${name}`.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()),
+    summary,
+    response: { 200: Type.Unsafe<string>({ examples: [ANSWER_EXAMPLES[url]] }), ...problemResponses },
+  };
+}

@@ -1,0 +1,132 @@
+import type { AuditFilter, AuditRecord } from "../../sequence/query.js";
+import type { Backend } from "../backend.js";
+import { answerOf } from "../endpoint/results.js";
+
+const PAGE = 1000;
+/** Limits the work per call. The next call continues from there. */
+const PAGES_PER_READING = 50;
+const COUNTED: AuditFilter = { kinds: ["drawn", "reserved", "confirmed", "released", "voided", "reset"] };
+/** The most released numbers whose release time is tracked. */
+const FREED_MAX = 10_000;
+const RECENT_SECONDS = 60;
+
+/** Counts a sequence's draws since its last reset from the journal, on demand and reading each record once. */
+export class SiteStatistics {
+  readonly #backend: Backend;
+  readonly #prefix: string;
+  #after = "";
+  #reading: Promise<void> | undefined;
+  /** Calls that drew, and numbers by `site:partition`. */
+  calls = 0;
+  lastTime: number | undefined;
+  readonly numbersByPlace = new Map<string, number>();
+  /** Numbers that were released and drawn again. */
+  recovered = 0;
+  /** The longest time that a number stayed released before it was reused. */
+  #longestGapMs = 0;
+  /** Numbers that are free or will be once their reservation runs out, and since when. */
+  readonly #freedAt = new Map<string, number>();
+  /** Calls by the second. */
+  readonly #recent = new Map<number, number>();
+  /** Of all series that were ever drawn from. */
+  readonly scopeKeys = new Set<string>();
+
+  constructor(backend: Backend, prefix: string) {
+    this.#backend = backend;
+    this.#prefix = prefix;
+  }
+
+  /** Brings the figures up to now. @throws OperatingFailure when the journal cannot be read */
+  read(): Promise<void> {
+    this.#reading ??= this.#goOn().finally(() => {
+      this.#reading = undefined;
+    });
+    return this.#reading;
+  }
+
+  async #goOn(): Promise<void> {
+    for (let pages = 0; pages < PAGES_PER_READING; pages++) {
+      const query = { kind: "events", prefix: this.#prefix, after: this.#after, limit: PAGE, filter: COUNTED } as const;
+      const { records, next, isMore } = answerOf((await this.#backend.query(query, "local")).answer, "events", "");
+      this.#after = next;
+      for (const record of records) {
+        if (record.kind === "reset") {
+          if (record.force === true) this.#beginAnew();
+        } else {
+          this.#follow(record);
+          if (record.kind === "drawn" || record.kind === "reserved") this.#add(record);
+        }
+      }
+      if (!isMore) return;
+    }
+  }
+
+  /** Tracks when each number was released. */
+  #follow({
+    kind,
+    time,
+    limitMs = 0,
+    ranges = [],
+    reused = [],
+    step = 1,
+    scopeKey = "",
+    period = "",
+  }: AuditRecord): void {
+    for (const { first, last } of reused) {
+      for (let counter = first; counter <= last; counter += step) {
+        this.recovered++;
+        this.#longestGapMs = Math.max(
+          this.#longestGapMs,
+          time - (this.#freedAt.get(`${period} ${scopeKey} ${counter}`) ?? time),
+        );
+      }
+    }
+    const freedAt = kind === "released" ? time : kind === "reserved" ? time + limitMs : undefined;
+    for (const { first, last } of ranges) {
+      for (let counter = first; counter <= last && this.#freedAt.size < FREED_MAX; counter += step) {
+        const number = `${period} ${scopeKey} ${counter}`;
+        if (freedAt === undefined) this.#freedAt.delete(number);
+        else this.#freedAt.set(number, freedAt);
+      }
+    }
+  }
+
+  /** The longest time that a number has stayed released, including those that still are. */
+  longestGap(now: number): number {
+    let longest = this.#longestGapMs;
+    for (const freedAt of this.#freedAt.values()) longest = Math.max(longest, now - freedAt);
+    return longest;
+  }
+
+  /** Calls in the last minute, on average. */
+  callsPerSecond(now: number): number {
+    const since = Math.floor(now / 1000) - RECENT_SECONDS;
+    let calls = 0;
+    for (const [second, count] of this.#recent) {
+      if (second <= since) this.#recent.delete(second);
+      else calls += count;
+    }
+    return calls / RECENT_SECONDS;
+  }
+
+  #add({ site = "", partition = "", scopeKey = "", count = 1, time }: AuditRecord): void {
+    this.scopeKeys.add(scopeKey);
+    const place = `${site}:${partition}`;
+    this.calls++;
+    this.lastTime = time;
+    const second = Math.floor(time / 1000);
+    this.#recent.set(second, (this.#recent.get(second) ?? 0) + 1);
+    const [oldest = second] = this.#recent.keys();
+    if (oldest <= second - RECENT_SECONDS) this.#recent.delete(oldest);
+    this.numbersByPlace.set(place, (this.numbersByPlace.get(place) ?? 0) + count);
+  }
+
+  #beginAnew(): void {
+    this.calls = 0;
+    this.recovered = 0;
+    this.#longestGapMs = 0;
+    this.#freedAt.clear();
+    this.lastTime = undefined;
+    this.numbersByPlace.clear();
+  }
+}

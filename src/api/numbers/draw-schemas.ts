@@ -1,0 +1,93 @@
+import { type Static, Type } from "typebox";
+import type { Drawn } from "../../sequence/result.js";
+import { createdField, type DrawAnswers, drawnEnds, remainingField } from "../endpoint/number-formatter.js";
+import { batchDrawnExample, drawnExample } from "../schema/examples.js";
+import { countField, documentDateField, flagField, textField } from "../schema/fields.js";
+import { authorProperties, scopeProperties } from "../schema/requests.js";
+import { instant } from "../schema/responses.js";
+
+/** What draws take and answer. Both edges carry them out by code of their own, for speed (draw.ts). */
+
+export const drawProperties = {
+  ...authorProperties,
+  ...scopeProperties,
+  document_date: Type.Optional(documentDateField),
+  document_ref: Type.Optional(textField),
+};
+
+export const batchProperties = {
+  ...drawProperties,
+  count: countField,
+  expand: Type.Optional(flagField),
+  contiguous: Type.Optional(flagField),
+};
+
+const remainingAnswer = Type.Optional(
+  Type.Integer({ description: "How many numbers are left; absent while they are more than a tenth of the range" }),
+);
+
+export const createdAnswer = Type.Optional(
+  Type.Boolean({ description: "Present if this call created the sequence: check the prefix for a typo" }),
+);
+
+export const drawnAnswer = Type.Object(
+  {
+    full_number: Type.String({ examples: ["SG000001"] }),
+    counter: Type.Integer(),
+    prefix: Type.String(),
+    period: Type.String({ description: 'The series: "" when it never resets, else 2026, 2026-11 or 2026-11-20' }),
+    generated_at: instant,
+    message_id: Type.String(),
+    created: createdAnswer,
+    remaining: remainingAnswer,
+  },
+  { examples: [drawnExample] },
+);
+
+const rangeAnswer = Type.Object({
+  first_counter: Type.Integer(),
+  last_counter: Type.Integer(),
+  first_full_number: Type.String(),
+  last_full_number: Type.String(),
+});
+
+export const batchAnswer = Type.Object(
+  {
+    prefix: Type.String(),
+    count: Type.Integer(),
+    first_counter: Type.Integer(),
+    last_counter: Type.Integer(),
+    ranges: Type.Array(rangeAnswer),
+    full_numbers: Type.Optional(Type.Array(Type.String(), { description: "All of them; absent with expand=false" })),
+    contiguous: Type.Boolean({ description: "The numbers form one range" }),
+    period: Type.String(),
+    generated_at: instant,
+    batch_id: Type.String(),
+    created: createdAnswer,
+    remaining: remainingAnswer,
+  },
+  { examples: [batchDrawnExample] },
+);
+
+export function answerOfBatch(answers: DrawAnswers, drawn: Drawn, expand: boolean): Static<typeof batchAnswer> {
+  const { first, last } = drawnEnds(drawn);
+  return {
+    prefix: drawn.prefix,
+    count: drawn.count,
+    first_counter: first,
+    last_counter: last,
+    ranges: answers.ranges(drawn).map((range) => ({
+      first_counter: range.firstCounter,
+      last_counter: range.lastCounter,
+      first_full_number: range.firstFullNumber,
+      last_full_number: range.lastFullNumber,
+    })),
+    ...(expand ? { full_numbers: answers.fullNumbers(drawn) } : {}),
+    contiguous: drawn.ranges.length === 1,
+    period: drawn.period,
+    generated_at: answers.generatedAt(drawn),
+    batch_id: drawn.messageId,
+    ...remainingField(drawn),
+    ...createdField(drawn),
+  };
+}

@@ -1,0 +1,76 @@
+import type { StreamedAnswer, StreamedDraw } from "../../generated/sequentialid/sequential_id.js";
+import type { CallContext, RpcNamed } from "../endpoint/rpc.js";
+import { failureOf } from "../grpc/error-status.js";
+import { requestIdRule, safeNumber } from "../schema/grpc-validators.js";
+import { invalidField, type Problem } from "../schema/problem.js";
+
+/** What a client takes by default is 4 MiB: so many failures with long sentences fit. */
+const ANSWERS_PER_MESSAGE_MAX = 1000;
+
+/** What streamed draws need from the stream's owner, which keeps a `Begun` for each. */
+export interface DrawStreamPort<Begun> {
+  readonly draw: RpcNamed<"getNext">["run"];
+  /** @param requestId as its caller named it, which may be no good name */
+  readonly begun: (requestId: string) => Begun;
+  /** @throws Problem where this draw is not let in, or comes too late */
+  readonly contextOf: (draw: Begun, timeoutMs: number) => CallContext;
+  readonly drawn: (draw: Begun) => void;
+  /** @returns the error for the caller */
+  readonly failed: (draw: Begun, error: unknown) => Problem;
+  readonly send: (answers: StreamedAnswer[]) => void;
+}
+
+/** Draws that came many in a message: each is a GetNext of its own, and waits for no other. */
+export class StreamedDraws<Begun> {
+  readonly #port: DrawStreamPort<Begun>;
+  #answers: StreamedAnswer[] = [];
+  #underWay = 0;
+
+  constructor(port: DrawStreamPort<Begun>) {
+    this.#port = port;
+  }
+
+  /** Begun, and not yet in an answer that was sent. */
+  get underWay(): number {
+    return this.#underWay;
+  }
+
+  begin({ requestId, request, timeoutMs }: StreamedDraw): void {
+    this.#underWay += 1;
+    const begun = this.#port.begun(requestId);
+    try {
+      requestIdRule(requestId, "request_id");
+      if (request === undefined) throw invalidField("request", "that of a GetNext");
+      const context = this.#port.contextOf(begun, safeNumber(timeoutMs, "timeout_ms"));
+      this.#port.draw(request, context).then(
+        (number) => {
+          this.#answer({ requestId, number, failure: undefined });
+          this.#port.drawn(begun);
+        },
+        (error: unknown) => this.#fail(requestId, begun, error),
+      );
+    } catch (error) {
+      this.#fail(requestId, begun, error);
+    }
+  }
+
+  #fail(requestId: string, begun: Begun, error: unknown): void {
+    const failure = failureOf(this.#port.failed(begun, error));
+    this.#answer({ requestId, number: undefined, failure });
+  }
+
+  /** Answers from the same log entry, or to one message of invalid requests, are sent together. */
+  #answer(answer: StreamedAnswer): void {
+    if (this.#answers.push(answer) === 1) setImmediate(() => this.#send());
+  }
+
+  #send(): void {
+    const answers = this.#answers;
+    this.#answers = [];
+    for (let sent = 0; sent < answers.length; sent += ANSWERS_PER_MESSAGE_MAX) {
+      const message = answers.slice(sent, sent + ANSWERS_PER_MESSAGE_MAX);
+      this.#underWay -= message.length;
+      this.#port.send(message);
+    }
+  }
+}

@@ -1,0 +1,118 @@
+import { type Static, Type } from "typebox";
+import type { FoundNumber, Query } from "../../sequence/query.js";
+import { recordOf, recordSchema } from "../audit/record-schema.js";
+import type { ProposeOptions } from "../backend.js";
+import { type CallPort, plainCall } from "../endpoint/endpoint.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { answerOf } from "../endpoint/results.js";
+import { foundNumberExample } from "../schema/examples.js";
+import { counterField, FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../schema/fields.js";
+import { invalidField, Problem } from "../schema/problem.js";
+import { instant } from "../schema/responses.js";
+import { answerOfBatch, batchAnswer } from "./draw-schemas.js";
+
+const foundNumber = Type.Object({
+  full_number: Type.String(),
+  counter: Type.Integer(),
+  prefix: Type.String(),
+  period: Type.String(),
+  epoch: Type.Integer({ description: "How often the counter had been forced back" }),
+  generated_at: instant,
+  message_id: Type.String({ description: "Of the draw, as the audit trail has it" }),
+  count: Type.Integer({ description: "How many numbers were drawn at once" }),
+  document_ref: Type.String(),
+  document_date: Type.String({ description: "As it was given" }),
+  principal: Type.String(),
+  client_id: Type.String(),
+  generated_by: Type.String(),
+  correlation_id: Type.String(),
+  request_id: Type.String(),
+  state: Type.String({ description: "issued, reserved, confirmed, released or void" }),
+  changes: Type.Array(recordSchema, { description: "What else happened to it, oldest first" }),
+});
+
+const numberAnswer = Type.Object({
+  full_number: Type.String(),
+  numbers: Type.Array(foundNumber, {
+    description: "Mostly one; several where sequences write the same text, or a forced reset repeated it",
+  }),
+});
+
+export const FIND_NUMBERS = plainCall({
+  name: "findNumbers",
+  route: "GET /numbers",
+  access: "reader",
+  tag: "sequences",
+  summary: "Who drew a number (full_number or counter), or the numbers that a document has (prefix and document_ref)",
+  fields: {
+    full_number: Type.Optional(fullNumberField),
+    counter: Type.Optional(counterField),
+    document_ref: Type.Optional(textField),
+    prefix: Type.Optional(prefixField),
+  },
+  answer: Type.Union([numberAnswer, batchAnswer]),
+  example: { answer: foundNumberExample },
+  carryOut: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, { port, reading }) => {
+    if (fullNumber !== undefined && documentRef !== undefined) {
+      throw invalidField("document_ref", "left out where full_number is given");
+    }
+    if (counter !== undefined) {
+      if ((fullNumber ?? documentRef) !== undefined)
+        throw invalidField("counter", "left out where full_number or document_ref is given");
+      return drawsOf(port, { kind: "counterSearch", counter, prefix }, reading);
+    }
+    if (fullNumber !== undefined) return drawsOf(port, { kind: "number", fullNumber, prefix }, reading);
+    if (documentRef === undefined) throw invalidField("document_ref", "given, or full_number");
+    if (prefix === undefined) throw invalidField("prefix", "given with document_ref");
+    return numbersOf(port, documentRef, prefix);
+  },
+});
+
+async function numbersOf(
+  { backend, answers }: CallPort,
+  documentRef: string,
+  prefix: string,
+): Promise<Static<typeof batchAnswer>> {
+  const reading = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
+  const { drawn } = answerOf(reading.answer, "document", prefix);
+  if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
+  return answerOfBatch(answers, drawn, drawn.count <= FULL_NUMBERS_MAX);
+}
+
+async function drawsOf(
+  { backend }: CallPort,
+  query: Extract<Query, { readonly kind: "number" | "counterSearch" }>,
+  options: ProposeOptions,
+): Promise<Static<typeof numberAnswer>> {
+  const { prefix } = query;
+  const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
+  const reading = await backend.query(query, "linearizable", options);
+  const { numbers } = answerOf(reading.answer, "number", prefix ?? "");
+  if (numbers.length > 0) return { full_number: fullNumber, numbers: numbers.map(foundOf) };
+  throw new Problem(
+    "NOT_FOUND",
+    `the number ${fullNumber} was never drawn${prefix === undefined ? "" : ` from ${prefix}`}`,
+  );
+}
+
+function foundOf({ fullNumber, counter, period, state, draw, changes }: FoundNumber): Static<typeof foundNumber> {
+  return {
+    full_number: fullNumber,
+    counter,
+    prefix: draw.prefix,
+    period,
+    epoch: draw.epoch ?? 0,
+    generated_at: instantText(draw.time),
+    message_id: draw.messageId,
+    count: draw.count ?? 1,
+    document_ref: [draw, ...changes].findLast((one) => (one.documentRef ?? "") !== "")?.documentRef ?? "",
+    document_date: draw.documentDate ?? "",
+    principal: draw.principal,
+    client_id: draw.clientId,
+    generated_by: draw.generatedBy,
+    correlation_id: draw.correlationId,
+    request_id: draw.requestId,
+    state,
+    changes: changes.map(recordOf),
+  };
+}

@@ -1,0 +1,125 @@
+import type { Provenance } from "../../sequence/command.js";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
+import type { AuditRecord, FoundNumber } from "../../sequence/query.js";
+import type { NumberNamed } from "../../sequence/settlement/number.js";
+import { withPlainBlanks } from "../../sequence/state/normalize.js";
+import type { Backend } from "../backend.js";
+import { answerOf } from "../endpoint/results.js";
+import { scopeFieldsOf } from "../rest/request-context.js";
+import { scopeValues } from "../schema/caller.js";
+import { invalidField, Problem } from "../schema/problem.js";
+
+/** How a caller names a number that was drawn, or a reservation. */
+export interface NamingFields {
+  readonly client_id?: string;
+  readonly generated_by?: string;
+  readonly correlation_id?: string;
+  readonly reservation_id?: string;
+  readonly prefix?: string;
+  readonly counter?: number;
+  readonly full_number?: string;
+  readonly period?: string;
+  readonly site?: string;
+  readonly partition?: string;
+  readonly document_type?: string;
+  readonly message_id?: string;
+  readonly reason?: string;
+}
+
+/**
+ * Which number is meant, as the domain names it.
+ *
+ * @param releasing who gives it back; undefined: it is not given back
+ * @throws Problem where there is none, or it is another's
+ */
+export async function namedNumber(
+  given: NamingFields,
+  backend: Backend,
+  releasing: Provenance | undefined,
+): Promise<NumberNamed & { readonly reservation: string; readonly date?: string }> {
+  const { reservation_id: id, counter, full_number: fullNumber = "", message_id: messageId = "" } = given;
+  if (id !== undefined) {
+    const [prefix = "", reservation = ""] = id.split("~");
+    const one = { period: "", scopeKey: "", fullNumber, messageId: "" };
+    return { prefix, reservation, ...one, ...(counter === undefined ? {} : { counter }) };
+  }
+  const lives = await livesOf(given, backend);
+  const found = lives.at(-1);
+  if (found === undefined) throw neverDrawn(given);
+  const { messageId: owner, prefix } = found.draw;
+  if (messageId !== "" && messageId !== owner) {
+    throw others(found, "message_id", owner, `belongs to the draw ${owner}, and not to ${messageId}`);
+  }
+  requirePlace(found, given);
+  if (
+    messageId === "" &&
+    releasing !== undefined &&
+    isAskedAgain(lives, { ...releasing, reason: given.reason ?? "" })
+  ) {
+    const what = "was released by the same request before, and went on to another draw since";
+    throw others(found, "message_id", owner, `${what}: send message_id ${owner} if you mean that one`);
+  }
+  const { period, scopeKey } = found;
+  // Pins this draw of the number, in case another caller draws it again before the command is applied.
+  const named = { prefix, period, scopeKey, counter: found.counter, fullNumber: found.fullNumber, messageId: owner };
+  return { ...named, reservation: "", ...(releasing === undefined ? {} : { date: formatCivilDate(found.date) }) };
+}
+
+/** The number's current draw and the one before. */
+const DRAWS_MOST = 2;
+
+/** Of the last draws of the number, oldest first. */
+async function livesOf(given: NamingFields, backend: Backend): Promise<readonly FoundNumber[]> {
+  const { prefix = "", counter, full_number: fullNumber, period = "" } = given;
+  if ((counter === undefined) === (fullNumber === undefined)) {
+    throw invalidField("full_number", "given, or counter, and not both");
+  }
+  const query =
+    counter === undefined
+      ? ({ kind: "number", prefix, fullNumber: fullNumber ?? "", drawsMost: DRAWS_MOST } as const)
+      : ({
+          kind: "counter",
+          prefix,
+          counter,
+          period,
+          scope: scopeValues(scopeFieldsOf(given)),
+          drawsMost: DRAWS_MOST,
+        } as const);
+  return answerOf((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
+}
+
+function neverDrawn({ prefix, counter, full_number: fullNumber }: NamingFields): Problem {
+  const field = counter === undefined ? "full_number" : "counter";
+  const message = `${fullNumber ?? `number ${counter} of ${prefix}`} was never drawn`;
+  return new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that was drawn", message }] });
+}
+
+function others({ fullNumber }: FoundNumber, field: string, expected: string, why: string): Problem {
+  const message = `${fullNumber} ${why}`;
+  return new Problem("CONFLICT", message, { errors: [{ field, expected, message }] });
+}
+
+/** A site, partition or type in the request must match the number's. */
+function requirePlace(found: FoundNumber, given: NamingFields): void {
+  const { site, partition, documentType } = found.draw;
+  const places = { site, partition, document_type: documentType, period: found.period };
+  for (const name of ["site", "partition", "document_type", "period"] as const) {
+    const [drawn = "", asked = ""] = [places[name], given[name]];
+    if (asked === "" || drawn === "" || isEqual(drawn, asked)) continue;
+    throw others(found, name, drawn, `belongs to the ${name.replace("_", " ")} ${drawn}, and not to ${asked}`);
+  }
+}
+
+export function isEqual(one: string, other: string): boolean {
+  return withPlainBlanks(one.normalize("NFC")) === withPlainBlanks(other.normalize("NFC"));
+}
+
+/**
+ * Whether this looks like a retry of the release that freed the number for its current holder, who must not lose it.
+ */
+function isAskedAgain(lives: readonly FoundNumber[], asked: Provenance & { readonly reason: string }): boolean {
+  const [before, now] = [lives.at(-2)?.changes.at(-1), lives.at(-1)];
+  if (before?.kind !== "released" || now?.state === "released") return false;
+  const names = ["principal", "clientId", "generatedBy", "correlationId", "reason"] as const;
+  return names.every((name) => (before as AuditRecord)[name] === asked[name]);
+}

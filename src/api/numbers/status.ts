@@ -1,0 +1,85 @@
+import { Type } from "typebox";
+import { numbersLeft } from "../../sequence/draws/remaining.js";
+import { plainCall } from "../endpoint/endpoint.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { answerOf } from "../endpoint/results.js";
+import { scopeFieldsOf } from "../rest/request-context.js";
+import { scopeValues } from "../schema/caller.js";
+import { statusExample } from "../schema/examples.js";
+import { consistencyField, prefixField } from "../schema/fields.js";
+import { scopeProperties } from "../schema/requests.js";
+import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
+
+const replicatedLog = {
+  deprecated: true,
+  description: "As cluster_healthy: the replicated log is queue, store and audit trail in one",
+};
+
+/** Over gRPC the answer has the definition, too (status-rpc.ts). */
+export const GET_STATUS = plainCall({
+  name: "getStatus",
+  route: "GET /status/:prefix",
+  access: "reader",
+  tag: "sequences",
+  summary: "Where a sequence stands",
+  fields: { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties },
+  answer: Type.Object({
+    prefix: Type.String(),
+    current_counter: Type.Integer({ description: "Before the first draw: start - step, which may be below 0" }),
+    next_counter: nullableInteger,
+    next_full_number: nullableText,
+    period: Type.String(),
+    total_generated: Type.Integer(),
+    released: Type.Integer(),
+    reserved: Type.Integer(),
+    remaining: Type.Union([Type.Integer(), Type.Null()], {
+      description: "How many numbers are left up to the maximum; null if the maximum is out of reach",
+    }),
+    is_active: Type.Boolean(),
+    last_generated: nullable(instant),
+    version: Type.Integer(),
+    cluster_healthy: Type.Boolean(),
+    served_by: Type.Integer(),
+    leader_id: nullableInteger,
+    applied_index: Type.Integer(),
+    lag: Type.Integer({ description: "Committed entries that this node knows of and has not applied" }),
+    // By the names that callers of an older service read.
+    redis_healthy: Type.Boolean(replicatedLog),
+    queue_healthy: Type.Boolean(replicatedLog),
+    database_healthy: Type.Boolean(replicatedLog),
+    last_audit_counter: Type.Integer({
+      deprecated: true,
+      description: "As current_counter: no number is given out without its record",
+    }),
+  }),
+  example: { answer: statusExample },
+  carryOut: async ({ prefix, consistency = "linearizable", ...place }, { port }) => {
+    const query = { kind: "status", prefix, scope: scopeValues(scopeFieldsOf(place)) } as const;
+    const reading = await port.backend.query(query, consistency);
+    const status = answerOf(reading.answer, "status", prefix);
+    const { definition } = status;
+    return {
+      prefix: definition.prefix,
+      current_counter: status.currentCounter,
+      next_counter: status.nextCounter ?? null,
+      next_full_number: status.nextFullNumber ?? null,
+      period: status.period,
+      total_generated: status.totalGenerated,
+      released: status.released,
+      reserved: status.reserved,
+      remaining: numbersLeft(status) ?? null,
+      is_active: definition.isActive,
+      last_generated: status.lastGenerated === undefined ? null : instantText(status.lastGenerated),
+      version: definition.version,
+      cluster_healthy: reading.clusterHealthy,
+      served_by: reading.servedBy,
+      leader_id: reading.leaderId ?? null,
+      applied_index: reading.appliedIndex,
+      lag: reading.lag,
+      redis_healthy: reading.clusterHealthy,
+      queue_healthy: reading.clusterHealthy,
+      database_healthy: reading.clusterHealthy,
+      last_audit_counter: status.currentCounter,
+    };
+  },
+});

@@ -1,0 +1,112 @@
+import { OperatingFailure } from "../../lib/errors.js";
+import type { Backend, ClusterView, Consistency, ProposeOptions, Reading } from "../backend.js";
+import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
+import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
+
+// By way of the port: telemetry does not import the domain.
+type Command = Parameters<Backend["propose"]>[0];
+type Draw = Extract<Command, { readonly kind: "draw" }>;
+type CommandResult = Awaited<ReturnType<Backend["propose"]>>;
+type Drawn = Extract<CommandResult, { readonly kind: "drawn" }>;
+type Query = Parameters<Backend["query"]>[0];
+
+/** A Backend that counts and times the draws that pass through it: one place for both edges. */
+export class MeasuredBackend implements Backend {
+  readonly #inner: Backend;
+  readonly #draws: DrawMetrics;
+  readonly #origins: DrawOrigins | undefined;
+  readonly #listeners: readonly ((drawn: Drawn) => void)[];
+
+  /** @param listeners are called for each new draw and reservation */
+  constructor(
+    inner: Backend,
+    draws: DrawMetrics,
+    origins?: DrawOrigins,
+    ...listeners: readonly ((drawn: Drawn) => void)[]
+  ) {
+    this.#inner = inner;
+    this.#draws = draws;
+    this.#origins = origins;
+    this.#listeners = listeners;
+  }
+
+  propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
+    if (command.kind === "reserve") return this.#reserve(command, options);
+    return command.kind === "draw" ? this.#draw(command, options) : this.#inner.propose(command, options);
+  }
+
+  query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<Reading> {
+    return this.#inner.query(query, consistency, options);
+  }
+
+  get isLeader(): boolean | undefined {
+    return this.#inner.isLeader;
+  }
+
+  cluster(): ClusterView {
+    return this.#inner.cluster();
+  }
+
+  #drawn(drawn: Drawn): void {
+    for (const listener of this.#listeners) listener(drawn);
+  }
+
+  async #reserve(command: Command, options: ProposeOptions | undefined): Promise<CommandResult> {
+    const result = await this.#inner.propose(command, options);
+    if (result.kind === "reserved" && !result.replayed) this.#drawn({ ...result, kind: "drawn" });
+    return result;
+  }
+
+  #draw(command: Draw, options: ProposeOptions | undefined): Promise<CommandResult> {
+    const startedMs = performance.now();
+    this.#draws.began();
+    const proposed = this.#inner.propose(command, options);
+    // Observe the promise without chaining, so that metrics don't delay the answer.
+    proposed.then(
+      (result) => {
+        this.#draws.record(outcomeOf(command, result, secondsSince(startedMs)));
+        if (result.kind !== "drawn" || result.replayed) return;
+        this.#origins?.record(originOf(command), result.count);
+        this.#drawn(result);
+      },
+      (error: unknown) => {
+        const status = statusOfFailure(error);
+        const { prefix } = command;
+        const durationSeconds = secondsSince(startedMs);
+        this.#draws.record({ prefix, explicit: undefined, status, count: 1, durationSeconds });
+      },
+    );
+    return proposed;
+  }
+}
+
+function originOf({ scope, provenance }: Draw): DrawOrigin {
+  const { site, partition } = scope;
+  return { site, partition, person: provenance.generatedBy || provenance.principal };
+}
+
+function outcomeOf(command: Draw, result: CommandResult, durationSeconds: number): DrawOutcome {
+  const { prefix } = command;
+  if (result.kind === "drawn") {
+    const status = result.replayed ? "replayed" : "success";
+    return { prefix, explicit: result.definition.explicit, status, count: result.count, durationSeconds };
+  }
+  const status = result.kind === "refused" && result.code === "NOT_EXECUTED" ? "not_executed" : "refused";
+  return { prefix, explicit: undefined, status, count: 1, durationSeconds };
+}
+
+function statusOfFailure(error: unknown): DrawStatus {
+  if (!(error instanceof OperatingFailure)) return "failed";
+  switch (error.code) {
+    case "NOT_EXECUTED":
+      return "not_executed";
+    case "OUTCOME_UNKNOWN":
+      return "outcome_unknown";
+    case "INTERNAL_ERROR":
+      return "failed";
+  }
+}
+
+function secondsSince(startedMs: number): number {
+  return (performance.now() - startedMs) / 1000;
+}

@@ -1,0 +1,93 @@
+import { TRIED_PARAMETERS } from "../schema/examples.js";
+import { FIELD_PURPOSES, OWN_PURPOSES } from "./field-descriptions.js";
+
+/**
+ * The schemas of requests say what a field may hold, since that is what an error quotes. The documentation should first say what a
+ * field is for, and its "Try it out" must not send every parameter that has an example.
+ */
+
+interface Schema {
+  readonly type?: unknown;
+  readonly description?: string | undefined;
+  readonly enum?: unknown;
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly items?: Schema;
+}
+
+interface Parameter {
+  readonly name: string;
+  readonly description?: string | undefined;
+  readonly required?: boolean;
+  readonly example?: unknown;
+  readonly schema: Schema & { readonly examples?: unknown };
+}
+
+interface Operation {
+  readonly operationId?: string;
+  readonly parameters?: readonly Parameter[];
+  readonly requestBody?: { readonly content: Readonly<Record<string, { readonly schema?: Schema }>> };
+}
+
+type PathItem = Readonly<Record<string, Operation>>;
+
+export function explained<Document extends { readonly paths?: unknown }>(document: Document): Document {
+  const paths = mapped(Object(document.paths) as Readonly<Record<string, PathItem>>, (item) => mapped(item, operation));
+  return { ...document, paths };
+}
+
+function operation(one: Operation): Operation {
+  const { operationId = "", parameters, requestBody } = one;
+  return {
+    ...one,
+    ...(parameters === undefined ? {} : { parameters: parameters.map((each) => parameter(operationId, each)) }),
+    ...(requestBody === undefined
+      ? {}
+      : { requestBody: { ...requestBody, content: mapped(requestBody.content, body) } }),
+  };
+
+  function body<Media extends { readonly schema?: Schema }>(media: Media): Media {
+    return media.schema === undefined ? media : { ...media, schema: withPurposes(operationId, media.schema) };
+  }
+}
+
+/** Swagger UI sends what has an example: that is what must be there, and else only what makes sense together. */
+function parameter(operationId: string, { example, ...given }: Parameter): Parameter {
+  const { examples: _, ...schema } = given.schema;
+  const tried = TRIED_PARAMETERS[operationId]?.[given.name] ?? (given.required === true ? example : undefined);
+  return {
+    ...given,
+    ...(tried === undefined ? {} : { example: tried }),
+    schema,
+    ...described(operationId, given.name, { ...schema, description: given.description }),
+  };
+}
+
+function withPurposes(operationId: string, schema: Schema): Schema {
+  const { properties, items } = schema;
+  return {
+    ...schema,
+    ...(items === undefined ? {} : { items: withPurposes(operationId, items) }),
+    ...(properties === undefined
+      ? {}
+      : {
+          properties: mapped(properties, (field, name) => ({
+            ...withPurposes(operationId, field),
+            ...described(operationId, name, field),
+          })),
+        }),
+  };
+}
+
+/** Enums and booleans need no description of their values. */
+function described(operationId: string, name: string, { type, enum: choices, description }: Schema) {
+  const purpose = OWN_PURPOSES[operationId]?.[name] ?? FIELD_PURPOSES[name];
+  const isSeen = type === "boolean" || choices !== undefined || description === undefined;
+  return purpose === undefined ? {} : { description: isSeen ? purpose : `${purpose} (${description})` };
+}
+
+function mapped<Value, Result>(
+  values: Readonly<Record<string, Value>>,
+  change: (value: Value, name: string) => Result,
+): Readonly<Record<string, Result>> {
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, change(value, name)]));
+}

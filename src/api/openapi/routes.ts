@@ -1,0 +1,82 @@
+import helmet from "@fastify/helmet";
+import swagger from "@fastify/swagger";
+import swaggerUi from "@fastify/swagger-ui";
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
+import type { FastifyRequest } from "fastify";
+import { mayActAs, type Role } from "../auth/roles.js";
+import type { RestApp, RestOptions } from "../rest/types.js";
+import { explained } from "./describe.js";
+
+const INTRODUCTION =
+  "Sequential document numbers from a replicated log. Draw with POST; send an Idempotency-Key to make a draw " +
+  "safe to repeat. Errors are application/problem+json with a stable `code`.";
+
+const TAGS = [
+  { name: "numbers", description: "Draw numbers" },
+  { name: "sequences", description: "Look at sequences without drawing" },
+  { name: "audit", description: "Who drew and changed what" },
+  { name: "cluster", description: "The nodes" },
+  { name: "administration", description: "Calls that need an administrator's key" },
+  { name: "health", description: "For monitoring; no API key needed" },
+];
+
+/** Everything comes from this node. No upgrade-insecure-requests: nodes speak plain HTTP. */
+const PAGE_POLICY = {
+  "default-src": "'self'",
+  "base-uri": "'self'",
+  "frame-ancestors": "'self'",
+  "img-src": "'self' data:",
+  "object-src": "'none'",
+  "script-src": "'self'",
+  "style-src": "'self' 'unsafe-inline'",
+};
+
+/** Both are sent in the same way; Swagger UI holds one for each, and shows by a lock which calls need which. */
+const SENT = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
+const ADMINISTRATOR_KEY = {
+  administratorKey: { ...SENT, description: "One of ADMIN_API_KEYS, or of an operator or administrator" },
+};
+const KEY = { key: { ...SENT, description: "One of API_KEYS, or an administrator's" } };
+
+/** Collects the schemas of all routes that are added from now on. */
+export async function collectSchemas(app: RestApp, { version, access, guests = [] }: RestOptions): Promise<void> {
+  const isOpen = access.authorise(undefined, "drawer").ok;
+  // OpenAPI 3.1 has a place for the roles that a call needs.
+  const locks = (needed: Role | undefined) => {
+    if (needed !== undefined && !mayActAs("drawer", needed)) return [{ administratorKey: [needed] }];
+    return needed === undefined || isOpen ? [] : [{ key: [needed] }];
+  };
+  await app.register(swagger, {
+    openapi: {
+      openapi: "3.1.0",
+      info: { title: "Folio", description: INTRODUCTION, version, license: { name: "MIT", identifier: "MIT" } },
+      components: { securitySchemes: isOpen ? ADMINISTRATOR_KEY : { ...KEY, ...ADMINISTRATOR_KEY } },
+      servers: [{ url: "/", description: "The node that shows this page" }],
+      tags: [...TAGS, ...guests.flatMap(({ tags }) => tags)],
+    },
+    transform: ({ schema, url, route: { config } }) => {
+      const needed = config?.drawersPrefix === undefined ? config?.access : "drawer";
+      return { schema: { ...schema, security: locks(needed) }, url };
+    },
+    transformObject: (document) =>
+      "openapiObject" in document ? explained(document.openapiObject) : document.swaggerObject,
+  });
+}
+
+/** /openapi.json and /swagger, to which / leads. Only these pages are for browsers, so only they carry helmet's headers. */
+export const documentation: FastifyPluginAsyncTypebox = async (app) => {
+  await app.register(helmet, { contentSecurityPolicy: false, strictTransportSecurity: false });
+  // Relative, so that it leads there from below a proxy's path, too.
+  app.get("/", { schema: { hide: true } }, (_request, reply) => reply.redirect("swagger/"));
+  app.get("/openapi.json", { schema: { hide: true } }, async (request) => ({
+    ...app.swagger(),
+    servers: serversOf(request),
+  }));
+  await app.register(swaggerUi, { routePrefix: "/swagger", staticCSP: PAGE_POLICY, uiConfig: { validatorUrl: null } });
+};
+
+/** The document is also saved and read elsewhere, where "/" would lead nowhere. */
+function serversOf({ protocol, host }: FastifyRequest): { readonly url: string }[] {
+  const url = `${protocol}://${host}`;
+  return [{ url: URL.canParse(url) ? new URL(url).origin : "/" }];
+}

@@ -1,0 +1,38 @@
+import { Type } from "typebox";
+import { dayText } from "../../sequence/definition/closed-periods.js";
+import { plainCall } from "../endpoint/endpoint.js";
+import { answerOf } from "../endpoint/results.js";
+import { prefixField } from "../schema/fields.js";
+
+const closing = Type.Object({
+  first_day: Type.String(),
+  last_day: Type.String(),
+  mode: Type.String({ description: "soft: only administrators can draw numbers; hard: no caller can" }),
+});
+
+export const LIST_CLOSINGS = plainCall({
+  name: "listClosings",
+  route: "GET /periods/:prefix",
+  rpc: "listClosings",
+  access: "reader",
+  tag: "sequences",
+  summary: "The days that are closed",
+  fields: { prefix: prefixField },
+  answer: Type.Object({
+    prefix: Type.String(),
+    closings: Type.Array(closing, { description: "Ascending; what touches is one" }),
+  }),
+  example: {
+    answer: { prefix: "INV", closings: [{ first_day: "2026-01-01", last_day: "2026-11-30", mode: "hard" }] },
+  },
+  carryOut: async ({ prefix }, { port }) => {
+    const { answer } = await port.backend.query({ kind: "closings", prefix }, "linearizable");
+    const { closings } = answerOf(answer, "closings", prefix);
+    const days = closings.map(({ first, last, mode }) => ({
+      first_day: dayText(first),
+      last_day: dayText(last),
+      mode,
+    }));
+    return { prefix, closings: days };
+  },
+});

@@ -1,0 +1,75 @@
+import { type Static, Type } from "typebox";
+
+/** A period's report without its proof. The command line and the console lay it out (admin/period-report.ts). */
+
+const textOrNull = (description: string) => Type.Union([Type.String(), Type.Null()], { description });
+
+const counts = {
+  total: Type.Integer({ description: "Numbers drawn for the period's documents: in use, void, released or reserved" }),
+  in_use: Type.Integer(),
+  void: Type.Integer(),
+  released: Type.Integer(),
+  reserved: Type.Integer(),
+  skipped: Type.Integer({ description: "Never drawn, so not part of the total" }),
+};
+
+const range = {
+  period: Type.String(),
+  scope_key: Type.String(),
+  first_counter: Type.Integer(),
+  last_counter: Type.Integer(),
+  first_full_number: Type.String({ description: "Just the counter, if the text of a skipped number is unknown" }),
+  last_full_number: Type.String(),
+};
+
+const cause = {
+  record: Type.Integer(),
+  time: Type.String({ description: "RFC 3339, UTC" }),
+  principal: Type.String(),
+  generated_by: Type.String(),
+  reason: Type.String(),
+};
+
+const series = Type.Object({
+  ...range,
+  ...counts,
+  previous_full_number: textOrNull("The number drawn before the first one"),
+  next_full_number: textOrNull("The number drawn after the last one"),
+});
+
+const gap = Type.Object({
+  ...range,
+  ...cause,
+  count: Type.Integer(),
+  state: Type.String(),
+  document_ref: Type.String(),
+  expires_at: textOrNull("When the reservation expires or expired"),
+});
+
+const change = Type.Object({ ...cause, kind: Type.String(), description: Type.String() });
+
+export const periodReport = Type.Object({
+  prefix: Type.String(),
+  description: Type.String(),
+  time_zone: Type.String(),
+  period: Type.String(),
+  first_day: Type.String(),
+  last_day: Type.String(),
+  is_over: Type.Boolean({ description: "The last day has passed" }),
+  record: Type.Integer({ description: "The report covers the sequence's records up to this one" }),
+  time: cause.time,
+  ...counts,
+  series: Type.Array(series, { description: "One for each counter that has numbers in the period" }),
+  gaps: Type.Array(gap, { description: "Void, released and skipped numbers" }),
+  open: Type.Array(gap, { description: "Reserved numbers that can still be confirmed" }),
+  other_periods: Type.Array(Type.Object({ ...range, count: Type.Integer(), dated: Type.String() }), {
+    description: "Numbers between the first and the last whose documents are dated `earlier` or `later`",
+  }),
+  changes: Type.Array(change, { description: "Resets, changed settings and explanations" }),
+  mode: Type.String({ description: "open, soft or hard" }),
+  closed: Type.Union([change, Type.Null()], { description: "The record that first closed the whole period" }),
+  after_close: Type.Array(change, { description: "What happened to the period and its numbers since then" }),
+  omitted: Type.Integer({ description: "Entries that didn't fit in the lists. The counts include them" }),
+});
+
+export type PeriodReport = Static<typeof periodReport>;

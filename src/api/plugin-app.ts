@@ -1,0 +1,98 @@
+import swagger from "@fastify/swagger";
+import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
+import { type FastifyServerOptions, fastify } from "fastify";
+import type { ConnectionCap } from "../lib/net/connection-limit.js";
+import type { CallerSecurity } from "../lib/tls/tls-server.js";
+import type { TrustedProxies } from "./auth/trusted-proxies.js";
+import type { RequestLog } from "./observability/request-log.js";
+import { documentation } from "./openapi/routes.js";
+import { listenEverywhere } from "./rest/listen.js";
+import { addressOf } from "./rest/request-context.js";
+import { endConnectionsOnClose } from "./rest/shutdown.js";
+import { speakTls } from "./rest/tls.js";
+import type { RestApp } from "./rest/types.js";
+
+/** What the ports of guests have in common. */
+
+const BODY_LIMIT_BYTES = 1024 * 1024;
+const ARRIVAL_TIMEOUT_MS = 30_000;
+
+interface PortSettings extends Pick<FastifyServerOptions, "genReqId" | "routerOptions"> {
+  /** How long a connection may say nothing, also while an answer is awaited. */
+  readonly silenceMs: number;
+  /** Ends what is not found. */
+  readonly notFound: string;
+}
+
+/** An app without routes that binds no port yet. */
+export function portApp({ silenceMs, notFound, ...own }: PortSettings): RestApp {
+  const app: RestApp = fastify({
+    logger: false,
+    bodyLimit: BODY_LIMIT_BYTES,
+    requestTimeout: ARRIVAL_TIMEOUT_MS,
+    connectionTimeout: silenceMs,
+    forceCloseConnections: "idle",
+    return503OnClosing: false,
+    ...own,
+  }).withTypeProvider<TypeBoxTypeProvider>();
+  app.setNotFoundHandler((_request, reply) => reply.code(404).type("text/plain; charset=utf-8").send(notFound));
+  return app;
+}
+
+/** What every port has, whatever is served there. */
+export interface Door {
+  readonly connections?: ConnectionCap | undefined;
+  /** Undefined: callers connect without TLS. */
+  readonly tls?: CallerSecurity | undefined;
+  /** Proxies whose X-Forwarded-For is trusted; undefined: none. */
+  readonly proxies?: TrustedProxies | undefined;
+  /** Where calls are written down; undefined: nowhere. */
+  readonly requests?: { readonly log: RequestLog; readonly edge: string } | undefined;
+}
+
+/**
+ * Sets up how connections are accepted and drained. Register anything that must stop before the drain first.
+ * @param drainMs how long clients may take over an answer once the app closes
+ */
+export function openTo(app: RestApp, door: Door, drainMs: number): void {
+  speakTls(app, door.tls);
+  writeDown(app, door);
+  listenEverywhere(app, door.connections, undefined);
+  endConnectionsOnClose(app, drainMs);
+}
+
+function writeDown(app: RestApp, { requests, proxies }: Door): void {
+  if (requests === undefined) return;
+  const { log, edge } = requests;
+  app.addHook("onResponse", (request, reply, done) => {
+    const { id, method, url, problem, routeOptions } = request;
+    const { statusCode: status, elapsedTime } = reply;
+    log.answeredAtPort(
+      { edge, method, route: routeOptions.url ?? "", status, problem: problem?.code, seconds: elapsedTime / 1000 },
+      () => ({ request_id: id, caller: addressOf(request, proxies), url }),
+    );
+    done();
+  });
+}
+
+interface Description {
+  readonly title: string;
+  readonly version: string;
+  readonly description?: string;
+  /** Whether this port takes API keys. */
+  readonly hasKeys: boolean;
+}
+
+/** /openapi.json and /swagger, of all routes that are added from now on. */
+export async function describe(app: RestApp, { hasKeys, ...about }: Description): Promise<void> {
+  const key = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
+  const keys = { components: { securitySchemes: { key } }, security: [{ key: [] }] };
+  await app.register(swagger, {
+    openapi: {
+      openapi: "3.1.0",
+      info: { ...about, license: { name: "MIT", identifier: "MIT" } },
+      ...(hasKeys ? keys : {}),
+    },
+  });
+  await app.register(documentation);
+}

@@ -1,0 +1,79 @@
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
+import { exportRoutes } from "./audit/export.js";
+import { RecordExports } from "./audit/export-pages.js";
+import { EventTickets } from "./auth/event-tickets.js";
+import { backupRoutes } from "./cluster/backup.js";
+import { healthRoutes } from "./cluster/health.js";
+import { clusterRoutes } from "./cluster/status.js";
+import { tokenRoute } from "./cluster/token.js";
+import { EDGE_COMMANDS } from "./custom-endpoints.js";
+import { demoRoutes } from "./demo/routes.js";
+import { DrawAnswers } from "./endpoint/number-formatter.js";
+import { PLAIN_CALLS } from "./endpoints.js";
+import { eventRoutes } from "./events/routes.js";
+import { siteRoutes } from "./legacy/site-routes.js";
+import { collectSchemas, documentation } from "./openapi/routes.js";
+import { consolePages } from "./rest/console.js";
+import { controlAccess } from "./rest/hooks/auth.js";
+import { allowedPages, answerAllowedPages, refuseForeignPages } from "./rest/hooks/cors.js";
+import { schemeOf } from "./rest/hooks/member-origins.js";
+import { collectMethods, refuseOtherCalls } from "./rest/hooks/not-found.js";
+import { plainRoute } from "./rest/route.js";
+import { answerInOrder, openServer } from "./rest/server.js";
+import type { RestApp, RestOptions } from "./rest/types.js";
+import { refuseLostHeaders, refuseUnknownQueries } from "./rest/validator.js";
+import { DrawActivity } from "./sequences/activity-reader.js";
+import { planRoutes } from "./sequences/plan.js";
+
+/**
+ * The REST edge: validation, access, error mapping. Binds no port; call `listenAt` on what it returns
+ * and `close` to end it, which lets calls finish that have arrived.
+ */
+export async function buildRestApp(options: RestOptions): Promise<RestApp> {
+  const app = openServer(options);
+  await answerAllowedPages(app, allowedPages(options));
+  answerInOrder(app, options);
+  const methodsByUrl = collectMethods(app);
+  await collectSchemas(app, options);
+
+  healthRoutes(app, options);
+  await app.register(documentation);
+  await app.register(consolePages, { backend: options.backend, scheme: schemeOf(options) });
+  await app.register(versionOne, { prefix: "/api/v1", edge: options });
+  refuseOtherCalls(app, methodsByUrl);
+  return app;
+}
+
+const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api, { edge: options }) => {
+  const { backend, administration, tickets = new EventTickets("") } = options;
+  await controlAccess(api, { ...options, tickets });
+  // After the other onRoute hooks, whose handlers therefore run later: a foreign page spends no caller's rate limit.
+  refuseForeignPages(api, allowedPages(options));
+  refuseUnknownQueries(api);
+  refuseLostHeaders(api);
+  const port = { backend, answers: new DrawAnswers() };
+  for (const command of EDGE_COMMANDS) command.routes(api, port);
+  const own = {
+    administration,
+    exports: new RecordExports(backend),
+    activity: new DrawActivity(backend),
+    isOpen: () => options.access.authorise(undefined, "drawer").ok,
+  };
+  for (const call of PLAIN_CALLS) plainRoute(api, { ...port, signer: options.signer, ...own }, call);
+  planRoutes(api, backend);
+  eventRoutes(api, { backend, tickets, logger: options.logger });
+  exportRoutes(api, backend, options.logger);
+  clusterRoutes(api, backend, options);
+  backupRoutes(api, administration, options.logger);
+  if (options.keyTokens !== undefined) tokenRoute(api, options.keyTokens);
+  await siteRoutes(api, { ...port, isDemo: options.demo !== undefined, logger: options.logger });
+  for (const guest of options.guests ?? [])
+    await api.register(async (scope: RestApp) => guest.register(scope, options));
+  if (options.demo !== undefined)
+    demoRoutes(api, {
+      backend,
+      administration,
+      demo: options.demo,
+      authority: () => options.tls?.certificates.current.ca,
+    });
+};

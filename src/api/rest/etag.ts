@@ -1,0 +1,114 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { Type } from "typebox";
+import { invalidField, Problem } from "../schema/problem.js";
+
+/** Conditional requests (RFC 9110 §13) on definitions, whose ETag is their version. */
+
+export const conditionHeaders = Type.Object({
+  "if-match": Type.Optional(
+    Type.String({ description: "ETags of versions that the change is meant for, or *: only if there is a definition" }),
+  ),
+  "if-none-match": Type.Optional(Type.String({ description: "*: only if there is no definition yet" })),
+});
+
+/** Of a request that reads a definition. */
+export const readingHeaders = Type.Object({
+  "if-match": Type.Optional(
+    Type.String({ description: "ETags of versions, or *: 412 unless one of them is in force" }),
+  ),
+  "if-none-match": Type.Optional(
+    Type.String({ description: "ETags of versions, or *: 304 if one of them is in force" }),
+  ),
+});
+
+export function versionTag(version: number): string {
+  return `"${version}"`;
+}
+
+export interface Condition {
+  /** Versions one of which must be in force, 0 being none at all; "any": whichever there is; undefined: nothing must. */
+  readonly wanted: readonly number[] | "any" | undefined;
+  /** The header that says so. */
+  readonly header: string;
+}
+
+/**
+ * What a change is meant for: nothing at all, or ETags as GET answers them; a single one may lack its quotes.
+ * @throws Problem VALIDATION_ERROR
+ */
+export function conditionOf(headers: IncomingHttpHeaders): Condition {
+  const { "if-match": ifMatch, "if-none-match": ifNoneMatch } = headers;
+  if (ifNoneMatch === undefined) return { wanted: wantedBy(ifMatch), header: "If-Match" };
+  if (ifNoneMatch !== "*") throw invalidField("If-None-Match", "*: a definition is made only where there is none");
+  if (ifMatch !== undefined) throw invalidField("If-None-Match", "absent where If-Match is given");
+  return { wanted: [0], header: "If-None-Match" };
+}
+
+const ENTITY_TAG = /(?:W\/)?"[\x21\x23-\x7e\x80-\xff]*"/g;
+const OWN_TAG = /^"?([1-9][0-9]{0,14})"?$/;
+/** Stands in no header. */
+const TAG_MARK = "\u0000";
+
+/** Tags are compared strongly (RFC 9110 §13.1.1): weak ones, and what is no version of ours, match nothing. */
+function wantedBy(ifMatch: string | undefined): Condition["wanted"] {
+  if (ifMatch === undefined) return undefined;
+  if (ifMatch.trim() === "*") return "any";
+  if (/^[0-9]{1,15}$/.test(ifMatch)) return versionsIn([ifMatch]);
+  // A tag may hold commas, and elements of a list may be empty.
+  const elements = ifMatch
+    .replace(ENTITY_TAG, TAG_MARK)
+    .split(",")
+    .map((element) => element.trim());
+  const tags = ifMatch.match(ENTITY_TAG);
+  if (tags === null || !elements.every((element) => element === "" || element === TAG_MARK)) {
+    throw invalidField("If-Match", '*, or ETags as GET answers them, such as "3"');
+  }
+  return versionsIn(tags);
+}
+
+function versionsIn(tags: readonly string[]): number[] {
+  return tags.flatMap((tag) => OWN_TAG.exec(tag)?.slice(1).map(Number) ?? []);
+}
+
+/**
+ * The version that the command is to expect. The log compares one version only, so a choice is made beforehand; should
+ * another change come between, the log still refuses.
+ *
+ * @param inForce the version there is; undefined: none
+ * @returns undefined: whatever is in force
+ * @throws Problem PRECONDITION_FAILED
+ */
+export async function expectedVersionOf(
+  { wanted, header }: Condition,
+  inForce: () => Promise<number | undefined>,
+): Promise<number | undefined> {
+  if (wanted === undefined) return undefined;
+  if (wanted !== "any" && wanted.length === 1) return wanted[0];
+  const found = await inForce();
+  if (found !== undefined) {
+    // Should it be deleted in between, the change founds it anew.
+    if (wanted === "any") return undefined;
+    if (wanted.includes(found)) return found;
+  }
+  throw unmet(header, found);
+}
+
+/**
+ * If-Match also applies to reads, so that a client learns when its version is outdated.
+ * @throws Problem VALIDATION_ERROR or PRECONDITION_FAILED
+ */
+export function requireWanted(inForce: number, headers: IncomingHttpHeaders): void {
+  const wanted = wantedBy(headers["if-match"]);
+  if (wanted !== undefined && wanted !== "any" && !wanted.includes(inForce)) throw unmet("If-Match", inForce);
+}
+
+function unmet(header: string, found: number | undefined): Problem {
+  const message = `${header} names no version that is in force: ${found === undefined ? "there is no definition yet" : `that is ${found}`}`;
+  return new Problem("PRECONDITION_FAILED", message, { errors: [{ field: header, expected: "met", message }] });
+}
+
+/** Whether a reader holds this version already. ETags are compared weakly, as If-None-Match wants it. */
+export function isUnchanged(version: number, headers: IncomingHttpHeaders): boolean {
+  const held = headers["if-none-match"]?.split(",") ?? [];
+  return held.some((tag) => tag.trim() === "*" || tag.trim().replace(/^W\//, "") === versionTag(version));
+}

@@ -1,0 +1,195 @@
+import rateLimit, { type FastifyRateLimitStoreCtor } from "@fastify/rate-limit";
+import type { FastifyContextConfig, FastifyReply, FastifyRequest, onRequestHookHandler } from "fastify";
+import { ANONYMOUS, type Authorisation, type CallerAccess, tokenIn } from "../../auth/api-keys.js";
+import type { RateLimiter } from "../../auth/rate-limit.js";
+import { budgetKey } from "../../auth/rate-limit-key.js";
+import type { Role } from "../../auth/roles.js";
+import { heldProblem } from "../../endpoint/restricted-keys.js";
+import { ownBudgetSpent, Problem, refusedCall } from "../../schema/problem.js";
+import { addressOf } from "../request-context.js";
+import type { RestApp, RestOptions } from "../types.js";
+
+/**
+ * Authorises and limits the routes of this scope that have `config.access`, in that order of
+ * hooks: a call's budget is spent before its key may be refused, so that guessing is limited.
+ */
+export async function controlAccess(
+  app: RestApp,
+  { access, limiter, proxies, tickets }: Pick<RestOptions, "access" | "limiter" | "proxies" | "tickets">,
+): Promise<void> {
+  app.decorateRequest("principal", ANONYMOUS);
+  app.decorateRequest("earlierPrincipals", undefined);
+  app.decorateRequest("isAdministrator", false);
+  app.decorateRequest("keyId", undefined);
+  app.decorateRequest("isHeld", false);
+  app.decorateRequest("readsOnly", undefined);
+  app.decorateRequest("bearer", undefined);
+  const { tokens } = access;
+  const readToken = async (request: FastifyRequest): Promise<void> => {
+    const token = tokens && tokenIn(request.headers.authorization);
+    if (token !== undefined) request.bearer = await tokens?.bearer(token);
+  };
+  app.decorateRequest("mayStay", async function (this: FastifyRequest) {
+    await readToken(this);
+    const authorisation = authorise(access, this.routeOptions.config.access ?? "reader", this);
+    return authorisation.ok && problemOfHeld(this, authorisation) === undefined;
+  });
+  if (tokens !== undefined) {
+    // Before the routes' own hooks, which know nothing of waiting.
+    app.addHook("onRequest", readToken);
+  }
+  if (limiter !== undefined) await limitRates(app, { access, limiter, proxies });
+  // After the limiter's own onRoute hook, whose handler therefore runs first.
+  app.addHook("onRoute", (route) => {
+    const needed = route.config?.access;
+    // A route without an access rule would be open to any caller.
+    if (needed === undefined) throw new Error(`${route.method} ${route.url} does not say who may call it`);
+    const guard = enforce(access, needed);
+    const before = [route.preValidation ?? []].flat();
+    // Client credentials may come in the body.
+    if (route.config?.takesClientCredentials === true) before.push(guard);
+    else route.onRequest = [...[route.onRequest ?? []].flat(), guard];
+    if (route.config?.takesTicket === true) {
+      // First: what it holds is judged as if it had been sent.
+      const readTicket = async (request: FastifyRequest) => {
+        if (await openTicket(request, tickets)) await readToken(request);
+      };
+      route.onRequest = [readTicket, ...[route.onRequest ?? []].flat()];
+    }
+    // The body may say which sequence is meant.
+    route.preValidation = [...before, refuseHeld];
+  });
+}
+
+/** @returns whether there was one @throws Problem UNAUTHENTICATED */
+async function openTicket({ query, headers }: FastifyRequest, tickets: RestOptions["tickets"]): Promise<boolean> {
+  const { ticket } = Object(query);
+  if (ticket === undefined) return false;
+  const credentials = await tickets?.open(String(ticket));
+  if (credentials === undefined) throw new Problem("UNAUTHENTICATED", "the ticket has expired: get another one");
+  headers["x-api-key"] = credentials.key;
+  headers.authorization = credentials.authorization;
+  return true;
+}
+
+function enforce(access: CallerAccess, needed: Role): onRequestHookHandler {
+  return (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void) => {
+    const authorisation = authorise(access, needed, request);
+    if (authorisation.ok) {
+      const waitsMs = access.waits(authorisation);
+      if (waitsMs !== undefined) return done(ownBudgetSpent(authorisation, waitsMs));
+      request.principal = authorisation.principal;
+      request.earlierPrincipals = authorisation.earlierPrincipals;
+      request.isAdministrator = authorisation.isAdministrator === true;
+      request.keyId = authorisation.keyId;
+      request.isHeld = authorisation.isHeld === true;
+      request.readsOnly = authorisation.readsOnly;
+      done();
+    } else {
+      done(refusedCall(authorisation));
+    }
+  };
+}
+
+function refuseHeld(request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void {
+  done(problemOfHeld(request, request));
+}
+
+/** Restricted keys can't call a route that doesn't declare which sequences it concerns. */
+function problemOfHeld(
+  { query, params, body, routeOptions: { config } }: FastifyRequest,
+  caller: Parameters<typeof heldProblem>[0],
+): Error | undefined {
+  if (config.isForHeld === true) return undefined;
+  const named = () =>
+    config.sequencesIn?.({ params, body }) ?? [query, params, body].map((part) => Object(part).prefix);
+  const { kind } = Object(query);
+  return heldProblem(caller, { named, preset: config.defaultPrefix, kind, isChange: config.access !== "reader" });
+}
+
+function authorise(access: CallerAccess, needed: Role, request: FastifyRequest): Authorisation {
+  const { "x-api-key": sent } = request.headers;
+  // Read once: fastify builds `routeOptions` on each access.
+  const { config } = request.routeOptions;
+  const isClient = config.takesClientCredentials === true;
+  const key = isClient ? (clientCredentialsOf(request).secret ?? sent) : sent;
+  return access.authorise(
+    typeof key === "string" ? key : undefined,
+    roleFor(needed, config, request.query),
+    request.bearer,
+  );
+}
+
+function roleFor(needed: Role, config: FastifyContextConfig, query: unknown): Role {
+  const { prefix = config.defaultPrefix, preview } = Object(query);
+  if (config.drawersPrefix !== undefined && prefix === config.drawersPrefix) return "drawer";
+  return config.hasPreview === true && preview === "true" ? "reader" : needed;
+}
+
+const BASIC = /^Basic +(?<pair>[A-Za-z0-9+/=]{1,2000}) *$/i;
+
+interface ClientCredentials {
+  /** What the client's name may be; empty: it says none. */
+  readonly names: readonly string[];
+  readonly secret: string | undefined;
+}
+
+/** In Authorization, else in the body (RFC 6749, 2.3.1). */
+export function clientCredentialsOf({ headers, body }: Pick<FastifyRequest, "headers" | "body">): ClientCredentials {
+  const pair = BASIC.exec(headers.authorization ?? "")?.groups?.["pair"];
+  if (pair === undefined) {
+    const { client_id: name, client_secret: secret } = Object(body);
+    return { names: [name].filter(isText), secret: isText(secret) ? secret : undefined };
+  }
+  const text = Buffer.from(pair, "base64").toString();
+  const colon = text.indexOf(":");
+  const name = text.slice(0, Math.max(0, colon));
+  // The standard has both encoded as in a form, and many a program sends them as they are. Keys hold nothing that this would change.
+  return { names: [name, formDecoded(name)].filter(isText), secret: formDecoded(text.slice(colon + 1)) };
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === "string" && value !== "";
+}
+
+function formDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text.replaceAll("+", " "));
+  } catch {
+    return text;
+  }
+}
+
+async function limitRates(
+  app: RestApp,
+  { access, limiter, proxies }: Pick<RestOptions, "access" | "proxies"> & { readonly limiter: RateLimiter },
+): Promise<void> {
+  await app.register(rateLimit, {
+    max: limiter.limit,
+    timeWindow: limiter.windowMs,
+    enableDraftSpec: true,
+    store: sharedStore(limiter),
+    keyGenerator: (request) => {
+      const needed = request.routeOptions.config.access ?? "reader";
+      return budgetKey(authorise(access, needed, request), addressOf(request, proxies));
+    },
+    errorResponseBuilder: (_request, context) =>
+      new Problem("RATE_LIMIT_EXCEEDED", `more than ${context.max} calls; try again in ${context.after}`, {
+        retryAfterMs: context.ttl,
+      }),
+  });
+}
+
+/** The plugin makes its store itself, so the limiter that gRPC shares reaches it by a closure. */
+function sharedStore(limiter: RateLimiter): FastifyRateLimitStoreCtor {
+  return class SharedStore {
+    incr(key: string, callback: (error: Error | null, result?: { current: number; ttl: number }) => void): void {
+      const { current, resetMs } = limiter.spend(key);
+      callback(null, { current, ttl: resetMs });
+    }
+
+    child(): SharedStore {
+      return this;
+    }
+  };
+}

@@ -1,0 +1,44 @@
+import { type ApiKeys, type Authorisation, tokenIn } from "../../auth/api-keys.js";
+import type { Role } from "../../auth/roles.js";
+import { ownBudgetSpent, Problem, refusedCall } from "../../schema/problem.js";
+
+/** What of a call says who makes it. */
+interface Credentials {
+  readonly authorization: string | undefined;
+  /** undefined: there is none, or none counts. */
+  readonly key: string | undefined;
+}
+
+/** Identifies callers by token or cluster key, so that ports with their own authentication know them under the same name. */
+export class ClusterCallers {
+  readonly #access: ApiKeys;
+
+  constructor(access: ApiKeys) {
+    this.#access = access;
+  }
+
+  /**
+   * @returns undefined: it comes with neither of them
+   * @throws Problem UNAUTHENTICATED, FORBIDDEN or RATE_LIMIT_EXCEEDED
+   */
+  async find(
+    { authorization, key }: Credentials,
+    needed: Role,
+  ): Promise<(Authorisation & { readonly ok: true }) | undefined> {
+    const access = this.#access;
+    const token = access.tokens && tokenIn(authorization);
+    const sent = token === undefined ? undefined : await access.tokens?.bearer(token);
+    // Older clients send only a key, and a proxy may add a token meant for another service.
+    const bearer = sent !== undefined && "fault" in sent && (key ?? "") !== "" ? undefined : sent;
+    if (bearer === undefined && !access.isHeldByCluster(key)) return undefined;
+    const found = access.authorise(key, needed, bearer);
+    if (!found.ok) throw refusedCall(found);
+    if (found.isHeld === true && needed !== "reader") {
+      const why = `the key of ${found.principal} is held to sequences or sites, and changes nothing at this port`;
+      throw new Problem("FORBIDDEN", why, { principal: found.principal });
+    }
+    const waitsMs = access.waits(found);
+    if (waitsMs !== undefined) throw ownBudgetSpent(found, waitsMs);
+    return found;
+  }
+}

@@ -1,0 +1,67 @@
+import type { FastifyRequest } from "fastify";
+import findMyWay from "find-my-way";
+import { Problem } from "../../schema/problem.js";
+import type { RestApp } from "../types.js";
+import { type Calls, rightCall } from "./route-suggestion.js";
+
+/** Files of the documentation's pages: their plugin registers them by rules of its own. */
+const PAGES = "/swagger";
+/** Long enough that an overlong prefix reaches validation and gets a clear error. */
+export const PARAMETER_LENGTH_MAX = 2000;
+const SHOWN_PATH_LENGTH_MAX = 200;
+
+/** Methods by URL pattern, of all routes added from now on except pages. */
+export function collectMethods(app: RestApp): Calls {
+  const methodsByUrl = new Map<string, Set<string>>();
+  app.addHook("onRoute", ({ url, method }) => {
+    if (url.startsWith(PAGES)) return;
+    const methods = methodsByUrl.get(url) ?? new Set();
+    methodsByUrl.set(url, methods);
+    for (const name of [method].flat()) methods.add(name);
+  });
+  return methodsByUrl;
+}
+
+/**
+ * Answers what is no call, before any body is read: 405 with Allow where a URL exists and the method does not, else 404.
+ * Both name the call that was most likely meant. Call it after all routes are there.
+ */
+export function refuseOtherCalls(app: RestApp, calls: Calls): void {
+  const allowedAt = allowedMethods(calls);
+  app.addHook("onRequest", (request, reply, done) => {
+    // OPTIONS has a route that takes every URL, for pages that may call: those have their answer by now.
+    if (!request.is404 && request.method !== "OPTIONS") return done();
+    const path = shownPath(request);
+    const call = rightCall(request.method, path, calls);
+    const allowed = allowedAt(request.url);
+    if (allowed === undefined) {
+      const way = `call ${call ?? "GET /openapi.json for a list of all calls"}`;
+      return done(new Problem("NOT_FOUND", `there is nothing at ${request.method} ${path}; ${way}`));
+    }
+    const allow = [...allowed].sort().join(", ");
+    reply.header("allow", allow);
+    const way = call === undefined ? "" : `; call ${call}`;
+    done(new Problem("METHOD_NOT_ALLOWED", `${request.method} is not allowed here, only ${allow}${way}`));
+  });
+}
+
+type Allowed = ReadonlySet<string>;
+
+/**
+ * Finds a URL's methods by the rules that calls are found by. Made at the first wrong call: as routes of their own, all wrong methods of all
+ * URLs took a tenth of every start.
+ */
+function allowedMethods(calls: Calls): (url: string) => Allowed | undefined {
+  let router: ReturnType<typeof findMyWay> | undefined;
+  return (url) => {
+    if (router === undefined) {
+      router = findMyWay({ maxParamLength: PARAMETER_LENGTH_MAX });
+      for (const [pattern, methods] of calls) router.on("GET", pattern, () => undefined, methods);
+    }
+    return (router.find("GET", url)?.store as Allowed | undefined) ?? undefined;
+  };
+}
+
+function shownPath({ url }: FastifyRequest): string {
+  return url.split("?", 1)[0]?.slice(0, SHOWN_PATH_LENGTH_MAX) ?? "";
+}

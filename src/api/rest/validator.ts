@@ -1,0 +1,165 @@
+import type { FastifyReply, FastifyRequest, FastifySchemaCompiler, RouteOptions } from "fastify";
+import { type TSchema, Type } from "typebox";
+import { type FieldError, invalidField, invalidFields, type Problem } from "../schema/problem.js";
+import { closed } from "../schema/requests.js";
+import { queryBeside, strayCheck, type strayLog } from "../schema/unknown-fields.js";
+import { type FieldCheck, fieldCheck } from "../schema/validator.js";
+import type { RestApp } from "./types.js";
+
+/** A route that says nothing of a query takes none: a count in the query of a POST must not be lost in silence. */
+export function refuseUnknownQueries(app: RestApp): void {
+  app.addHook("onRoute", (route) => {
+    if (route.schema !== undefined) route.schema = { querystring: Type.Object({}, closed), ...route.schema };
+  });
+}
+
+/** The same where `strayValidator` checks: a field of the body must not be lost in the query. */
+export function refuseStrayQueries(app: RestApp): void {
+  app.addHook("onRoute", (route) => {
+    const body = route.schema?.body as TSchema | undefined;
+    if (body !== undefined) route.schema = { querystring: queryBeside(body), ...route.schema };
+  });
+}
+
+const CHANGING_METHODS: ReadonlySet<string> = new Set(["POST", "PUT", "PATCH", "DELETE"]);
+
+/** A route that takes an idempotency key changes state, even with GET. */
+export function isChanging(route: RouteOptions): boolean {
+  return takesHeader(route, "idempotency-key") || [route.method].flat().some((method) => CHANGING_METHODS.has(method));
+}
+
+function takesHeader({ schema }: RouteOptions, name: string): boolean {
+  const headers = schema?.headers as TSchema | undefined;
+  return headers !== undefined && Object.hasOwn(propertiesOf(headers), name);
+}
+
+/** Headers that callers rely on, and the error text for a change that doesn't support them. */
+const RELIED_ON = {
+  "idempotency-key":
+    "absent: only draws and orders take a key; where the outcome of another call is not known, look at the present state first",
+  "if-match": "absent: this call changes whichever version there is",
+  "if-unmodified-since": "absent: send the ETag that was read as If-Match, where the call takes it",
+} as const;
+
+/** Rejects Idempotency-Key and If-Match where they aren't supported, rather than silently dropping their protection. */
+export function refuseLostHeaders(app: RestApp): void {
+  app.addHook("onRoute", (route) => {
+    if (!isChanging(route)) return;
+    const lost = Object.entries(RELIED_ON).filter(([name]) => !takesHeader(route, name));
+    if (lost.length === 0) return;
+    const refuse = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
+      const [first] = lost.filter(([name]) => name in request.headers);
+      done(first === undefined ? undefined : invalidField(...first));
+    };
+    route.preValidation = [...[route.preValidation ?? []].flat(), refuse];
+  });
+}
+
+type Verdict = true | { readonly value: unknown } | { readonly error: Problem };
+
+/**
+ * Compiles a route's schemas. Bodies are taken as they are: nothing is coerced or filled in, and a null only says that its
+ * field is absent. In a query string, where everything is text, integers and booleans are read in their
+ * plain decimal and literal form only: "1.5", "0x10" and "1e3" stay text and are refused.
+ */
+export const requestValidator: FastifySchemaCompiler<TSchema> = ({ schema, httpPart }) => {
+  const check = fieldCheck(schema);
+  if (httpPart === "body") return (body: unknown) => bodyVerdict(check, body, schema);
+  if (httpPart !== "querystring") return (value: unknown) => verdict(check, value) ?? true;
+  const readers = queryReaders(schema);
+  return (query: unknown): Verdict => {
+    const value = readQuery(query, readers);
+    return verdict(check, value) ?? { value };
+  };
+};
+
+/** Words the error of a request with invalid values, with fields that were meant otherwise, or with both. */
+type Rejection = (invalid: readonly FieldError[], strays: readonly FieldError[]) => Problem;
+
+const straysFirst: Rejection = (invalid, strays) => invalidFields(strays.length > 0 ? strays : invalid);
+
+/** The same for calls that ignore unknown fields, except probable mistakes (api/schema/unknown-fields.ts). */
+export function strayValidator(
+  passedOver: ReturnType<typeof strayLog>,
+  reject = straysFirst,
+): FastifySchemaCompiler<TSchema> {
+  return (part) => {
+    const { schema, method, url, httpPart } = part;
+    const validate = requestValidator(part) as (value: unknown) => Verdict;
+    const hasStrays = httpPart === "body" || httpPart === "querystring";
+    const straysIn = hasStrays ? strayCheck(schema, passedOver(`${method} ${url}`)) : () => [];
+    return (value: unknown) => {
+      const result = validate(value);
+      const strays = straysIn(value);
+      const errors = result !== true && "error" in result ? result.error.errors : [];
+      const invalid = errors.filter(({ field }) => !strays.some((stray) => stray.field === field));
+      return invalid.length + strays.length === 0 ? result : { error: reject(invalid, strays) };
+    };
+  };
+}
+
+/** There is nothing that a body would have to say. */
+export function withoutBody(request: FastifyRequest, _reply: FastifyReply, done: () => void): void {
+  if (request.body === undefined) request.body = {};
+  done();
+}
+
+function verdict(check: FieldCheck, value: unknown): { readonly error: Problem } | undefined {
+  const errors = check(value);
+  return errors.length === 0 ? undefined : { error: invalidFields(errors) };
+}
+
+/** No schema admits null, so that only a body which fails has to be looked at for some. */
+function bodyVerdict(check: FieldCheck, body: unknown, schema: TSchema): Verdict {
+  const failed = verdict(check, body);
+  if (failed === undefined) return true;
+  const value = withoutNulls(body, schema);
+  return value === body ? failed : (verdict(check, value) ?? { value });
+}
+
+/** Many programs send null for absent fields. An unknown field keeps its null, so that a typo is still reported. */
+function withoutNulls(body: unknown, schema: TSchema): unknown {
+  const known = propertiesOf(schema);
+  if (typeof body !== "object" || body === null || Array.isArray(body)) return body;
+  const members = Object.entries(body);
+  const given = members.filter(([name, value]) => value !== null || !Object.hasOwn(known, name));
+  return given.length === members.length ? body : Object.fromEntries(given);
+}
+
+type Properties = Readonly<Record<string, { readonly type?: string }>>;
+
+function propertiesOf(schema: TSchema): Properties {
+  return (schema as { readonly properties?: Properties }).properties ?? {};
+}
+
+type Reader = (text: string) => unknown;
+
+function queryReaders(schema: TSchema): ReadonlyMap<string, Reader> {
+  const readers = new Map<string, Reader>();
+  for (const [name, { type }] of Object.entries(propertiesOf(schema))) {
+    if (type === "integer") readers.set(name, readInteger);
+    if (type === "boolean") readers.set(name, readBoolean);
+  }
+  return readers;
+}
+
+function readQuery(query: unknown, readers: ReadonlyMap<string, Reader>): unknown {
+  if (typeof query !== "object" || query === null) return query;
+  const read: Record<string, unknown> = { ...query };
+  for (const [name, reader] of readers) {
+    const given = read[name];
+    if (typeof given === "string") read[name] = reader(given);
+  }
+  return read;
+}
+
+/** 17 digits are past 2^53 in any case and stay text. */
+function readInteger(text: string): unknown {
+  return /^-?[0-9]{1,16}$/.test(text) ? Number(text) : text;
+}
+
+function readBoolean(text: string): unknown {
+  if (text === "true") return true;
+  if (text === "false") return false;
+  return text;
+}

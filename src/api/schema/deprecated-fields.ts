@@ -1,0 +1,47 @@
+import { type TSchema, Type } from "typebox";
+import { flagField, textField } from "./fields.js";
+import { invalidField, Problem } from "./problem.js";
+
+/** What programs written for an older service send to administrators' calls beside the fields of today. */
+
+/** Marks a field in /openapi.json as one that new programs don't need. */
+export function deprecated<Field extends TSchema>(field: Field): Field {
+  return { ...field, deprecated: true };
+}
+
+/** Who makes the change: the older name of `generated_by`. */
+export const olderAuthorProperties = { admin_user: Type.Optional(deprecated(textField)) };
+
+export const olderConfigProperties = { create_if_not_exists: Type.Optional(deprecated(flagField)) };
+
+/**
+ * A field that has an older name, too.
+ * @throws Problem VALIDATION_ERROR where both are given and say different things
+ */
+export function underOneName<Name extends string, Value>(
+  body: { readonly [Key in Name]?: Value },
+  name: Name,
+  olderName: Name,
+): Value | undefined {
+  const value = body[name];
+  const olderValue = body[olderName];
+  if (value !== undefined && olderValue !== undefined && value !== olderValue) {
+    throw invalidField(olderName, `absent where ${name} is given: they are two names of one value`);
+  }
+  return value ?? olderValue;
+}
+
+/**
+ * Sequences come to life by being configured, unless `create_if_not_exists` is false.
+ * @param isThere whether the prefix has a definition
+ * @throws Problem NOT_FOUND
+ */
+export async function requireExisting(
+  { create_if_not_exists: mayCreate = true }: { readonly create_if_not_exists?: boolean },
+  isThere: () => Promise<boolean>,
+): Promise<void> {
+  if (mayCreate || (await isThere())) return;
+  const message = "create_if_not_exists is false, and there is no such sequence yet";
+  const expected = "true where a sequence is to be made";
+  throw new Problem("NOT_FOUND", message, { errors: [{ field: "create_if_not_exists", expected, message }] });
+}

@@ -1,0 +1,211 @@
+import { type TSchema, Type } from "typebox";
+import { AUDIT_CHOICES, type AuditChoice } from "../../sequence/audit-trail.js";
+import { CLOSING_MODES } from "../../sequence/definition/closed-periods.js";
+import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
+import { TEMPLATE_LENGTH_MAX } from "../../sequence/definition/template/parser.js";
+import { RESERVED_MAX, RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
+
+/**
+ * The fields of requests that both edges share: what they may hold, and the sentence that says so
+ * (`description`), which is documentation and error message at once.
+ */
+
+export const COUNT_MAX = 1_000_000;
+/** A batch answers every single number up to this count, and ranges only above it. */
+export const FULL_NUMBERS_MAX = 10_000;
+const RESERVED_SECONDS_MAX = RESERVED_MS_MAX / 1000;
+export const PREVIEW_COUNT_MAX = 1000;
+export const PAGE_LIMIT_MAX = 1000;
+export const PAGE_LIMIT_DEFAULT = 100;
+export const TEXT_LENGTH_MAX = 200;
+export const KEY_LENGTH_MAX = 255;
+export const REASON_LENGTH_MAX = 500;
+
+/** No control characters, no line or paragraph separators, no half surrogate pairs. */
+const PRINTABLE = "^[^\\u0000-\\u001f\\u007f-\\u009f\\u2028\\u2029\\ud800-\\udfff]*$";
+export const SAFE_INTEGER = `an integer from 0 to ${Number.MAX_SAFE_INTEGER}`;
+
+function printable(least: number, most: number) {
+  const size = least === 0 ? `at most ${most}` : `${least} to ${most}`;
+  return Type.String({
+    ...(least === 0 ? {} : { minLength: least }),
+    maxLength: most,
+    pattern: PRINTABLE,
+    description: `${size} printable characters`,
+  });
+}
+
+function counter(least: number) {
+  const expected = least === 0 ? SAFE_INTEGER : `an integer from ${least} to ${Number.MAX_SAFE_INTEGER}`;
+  return Type.Integer({ minimum: least, maximum: Number.MAX_SAFE_INTEGER, description: expected });
+}
+
+export function integer(least: number, most: number, what = "") {
+  return Type.Integer({ minimum: least, maximum: most, description: `an integer from ${least} to ${most}${what}` });
+}
+
+export function word(values: readonly string[]) {
+  return Type.Unsafe<string>({ type: "string", enum: [...values], description: `one of ${values.join(", ")}` });
+}
+
+export const prefixField = Type.String({
+  pattern: "^[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}$",
+  description: "1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot",
+  examples: ["SG"],
+});
+
+/** Who asks and on whose behalf, as the journal keeps it. */
+export const textField = printable(0, TEXT_LENGTH_MAX);
+/** Longer than any template with a site in it. */
+export const fullNumberField = printable(1, 1000);
+/** Text that isn't blank. */
+function worded(most: number) {
+  return Type.String({
+    minLength: 1,
+    maxLength: most,
+    pattern: PRINTABLE.replace("^", "^(?=.*\\S)"),
+    description: `1 to ${most} printable characters, not only blanks`,
+  });
+}
+export const reasonField = worded(REASON_LENGTH_MAX);
+export const nameField = worded(TEXT_LENGTH_MAX);
+export const countField = integer(1, COUNT_MAX);
+export const reservedCountField = integer(1, RESERVED_MAX);
+export const ttlField = integer(1, RESERVED_SECONDS_MAX, " (seconds)");
+export const bindingField = Type.Unsafe<"early" | "late">({ ...word(["early", "late"]) });
+/** The sequence, and the message id of the command that reserved: so each call knows which sequence it is about. */
+export const reservationIdField = Type.String({
+  pattern: "^[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}~[0-9]{1,16}-[0-9]{1,9}$",
+  description: "the id of a reservation, as the answer to it has it",
+  examples: ["INV~31-0"],
+});
+export const previewCountField = integer(1, PREVIEW_COUNT_MAX);
+export const pageLimitField = integer(1, PAGE_LIMIT_MAX);
+export const flagField = Type.Boolean({ description: "true or false" });
+export const counterField = counter(0);
+export const versionField = counter(1);
+
+export const DAY_EXPECTED = "a date that exists, from 1000-01-01 to 9998-12-31, as YYYY-MM-DD";
+
+/** The day must exist, too: api/custom-endpoints.ts checks that. */
+export const documentDateField = Type.String({
+  pattern: "^([1-9][0-9]{3}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01]))?$",
+  description: DAY_EXPECTED,
+  examples: ["2026-11-20"],
+});
+
+/** As the answers of draws name it. */
+export const periodField = Type.String({
+  pattern: "^([0-9]{4}(-[0-9]{2}(-[0-9]{2})?|-W[0-9]{2}|-Q[1-4]|-FY[0-9]{2,4})?)?$",
+  description: "a period as YYYY, YYYY-MM, YYYY-MM-DD, YYYY-W01 or YYYY-Q1, or nothing for the current one",
+});
+
+/** Whatever the reset rule. */
+export const closedPeriodField = Type.String({
+  pattern: "^[0-9]{4}(-[0-9]{2}(-[0-9]{2})?|-W[0-9]{2}|-Q[1-4])?$",
+  description: "a year, quarter, month, week or day, as 2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20",
+  examples: ["2026-11"],
+});
+export const periodModeField = word([...CLOSING_MODES, "open"]);
+
+export const idempotencyKeyField = Type.String({
+  // Two quotes are an empty key, which would make one draw of many.
+  pattern: `^(?!""$)[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$`,
+  description: `1 to ${KEY_LENGTH_MAX} printable ASCII characters, with or without quotes around them`,
+});
+
+/** X-Request-ID and x-request-id: visible ASCII. */
+export const REQUEST_ID = /^[\x21-\x7e]{1,128}$/;
+export const REQUEST_ID_EXPECTED = "1 to 128 visible ASCII characters";
+export const requestIdField = Type.String({ pattern: REQUEST_ID.source, description: REQUEST_ID_EXPECTED });
+
+export const consistencyField = Type.Unsafe<"linearizable" | "local">({
+  ...word(["linearizable", "local"]),
+});
+
+/** The states of numbers that no document uses. */
+export const gapStateField = Type.Unsafe<"reserved" | "released" | "void" | "skipped">({
+  ...word(["reserved", "released", "void", "skipped"]),
+});
+
+export const LATER_PAGE_EXPECTED = "the `next` of an earlier page";
+export const laterPageField = Type.String({ maxLength: 500, description: LATER_PAGE_EXPECTED });
+
+/** What journalled events are called. */
+export const auditKindField = Type.Unsafe<AuditChoice>({ ...word(AUDIT_CHOICES) });
+
+export const messageIdField = Type.String({
+  pattern: "^[0-9]{1,16}-[0-9]{1,9}$",
+  description: "a message id, as records carry it",
+});
+
+/** Where to go on with the events. */
+export const eventsAfterField = Type.String({
+  pattern: "^([0-9]{1,16}-[0-9]{1,9}(-[0-9]{1,9})?(~[0-9a-f]{8})?|latest)$",
+  description: "the cursor or the message id of an event, or latest for what comes from now on",
+});
+/** Proxies commonly end a call that is silent for a minute. */
+export const WAIT_SECONDS_MAX = 50;
+export const waitSecondsField = integer(0, WAIT_SECONDS_MAX);
+
+export const exportFormatField = Type.Unsafe<"ndjson" | "csv" | "xlsx">({ ...word(["ndjson", "csv", "xlsx"]) });
+export const orderField = Type.Unsafe<"asc" | "desc">({
+  ...word(["asc", "desc"]),
+  description: "asc (oldest first, the default) or desc (newest first)",
+});
+
+export const INSTANT_EXPECTED = "a time as RFC 3339 has it, such as 2026-11-20T08:00:00Z";
+export const instantField = Type.String({
+  pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$",
+  description: INSTANT_EXPECTED,
+});
+
+export const NODE_ID_MAX = 65_535;
+export const NODE_ID_EXPECTED = `the id of a node, from 1 to ${NODE_ID_MAX}`;
+export const nodeIdField = Type.Integer({ minimum: 1, maximum: NODE_ID_MAX, description: NODE_ID_EXPECTED });
+/** In a path; nodes.ts reads it. */
+export const nodeIdText = Type.String({ pattern: "^[1-9][0-9]{0,4}$", description: NODE_ID_EXPECTED, examples: ["4"] });
+export const PEER_ADDRESS_EXPECTED = "host:port of the node's peer listener, an IPv6 host in brackets";
+/** How large the port is, is checked apart. */
+export const peerAddressField = Type.String({
+  maxLength: 262,
+  pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[A-Za-z0-9._-]+):[1-9][0-9]{0,4}$",
+  description: PEER_ADDRESS_EXPECTED,
+  examples: ["10.0.0.4:7070"],
+});
+
+export type FieldSchema = TSchema & { readonly description?: string };
+
+/** A setting of a definition as the domain describes it. */
+function settingField(rule: (typeof DEFINITION_SETTINGS)[SettingName]): FieldSchema {
+  switch (rule.kind) {
+    case "integer":
+      return integer(rule.least, rule.most);
+    case "text":
+      return printable(0, rule.lengthMax);
+    case "word":
+      return word(rule.words);
+    case "flag":
+      return flagField;
+    case "template":
+      return printable(0, TEMPLATE_LENGTH_MAX);
+  }
+}
+
+const { maximum, fiscalYearStart } = DEFINITION_SETTINGS;
+
+/** Settings of a definition; the domain judges how they fit together. */
+export const settingFields = {
+  ...(Object.fromEntries(SETTING_NAMES.map((name) => [name, settingField(DEFINITION_SETTINGS[name])])) as Record<
+    SettingName,
+    FieldSchema
+  >),
+  maximum: integer(1, maximum.most),
+  timeZone: Type.String({
+    minLength: 1,
+    maxLength: DEFINITION_SETTINGS.timeZone.lengthMax,
+    pattern: "^[A-Za-z0-9_+/-]*$",
+    description: "the name of a time zone, such as Europe/Berlin",
+  }),
+  fiscalYearStart: integer(fiscalYearStart.least, fiscalYearStart.most, " (a month)"),
+} satisfies Readonly<Record<SettingName, FieldSchema>>;

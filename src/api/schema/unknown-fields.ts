@@ -1,0 +1,137 @@
+import type { Logger } from "pino";
+import { type TSchema, Type } from "typebox";
+import type { FieldError } from "./problem.js";
+import { type FieldCheck, nearName, plainName, shownName, unknownAmong } from "./validator.js";
+
+/**
+ * An object rejects every field that it doesn't read, unless it belongs to an older service, whose callers send more. There an unknown
+ * field passes and is logged once, except if it is nearly a field of the call or its record, or is in the service's table.
+ */
+
+const RULES = Symbol("stray fields");
+const ERRORS_MAX = 10;
+/** Each name is compared with all known ones, on the node's thread. */
+const IGNORED_MAX = 1000;
+const TOO_MANY = { field: "", expected: "fewer fields", message: `the request has over ${IGNORED_MAX} unknown fields` };
+
+/** The names that an older service's calls reject. */
+export interface OlderService {
+  /** Rows of names for one thing, separated by spaces. An object that has one of a row rejects the others. */
+  readonly synonyms?: readonly string[];
+  /** By name: the field to send, or a sentence that says what to do. */
+  readonly instead?: Readonly<Record<string, string>>;
+}
+
+interface StrayRules {
+  readonly older?: OlderService | undefined;
+  /** Fields of the record that may come back as they were read. The route compares them with what is stored: `lostChanges`. */
+  readonly sentBack?: readonly string[];
+  /** Without these fields the object is no record that was read, and `sentBack` doesn't apply. */
+  readonly readIf?: readonly string[];
+}
+
+interface SchemaNode {
+  readonly properties?: Readonly<Record<string, SchemaNode>>;
+  readonly items?: SchemaNode;
+  readonly [RULES]?: StrayRules;
+}
+
+export function withStrays<Schema extends TSchema>(schema: Schema, rules: StrayRules): Schema {
+  return Object.defineProperty(schema, RULES, { value: rules });
+}
+
+/** The query of a call that reads only this body. */
+export function queryBeside(body: TSchema): TSchema {
+  const instead = Object.fromEntries(namesIn(body).map((name) => [name, "send it in the body"]));
+  return withStrays(Type.Object({}), { older: (body as SchemaNode)[RULES]?.older && { instead } });
+}
+
+/** At any depth. */
+function namesIn({ properties = {}, items }: SchemaNode): readonly string[] {
+  return items ? namesIn(items) : Object.entries(properties).flatMap(([name, node]) => [name, ...namesIn(node)]);
+}
+
+/** @param pass called with each field that is ignored */
+export function strayCheck(schema: TSchema, pass: (field: string) => void): FieldCheck {
+  const ofCall = namesIn(schema);
+  return (request) => {
+    const errors: FieldError[] = [];
+    // Each item of a long list may have the same ones.
+    const passed = new Set<string>();
+    for (const stray of straysIn(request, schema, "")) {
+      const place = stray.path.replace(/\[\d+\]/g, "[]");
+      const error = passed.has(place) ? undefined : errorOf(stray, ofCall);
+      if (error === undefined) passed.add(place);
+      else if (errors.push(error) === ERRORS_MAX) break;
+      if (passed.size > IGNORED_MAX) return [TOO_MANY];
+    }
+    for (const place of passed) pass(place);
+    return errors;
+  };
+}
+
+interface Stray {
+  readonly name: string;
+  readonly path: string;
+  /** Of the object that it was sent in. */
+  readonly node: SchemaNode;
+}
+
+function* straysIn(value: unknown, node: SchemaNode, path: string): Generator<Stray> {
+  if (typeof value !== "object" || value === null) return;
+  if (!Array.isArray(value)) return yield* strayMembers(value, node, path && `${path}.`);
+  if (node.items === undefined) return;
+  for (const [place, item] of value.entries()) yield* straysIn(item, node.items, `${path}[${place}]`);
+}
+
+function* strayMembers(value: object, node: SchemaNode, start: string): Generator<Stray> {
+  const { properties, [RULES]: { sentBack = [], readIf = [] } = {} } = node;
+  if (properties === undefined) return;
+  const isRecord = readIf.every((name) => name in value);
+  for (const [name, member] of Object.entries(value)) {
+    const known = Object.hasOwn(properties, name) ? properties[name] : undefined;
+    if (known !== undefined && typeof member === "object") yield* straysIn(member, known, start + name);
+    if (known === undefined && !(isRecord && sentBack.includes(name))) yield { name, path: start + name, node };
+  }
+}
+
+/** undefined: it is ignored. */
+function errorOf({ name, path, node }: Stray, ofCall: readonly string[]): FieldError | undefined {
+  const { properties = {}, [RULES]: { older, sentBack = [] } = {} } = node;
+  const known = Object.keys(properties);
+  const given = plainName(name);
+  const isGiven = (one: string) => plainName(one) === given;
+  const synonyms = older?.synonyms?.map((row) => row.split(" ")).find((row) => row.some(isGiven)) ?? [];
+  const [, advice] = Object.entries(older?.instead ?? {}).find(([one]) => isGiven(one)) ?? [];
+  const meant = known.find(isGiven) ?? advice ?? synonyms.find((one) => known.includes(one)) ?? nearName(name, known);
+  const isSlip = (meant ?? nearName(name, [...ofCall, ...sentBack])) !== undefined;
+  return older === undefined || isSlip ? unknownAmong(path, known, meant) : undefined;
+}
+
+/** Of a record that was sent back: fields with another value than the stored one, which this call would lose. */
+export function lostChanges(
+  given: Readonly<Record<string, unknown>>,
+  stored: Readonly<Record<string, unknown>>,
+  sentBack: readonly string[],
+): readonly FieldError[] {
+  return sentBack.flatMap((field) => {
+    const value = given[field];
+    if (value === undefined || value === null || JSON.stringify(value) === JSON.stringify(stored[field])) return [];
+    const expected = "as it was read, or absent";
+    return [{ field, expected, message: `${field} cannot be changed by this call: send it ${expected}` }];
+  });
+}
+
+/** However many names callers make up, memory stays bounded. */
+const NAMES_MAX = 1000;
+
+/** Tells the log of each field of each call once. */
+export function strayLog(logger: Pick<Logger, "info"> | undefined): (call: string) => (field: string) => void {
+  const reported = new Set<string>();
+  return (call) => (field) => {
+    const name = `${call} ${field}`;
+    if (reported.has(name) || reported.size >= NAMES_MAX) return;
+    reported.add(name);
+    logger?.info({ call, field: shownName(field) }, "callers send a field that this call does not read");
+  };
+}

@@ -1,0 +1,184 @@
+import type { TSchema } from "typebox";
+import { Compile } from "typebox/schema";
+import { isNearly } from "../../lib/similar-names.js";
+import type { FieldError } from "./problem.js";
+
+/** No answer grows with the number of things that are wrong. */
+const ERRORS_MAX = 10;
+
+interface SchemaNode {
+  readonly description?: string;
+  readonly type?: string;
+  readonly properties?: Readonly<Record<string, SchemaNode>>;
+  /** What each element of a list is. */
+  readonly items?: SchemaNode;
+}
+
+interface SchemaIssue {
+  readonly keyword: string;
+  readonly instancePath: string;
+  readonly params: object;
+}
+
+/** Says what is wrong with a value; an empty list when nothing is. */
+export type FieldCheck = (value: unknown) => readonly FieldError[];
+
+/**
+ * Compiles a schema once, at the first value: a node that starts has some hundred of them. The check costs nothing beyond it as long as values are right. Values
+ * are never changed: no coercion, no defaults, no removal of unknown fields. (What could change them, "typebox/compile"
+ * brings along, and a node that starts would load it in a tenth of a second.)
+ */
+export function fieldCheck(schema: TSchema): FieldCheck {
+  let compiled: ReturnType<typeof Compile> | undefined;
+  return (value) => {
+    compiled ??= Compile(schema);
+    return compiled.Check(value) ? [] : errorsOf(compiled.Errors(value)[1], schema, value);
+  };
+}
+
+function errorsOf(issues: readonly SchemaIssue[], schema: TSchema, value: unknown): readonly FieldError[] {
+  const errors = new Map<string, FieldError>();
+  for (const issue of issues) {
+    for (const error of errorsOfIssue(issue, schema, value)) {
+      if (errors.size < ERRORS_MAX && !errors.has(error.field)) errors.set(error.field, error);
+    }
+  }
+  // typebox stops collecting at a limit of its own; whatever it left, a value that failed has an error.
+  if (errors.size === 0) return [wrongField([], schema, value)];
+  return [...errors.values()];
+}
+
+function errorsOfIssue(issue: SchemaIssue, schema: TSchema, value: unknown): FieldError[] {
+  const path = segments(issue.instancePath);
+  switch (issue.keyword) {
+    // The schema `false` that stands for unknown fields.
+    case "boolean":
+      return [unknownField(path, schema)];
+    case "additionalProperties":
+      return named(issue.params, "additionalProperties").map((name) => unknownField([...path, name], schema));
+    case "required":
+      return named(issue.params, "requiredProperties").map((name) => missingField([...path, name], schema));
+    default:
+      return [wrongField(path, schema, value)];
+  }
+}
+
+/** What belongs in a header, by the names under which it is looked for among the fields. */
+const HEADERS: ReadonlyMap<string, string> = new Map([
+  ["idempotencykey", "Idempotency-Key, which draws take"],
+  ["xapikey", "X-API-Key"],
+  ["apikey", "X-API-Key"],
+  ["xrequestid", "X-Request-ID"],
+  ["requestid", "X-Request-ID"],
+  ["ifmatch", "If-Match"],
+  ["ifnonematch", "If-None-Match"],
+]);
+
+function unknownField(path: readonly string[], schema: TSchema): FieldError {
+  const known = Object.keys(nodeAt(schema, path.slice(0, -1))?.properties ?? {});
+  return unknownAmong(path.join("."), known, nearName(path.at(-1) ?? "", known));
+}
+
+/** @param likely the field that the caller probably meant, or a sentence that says what to do */
+export function unknownAmong(path: string, known: readonly string[], likely: string | undefined): FieldError {
+  const expected = known.length === 0 ? "no field at all" : `one of ${known.join(", ")}`;
+  const field = shownName(path);
+  const header = HEADERS.get(plainName(path));
+  const meant = likely ?? (header && `send the header ${header}`);
+  if (meant?.includes(" ")) {
+    return { field, expected: "absent", message: `${field} is not a field of this request: ${meant}` };
+  }
+  const advice = meant === undefined ? `; it takes ${expected}` : `: did you mean ${meant}?`;
+  return { field, expected: meant ?? expected, message: `${field} is not a field of this request${advice}` };
+}
+
+/** Among shorter names a letter more or less gives another word: age, page. */
+const NEAR_LENGTH_MIN = 5;
+
+/** userId, user_id and UserID are one name. */
+export function plainName(name: string): string {
+  return name.toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
+}
+
+/** The one of them that the name is with a letter too many, too few, changed or swapped. */
+export function nearName(name: string, known: readonly string[]): string | undefined {
+  const given = plainName(name);
+  const same = known.find((one) => plainName(one) === given);
+  const isTypoOf = (one: string) =>
+    (given.length === one.length || Math.max(given.length, one.length) >= NEAR_LENGTH_MIN) && isNearly(given, one);
+  return same ?? known.find((one) => isTypoOf(plainName(one)));
+}
+
+function missingField(path: readonly string[], schema: TSchema): FieldError {
+  const expected = nodeAt(schema, path)?.description ?? "present";
+  const field = shown(path);
+  return { field, expected, message: `${field} is missing; it must be ${expected}` };
+}
+
+function wrongField(path: readonly string[], schema: TSchema, value: unknown): FieldError {
+  const node = nodeAt(schema, path);
+  if (path.length === 0) {
+    return { field: "", expected: "a JSON object", message: "the request must be a JSON object" };
+  }
+  const described = node?.description ?? (node?.type === undefined ? "valid" : `of type ${node.type}`);
+  const expected = withType(described, node?.type, memberAt(value, path));
+  const field = shown(path);
+  return { field, expected, message: `${field} must be ${expected}` };
+}
+
+/** A number or a word as JSON has it, which stands in quotes: of a query, the same would have been read as one. */
+const QUOTED_LITERAL = /^(-?[0-9]{1,16}|true|false)$/;
+
+/** "At most 200 characters" doesn't help a caller that sent the number 4711. */
+function withType(described: string, type: string | undefined, given: unknown): string {
+  if (type === "string") return typeof given === "string" ? described : `text: ${described}`;
+  return typeof given === "string" && QUOTED_LITERAL.test(given) ? `${described}, without quotes` : described;
+}
+
+function memberAt(value: unknown, path: readonly string[]): unknown {
+  let member = value;
+  for (const name of path) {
+    member = typeof member === "object" && member !== null ? Reflect.get(member, name) : undefined;
+  }
+  return member;
+}
+
+function nodeAt(schema: TSchema, path: readonly string[]): SchemaNode | undefined {
+  let node: SchemaNode | undefined = schema;
+  for (const name of path) {
+    if (node?.items !== undefined) {
+      node = node.items;
+      continue;
+    }
+    const properties: Readonly<Record<string, SchemaNode>> = node?.properties ?? {};
+    node = Object.hasOwn(properties, name) ? properties[name] : undefined;
+  }
+  return node;
+}
+
+function named(params: object, key: string): string[] {
+  const value: unknown = Reflect.get(params, key);
+  return Array.isArray(value) ? value.filter((name) => typeof name === "string") : [];
+}
+
+/** JSON pointer to names (RFC 6901). */
+function segments(pointer: string): string[] {
+  if (pointer === "") return [];
+  return pointer
+    .slice(1)
+    .split("/")
+    .map((segment) => segment.replaceAll("~1", "/").replaceAll("~0", "~"));
+}
+
+const NAME_LENGTH_MAX = 100;
+
+/** Names of fields go back to the caller, but not at any length and not with control characters. */
+function shown(path: readonly string[]): string {
+  return shownName(path.join("."));
+}
+
+/** As it may go back to the caller. */
+export function shownName(name: string): string {
+  // A name without characters would read like the request as a whole.
+  return name === "" ? '""' : name.slice(0, NAME_LENGTH_MAX).replace(/\p{C}/gu, "?");
+}

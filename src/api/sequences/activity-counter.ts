@@ -1,0 +1,65 @@
+import type { ZoneTransition } from "../../sequence/definition/definition.js";
+import { localDate } from "../../sequence/definition/time-zone.js";
+
+/** Midnight in every time zone falls on a slot boundary. */
+const SLOT_MS = 15 * 60_000;
+const SLOTS_PER_HOUR = 4;
+export const TALLIED_HOURS = 24;
+/** The longest day has an hour more; and the slot that has just begun. */
+const SLOTS = (TALLIED_HOURS + 1) * SLOTS_PER_HOUR + 1;
+
+/** How many numbers each sequence gave in the last day, by quarters of an hour. */
+export class DrawTally {
+  /** By sequence, and by quarter: of many sequences, most give numbers in a few quarters only. */
+  readonly #counts = new Map<string, Map<number, number>>();
+  /** The latest quarter that counts, from 1970 on. */
+  #latest = 0;
+
+  /** The start of the window that is still counted. */
+  beginsAt(): number {
+    return (this.#latest - SLOTS + 1) * SLOT_MS;
+  }
+
+  /** What is drawn up to then counts, and no more what is a day older. */
+  moveOn(now: number): void {
+    const latest = slotOf(now);
+    if (latest <= this.#latest) return;
+    this.#latest = latest;
+    for (const [prefix, counts] of this.#counts) {
+      for (const slot of counts.keys()) if (slot <= latest - SLOTS) counts.delete(slot);
+      if (counts.size === 0) this.#counts.delete(prefix);
+    }
+  }
+
+  add(prefix: string, time: number, count: number): void {
+    this.moveOn(time);
+    if (time < this.beginsAt()) return;
+    const counts = this.#counts.get(prefix) ?? new Map<number, number>();
+    this.#counts.set(prefix, counts);
+    counts.set(slotOf(time), (counts.get(slotOf(time)) ?? 0) + count);
+  }
+
+  /** By whole hours, the running one last. */
+  byHour(prefix: string): number[] {
+    const hours = Array.from({ length: TALLIED_HOURS }, () => 0);
+    const runningHour = Math.floor(this.#latest / SLOTS_PER_HOUR);
+    for (const [slot, count] of this.#counts.get(prefix) ?? []) {
+      const place = TALLIED_HOURS - 1 - (runningHour - Math.floor(slot / SLOTS_PER_HOUR));
+      if (place >= 0) hours[place] = (hours[place] ?? 0) + count;
+    }
+    return hours;
+  }
+
+  /** Since midnight in the sequence's time zone. */
+  today(prefix: string, zone: readonly ZoneTransition[]): number {
+    const day = (slot: number) => JSON.stringify(localDate(slot * SLOT_MS, zone));
+    const today = day(this.#latest);
+    let sum = 0;
+    for (const [slot, count] of this.#counts.get(prefix) ?? []) if (day(slot) === today) sum += count;
+    return sum;
+  }
+}
+
+function slotOf(time: number): number {
+  return Math.floor(time / SLOT_MS);
+}

@@ -1,0 +1,102 @@
+import type { AuditFilter, AuditRecord } from "../../sequence/query.js";
+import { ANONYMOUS } from "../auth/api-keys.js";
+import type { Backend } from "../backend.js";
+import { answerOf } from "../endpoint/results.js";
+import { DrawTally } from "./activity-counter.js";
+
+const PAGE = 1000;
+/** Limits the work per call. The next call continues from there. */
+const PAGES_PER_READING = 20;
+const DRAWS: AuditFilter = { kinds: ["drawn"] };
+
+/**
+ * Counts recent draws from the journal, on demand and reading each record once. It works back a day from the newest record, and
+ * adds new draws as they come.
+ */
+export class DrawActivity {
+  readonly #backend: Backend;
+  readonly #tally = new DrawTally();
+  /** Calls rather than numbers, under one name for all sequences. */
+  readonly #keyless = new DrawTally();
+  /** Message ids: all between them is counted. */
+  #newest: string | undefined;
+  #oldest = "";
+  #countedSince = Number.POSITIVE_INFINITY;
+  #reading: Promise<void> | undefined;
+
+  constructor(backend: Backend) {
+    this.#backend = backend;
+  }
+
+  /**
+   * @returns the tally, and since when it is complete
+   * @throws OperatingFailure when the journal cannot be read
+   */
+  async read(now: number): Promise<{ readonly tally: DrawTally; readonly since: number }> {
+    this.#reading ??= this.#goOn(now).finally(() => {
+      this.#reading = undefined;
+    });
+    await this.#reading;
+    return { tally: this.#tally, since: Math.max(this.#countedSince, this.#tally.beginsAt()) };
+  }
+
+  /** Draws that came without a key in the last 24 hours, at any node. A long journal is not counted to its end. */
+  async keylessDraws(now: number): Promise<{ readonly draws: number; readonly isComplete: boolean }> {
+    const { tally, since } = await this.read(now);
+    this.#keyless.moveOn(now);
+    const draws = this.#keyless.byHour(ANONYMOUS).reduce((sum, count) => sum + count, 0);
+    return { draws, isComplete: since <= tally.beginsAt() };
+  }
+
+  async #goOn(now: number): Promise<void> {
+    this.#tally.moveOn(now);
+    let pages = 0;
+    if (this.#newest === undefined) {
+      const end = await this.#events("latest");
+      this.#newest = end.next;
+      // The end itself belongs to what lies behind.
+      this.#oldest = after(end.next);
+      this.#countedSince = now;
+    }
+    for (let isMore = true; isMore && pages < PAGES_PER_READING; pages++) {
+      const page = await this.#events(this.#newest);
+      this.#newest = page.next;
+      isMore = page.isMore;
+      this.#add(page.records);
+    }
+    while (this.#countedSince > this.#tally.beginsAt() && pages++ < PAGES_PER_READING) await this.#goBack();
+  }
+
+  async #goBack(): Promise<void> {
+    const from = this.#tally.beginsAt();
+    const query = {
+      kind: "audit",
+      newestFirst: true,
+      after: this.#oldest,
+      limit: PAGE,
+      filter: { ...DRAWS, from },
+    } as const;
+    const { records, next } = answerOf((await this.#backend.query(query, "local")).answer, "audit", "");
+    this.#add(records);
+    this.#oldest = next ?? this.#oldest;
+    this.#countedSince = next === undefined ? 0 : (records.at(-1)?.time ?? this.#countedSince);
+  }
+
+  async #events(after: string) {
+    const query = { kind: "events", after, limit: PAGE, filter: DRAWS } as const;
+    return answerOf((await this.#backend.query(query, "local")).answer, "events", "");
+  }
+
+  #add(records: readonly AuditRecord[]): void {
+    for (const { prefix, time, count = 1, principal } of records) {
+      this.#tally.add(prefix, time, count);
+      if (principal === ANONYMOUS) this.#keyless.add(ANONYMOUS, time, 1);
+    }
+  }
+}
+
+/** The message id behind that of a cursor, which may have more to it. */
+function after(cursor: string): string {
+  const [, index, ordinal] = /^(\d+)-(\d+)/.exec(cursor) ?? [];
+  return `${index}-${Number(ordinal) + 1}`;
+}

@@ -1,0 +1,48 @@
+import { Type } from "typebox";
+import { plainCall } from "../endpoint/endpoint.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { definitionsFor } from "../endpoint/restricted-keys.js";
+import { activityExample } from "../schema/examples.js";
+import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
+import { instant, nullableText } from "../schema/responses.js";
+import { TALLIED_HOURS } from "./activity-counter.js";
+
+const activityAnswer = Type.Object({
+  prefix: Type.String(),
+  drawn_today: Type.Integer({ description: "Numbers since midnight in the sequence's time zone" }),
+  drawn_by_hour: Type.Array(Type.Integer(), {
+    description: `Numbers of the last ${TALLIED_HOURS} hours, each from minute 0 on; the running hour is the last`,
+  }),
+});
+
+/** For the same pages as LIST_SEQUENCES. */
+export const LIST_ACTIVITY = plainCall({
+  name: "listActivity",
+  route: "GET /sequences/activity",
+  access: "reader",
+  isForHeld: true,
+  tag: "sequences",
+  summary: "How many numbers each sequence gave today, and by the hour",
+  description: "`since`: what was drawn before is not counted yet. It is a day back after a few calls at the most.",
+  fields: {
+    after: Type.Optional(prefixField),
+    starts_with: Type.Optional(prefixField),
+    limit: Type.Optional(pageLimitField),
+  },
+  answer: Type.Object({ since: instant, sequences: Type.Array(activityAnswer), next: nullableText }),
+  example: { answer: activityExample },
+  carryOut: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "" }, { port, caller }) => {
+    const { backend, activity } = port;
+    const { definitions, next } = await definitionsFor(caller, backend, { after, limit, start }, "local");
+    const { tally, since } = await activity.read(Date.now() + backend.cluster().timeAheadMs);
+    return {
+      since: instantText(since),
+      sequences: definitions.map(({ prefix, zoneTransitions }) => ({
+        prefix,
+        drawn_today: tally.today(prefix, zoneTransitions),
+        drawn_by_hour: tally.byHour(prefix),
+      })),
+      next: next ?? null,
+    };
+  },
+});

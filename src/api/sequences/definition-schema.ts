@@ -1,0 +1,64 @@
+import { type Static, type TOptional, type TSchema, type TUnsafe, Type } from "typebox";
+import {
+  DEFINITION_SETTINGS,
+  type Definition,
+  type DefinitionSettings,
+  SETTING_NAMES,
+  type SettingChange,
+  type SettingName,
+} from "../../sequence/definition/definition.js";
+import { definitionWarning } from "../../sequence/definition/expiry-warning.js";
+import { instantText } from "../endpoint/number-formatter.js";
+import { definitionExample } from "../schema/examples.js";
+import { settingFields } from "../schema/fields.js";
+import { instant } from "../schema/responses.js";
+import { type ByRestName, EDGE_NAMES } from "../schema/setting-names.js";
+
+/** Definitions as REST has them: what a request may set, what an answer tells, and the way between both and the domain. */
+
+function byRestName<Value extends Readonly<Record<SettingName, unknown>>>(
+  valueFor: (name: SettingName) => unknown,
+): ByRestName<Value> {
+  return Object.fromEntries(SETTING_NAMES.map((name) => [EDGE_NAMES[name].rest, valueFor(name)])) as ByRestName<Value>;
+}
+
+/** Of a request that changes a definition. */
+export const settingProperties = byRestName<{
+  readonly [Name in SettingName]: TOptional<TUnsafe<NonNullable<SettingChange[Name]>>>;
+}>((name) => Type.Optional(settingFields[name]));
+
+const answeredAs: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["kind"], () => TSchema>> = {
+  integer: () => Type.Integer(),
+  flag: () => Type.Boolean(),
+  text: () => Type.String(),
+  word: () => Type.String(),
+  template: () => Type.String(),
+};
+
+export const definitionAnswer = Type.Object(
+  {
+    prefix: Type.String(),
+    ...byRestName<{ readonly [Name in SettingName]: TUnsafe<DefinitionSettings[Name]> }>((name) =>
+      answeredAs[DEFINITION_SETTINGS[name].kind](),
+    ),
+    version: Type.Integer(),
+    explicit: Type.Boolean({ description: "True if it was defined, false if a draw created it" }),
+    created_at: instant,
+    updated_at: instant,
+    warning: Type.Optional(Type.String({ description: "A problem that needs an administrator's attention" })),
+  },
+  { examples: [definitionExample] },
+);
+
+export function definitionOf(definition: Definition): Static<typeof definitionAnswer> {
+  const warning = definitionWarning(definition, Date.now());
+  return {
+    prefix: definition.prefix,
+    ...byRestName<DefinitionSettings>((name) => definition[name]),
+    version: definition.version,
+    explicit: definition.explicit,
+    created_at: instantText(definition.createdAt),
+    updated_at: instantText(definition.updatedAt),
+    ...(warning === "" ? {} : { warning }),
+  };
+}

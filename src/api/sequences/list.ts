@@ -1,0 +1,54 @@
+import { Type } from "typebox";
+import type { Backend } from "../backend.js";
+import { plainCall } from "../endpoint/endpoint.js";
+import { definitionsFor } from "../endpoint/restricted-keys.js";
+import { answerOf } from "../endpoint/results.js";
+import { scopeValues } from "../schema/caller.js";
+import { definitionExample } from "../schema/examples.js";
+import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
+import { nullableText } from "../schema/responses.js";
+import { definitionAnswer, definitionOf } from "./definition-schema.js";
+
+const listed = Type.Object({
+  ...definitionAnswer.properties,
+  status: Type.Optional(
+    Type.Object(
+      { next_full_number: nullableText, total_generated: Type.Integer() },
+      { description: "Only if with_status=true: part of GET /status/:prefix" },
+    ),
+  ),
+});
+
+export const LIST_SEQUENCES = plainCall({
+  name: "listSequences",
+  route: "GET /sequences",
+  access: "reader",
+  isForHeld: true,
+  tag: "sequences",
+  summary: "All definitions, in pages",
+  fields: {
+    after: Type.Optional(prefixField),
+    starts_with: Type.Optional(prefixField),
+    limit: Type.Optional(pageLimitField),
+    with_status: Type.Optional(flagField),
+  },
+  answer: Type.Object({ sequences: Type.Array(listed), next: nullableText }),
+  example: { answer: { sequences: [definitionExample], next: null } },
+  carryOut: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status }, asked) => {
+    const { backend } = asked.port;
+    const { definitions, next } = await definitionsFor(asked.caller, backend, { after, limit, start }, "linearizable");
+    const sequences = definitions.map(definitionOf);
+    if (with_status !== true) return { sequences, next: next ?? null };
+    const standing = await Promise.all(definitions.map(({ prefix }) => standingOf(backend, prefix)));
+    return { sequences: sequences.map((one, place) => ({ ...one, ...standing[place] })), next: next ?? null };
+  },
+});
+
+/** Of this node, which has just read the definitions as they are now. */
+async function standingOf(backend: Backend, prefix: string) {
+  const { answer } = await backend.query({ kind: "status", prefix, scope: scopeValues({}) }, "local");
+  // Deleted meanwhile.
+  if (answer.kind === "absent") return {};
+  const { nextFullNumber, totalGenerated } = answerOf(answer, "status", prefix);
+  return { status: { next_full_number: nextFullNumber ?? null, total_generated: totalGenerated } };
+}

@@ -1,0 +1,58 @@
+import type { Configure } from "../../sequence/command.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import type { SharedNumber } from "../../sequence/definition/overlap-index.js";
+import { changeDefinition } from "../../sequence/definition-checks/validate.js";
+import type { Backend, ProposeOptions } from "../backend.js";
+import { mayRead } from "../endpoint/restricted-keys.js";
+import { answerOf } from "../endpoint/results.js";
+import type { Caller } from "../schema/caller.js";
+import { Problem } from "../schema/problem.js";
+
+/**
+ * Rejects a definition that could produce the same text as another sequence.
+ *
+ * @param field what the edge calls the template
+ * @param options those of the definition's own call
+ * @param caller learns about the other sequence only if it may read it
+ * @throws Problem CONFLICT with a number that both would write
+ */
+export async function requireOwnNumbers(
+  backend: Backend,
+  { prefix, change }: Pick<Configure, "prefix" | "change">,
+  {
+    field,
+    options,
+    caller,
+  }: { readonly field: string; readonly options: ProposeOptions | undefined; readonly caller: Caller },
+): Promise<void> {
+  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", options);
+  const current = answer.kind === "absent" ? undefined : answerOf(answer, "definition", prefix).definition;
+  const next = changeDefinition(prefix, current, change, 0);
+  // Apply reports a definition that is invalid in itself.
+  if ("kind" in next) return;
+  const [message] = await sharedNumbers(backend, [next], caller);
+  if (message === undefined) return;
+  throw new Problem("CONFLICT", message, { errors: [{ field, expected: "a template of its own", message }] });
+}
+
+/**
+ * The same for many definitions, in order. The caller must have brought this node up to date.
+ * @returns for each a sentence if another sequence could write its numbers
+ */
+export async function sharedNumbers(
+  backend: Backend,
+  definitions: readonly Definition[],
+  caller: Caller,
+): Promise<readonly (string | undefined)[]> {
+  const { answer } = await backend.query({ kind: "sharedNumbers", definitions }, "local");
+  const { shared } = answerOf(answer, "sharedNumbers", "");
+  return definitions.map(({ prefix }, place) => {
+    const number = shared[place];
+    const other = number && mayRead(caller, number.prefix) ? number.prefix : "another sequence";
+    return number && sharedSentence(prefix, { ...number, prefix: other });
+  });
+}
+
+export function sharedSentence(prefix: string, { prefix: other, fullNumber }: SharedNumber): string {
+  return `${prefix} and ${other} could both write numbers such as ${fullNumber}: choose a template that tells them apart, or send allow_overlap if you mean it`;
+}

@@ -1,0 +1,132 @@
+import { Command, Option } from "commander";
+import { property } from "../../admin/json.js";
+import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
+import type { FolioRestClient, QueryValue } from "../../client/rest/client.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { AUDIT_CHOICES, type AuditChoice, isOfCluster, kindsChosen } from "../../sequence/audit-trail.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { from, until } from "../base/dates.js";
+import { pageLimit } from "../base/option-values.js";
+import { type Listing, writePages } from "../output/output.js";
+import type { Column } from "../output/tables.js";
+
+interface AuditOptions extends ConnectionOptions {
+  readonly limit?: number;
+  readonly after?: string;
+  readonly all?: true;
+  readonly kind?: AuditChoice;
+  readonly from?: string;
+  readonly to?: string;
+  readonly clientId?: string;
+  readonly generatedBy?: string;
+  readonly correlationId?: string;
+  readonly documentRef?: string;
+  readonly newestFirst?: true;
+}
+
+const WHEN: Column = ["TIME", "time", (time) => String(time).replace(/T(.*?)(\.\d+)?Z$/, " $1Z")];
+/** The person, or else the program or the key. */
+const WHO: Column = [
+  "BY",
+  "generated_by",
+  (person, record) => person || property(record, "client_id") || property(record, "principal"),
+];
+
+/** What a narrow terminal has no room for stands last. */
+const RECORDS: Listing = {
+  list: "records",
+  columns: [
+    WHEN,
+    ["KIND", "kind"],
+    ["PREFIX", "prefix"],
+    ["FROM", "first_full_number"],
+    ["TO", "last_full_number", (last, record) => (last === property(record, "first_full_number") ? "" : last)],
+    ["DOCUMENT", "document_ref"],
+    WHO,
+    ["REASON", "reason"],
+    ["OLD", "old_value"],
+    ["NEW", "new_value"],
+    ["COUNT", "count"],
+    ["CLIENT", "client_id"],
+    ["PRINCIPAL", "principal"],
+    ["MESSAGE ID", "message_id"],
+    ["REQUEST", "request_id"],
+  ],
+  names: AUDIT_COLUMNS,
+};
+
+/** What concerns the cluster itself has no numbers. */
+const OF_CLUSTER: Listing = {
+  ...RECORDS,
+  columns: [
+    WHEN,
+    ["KIND", "kind"],
+    ["ACTION", "action"],
+    ["OF", "name", (name, record) => name ?? nodeOf(record)],
+    WHO,
+    ["CHANGE", "change"],
+    ["REASON", "reason"],
+    ["PRINCIPAL", "principal"],
+    ["MESSAGE ID", "message_id"],
+    ["REQUEST", "request_id"],
+  ],
+};
+
+function nodeOf(record: unknown): string {
+  const id = property(record, "node_id");
+  return id === undefined ? "" : `node ${String(id)}`;
+}
+
+/** `folio audit [PREFIX]` */
+export function auditCommand(): Command {
+  const command = new Command("audit")
+    .description("show the audit trail of one or all sequences, oldest first")
+    .argument("[prefix]", "the sequence; default: all")
+    .option("--limit <count>", "records per page, 1 to 1000; default: 100, in csv all", pageLimit)
+    .option("--after <message-id>", "records after this one: `next` of the previous page")
+    .option("--newest-first", "newest records first")
+    .option("--all", "follow the pages to the end")
+    .addOption(
+      new Option("--kind <kind>", "only this kind; cluster: its keys, members and clock").choices(AUDIT_CHOICES),
+    )
+    .option("--from <time>", "first day or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
+    .option("--to <time>", "last day, or the time before which it happened", until)
+    .option("--client-id <text>", "only this client")
+    .option("--generated-by <text>", "only this person")
+    .option("--correlation-id <text>", "only this transaction")
+    .option("--document-ref <text>", "only this document");
+  return talksToServer(command, [
+    "folio audit INV --limit 20",
+    "folio audit INV --kind reset -o json",
+    "folio audit --newest-first --limit 10 -o table",
+    "folio audit --document-ref invoice-4711",
+    "folio audit --kind cluster",
+    "folio audit SG --from 2026-11-01 --to 2026-11-30 -o csv > november.csv",
+  ]).action(async (prefix: string | undefined, options: AuditOptions) => {
+    const client = connect(options);
+    const listing = options.kind !== undefined && kindsChosen(options.kind).every(isOfCluster) ? OF_CLUSTER : RECORDS;
+    await writePages(options, listing, (page) => auditPage(client, prefix, { ...filters(options), ...page }));
+  });
+}
+
+function auditPage(
+  client: FolioRestClient,
+  prefix: string | undefined,
+  query: Record<string, QueryValue>,
+): Promise<unknown> {
+  const path = prefix === undefined ? "/audit" : `/audit/${segment(prefix)}`;
+  return client.call({ method: "GET", path, query, repeatability: "read" });
+}
+
+function filters(options: AuditOptions): Record<string, QueryValue> {
+  return {
+    kind: options.kind,
+    from: options.from,
+    to: options.to,
+    client_id: options.clientId,
+    generated_by: options.generatedBy,
+    correlation_id: options.correlationId,
+    document_ref: options.documentRef,
+    order: options.newestFirst ? "desc" : undefined,
+  };
+}

@@ -1,0 +1,73 @@
+import { Command, Option } from "commander";
+import { list, property } from "../../admin/json.js";
+import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
+import type { QueryValue } from "../../client/rest/client.js";
+import { AUDIT_CHOICES } from "../../sequence/audit-trail.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { writeCsv } from "../output/csv.js";
+import { writeLine } from "../output/output.js";
+import { writeCells } from "../output/tables.js";
+
+interface EventsOptions extends ConnectionOptions {
+  readonly after?: string;
+  readonly follow?: true;
+  readonly kind?: string;
+  readonly site?: string;
+  readonly documentRef?: string;
+}
+
+/** How long a call waits for the next event, */
+const WAIT_SECONDS = 10;
+/** and how long no node may answer: a call gives a third of its time to each. */
+const FOLLOW_DEADLINE_MS = 60_000;
+
+const cells = [
+  "time",
+  "message_id",
+  "prefix",
+  "kind",
+  "first_full_number",
+  "last_full_number",
+  "document_ref",
+] as const;
+
+/** `folio events [PREFIX]` */
+export function eventsCommand(): Command {
+  const command = new Command("events")
+    .description("print events, one per line; with --follow also new ones")
+    .argument("[prefix]", "the sequence; default: all")
+    .option("--after <message-id>", "events after this one; latest: only new events")
+    .option("-f, --follow", "wait for new events")
+    .addOption(
+      new Option("--kind <kind>", "only this kind; cluster: its keys, members and clock").choices(AUDIT_CHOICES),
+    )
+    .option("--site <text>", "only this site")
+    .option("--document-ref <text>", "only this document");
+  return talksToServer(command, [
+    "folio events --follow --after latest",
+    "folio events INV -o json > invoices.ndjson",
+    "folio events --after 12-0 --follow -o json | your-program",
+  ]).action(async (prefix: string | undefined, options: EventsOptions) => {
+    const { deadline = FOLLOW_DEADLINE_MS } = options;
+    const client = connect(options.follow ? { ...options, deadline } : options);
+    const { kind, site, documentRef: document_ref } = options;
+    const filters: Record<string, QueryValue> = { prefix, kind, site, document_ref, limit: 1000 };
+    const wait_seconds = options.follow ? WAIT_SECONDS : 0;
+    if (options.output === "csv") writeCsv([], AUDIT_COLUMNS);
+    for (let after = options.after; ; ) {
+      const query = { ...filters, after, wait_seconds };
+      const page = await client.call({ method: "GET", path: "/events", query, repeatability: "read" });
+      const events = list(page, "events");
+      for (const event of events) writeEvent(event, options);
+      // An empty page is the end, as of now.
+      if (events.length === 0 && !options.follow) return;
+      after = String(property(page, "next"));
+    }
+  });
+}
+
+function writeEvent(event: unknown, { output }: EventsOptions): void {
+  if (output === "json") writeLine(JSON.stringify(event));
+  else if (output === "csv") writeCsv([event], AUDIT_COLUMNS, true);
+  else writeCells(cells.map((name) => property(event, name)));
+}

@@ -1,0 +1,145 @@
+import { once } from "node:events";
+import { Command, Option } from "commander";
+import { segment } from "../../client/rest/path-segment.js";
+import { BackupTarget } from "../base/atomic-file.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { from, period, until } from "../base/dates.js";
+import { asCommandFailure } from "../base/file-errors.js";
+import { pageLimit } from "../base/option-values.js";
+import { type Listing, writeListing, writePages } from "../output/output.js";
+
+interface ExportOptions extends ConnectionOptions {
+  readonly from?: string;
+  readonly to?: string;
+  readonly period?: string;
+  readonly documentPeriod?: string;
+  readonly format?: string;
+  readonly force?: true;
+}
+
+/** `folio export PREFIX [FILE]` */
+export function exportCommand(): Command {
+  const command = new Command("export")
+    .description("export all records of a sequence, for `folio verify` or as a table")
+    .argument("<prefix>", "the sequence")
+    .argument("[file]", "only created once complete; default: standard output")
+    .option("--from <time>", "first day or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
+    .option("--to <time>", "last day, or the time before which it happened", until)
+    .option("--period <period>", "instead: a year, quarter, month, week or day, such as 2026-11", period)
+    .option(
+      "--document-period <period>",
+      "only numbers whose documents are of this period, whenever they were drawn",
+      period,
+    )
+    .addOption(
+      new Option(
+        "--format <format>",
+        "ndjson for `folio verify`, csv or xlsx for a spreadsheet; default: by the file's name, else ndjson",
+      ).choices(["ndjson", "csv", "xlsx"]),
+    )
+    .option("--force", "replace an existing file");
+  return talksToServer(command, [
+    "folio export INV invoices.ndjson",
+    "folio export INV 2026.xlsx --period 2026",
+  ]).action(async (prefix: string, path: string | undefined, options: ExportOptions) => {
+    const {
+      from,
+      to,
+      period,
+      documentPeriod: document_period,
+      format = options.output === "csv" ? "csv" : formatOf(path),
+    } = options;
+    const begin = () =>
+      connect(options).download(`/export/${segment(prefix)}`, { from, to, period, document_period, format });
+    if (path === undefined || path === "-") {
+      for await (const chunk of (await begin()).chunks) {
+        if (!process.stdout.write(chunk)) await once(process.stdout, "drain");
+      }
+      return;
+    }
+    const target = await BackupTarget.open(path, options.force === true);
+    try {
+      for await (const chunk of (await begin()).chunks) await target.file.writeFile(chunk);
+      await target.keep();
+    } catch (error) {
+      await target.discard();
+      throw asCommandFailure(error);
+    }
+  });
+}
+
+function formatOf(path = ""): string {
+  return /\.(csv|xlsx)$/.exec(path.toLowerCase())?.[1] ?? "ndjson";
+}
+
+interface SummaryOptions extends ConnectionOptions {
+  readonly period?: string;
+}
+
+/** Every record is read for it. */
+const SUMMARY_DEADLINE_MS = 600_000;
+
+/** `folio summary PREFIX` */
+export function summaryCommand(): Command {
+  const command = new Command("summary")
+    .description("show first and last number, total and cancelled, by document month")
+    .argument("<prefix>", "the sequence")
+    .option("--period <period>", "only documents of this year, quarter, month, week or day, such as 2026-11", period);
+  return talksToServer(command, ["folio summary INV --period 2026", "folio summary INV -o csv > 2026.csv"]).action(
+    async (prefix: string, options: SummaryOptions) => {
+      const { period, deadline = SUMMARY_DEADLINE_MS } = options;
+      const path = `/summary/${segment(prefix)}`;
+      const call = { method: "GET", path, query: { period }, repeatability: "read" } as const;
+      const report = await connect({ ...options, deadline }).call(call);
+      writeListing(options.output, report, MONTHS);
+    },
+  );
+}
+
+const MONTHS: Listing = {
+  list: "months",
+  what: "numbers",
+  columns: [
+    ["MONTH", "month"],
+    ["PERIOD", "period"],
+    ["OF", "scope_key"],
+    ["FIRST", "first_full_number"],
+    ["LAST", "last_full_number"],
+    ["TOTAL", "total"],
+    ["CANCELLED", "cancelled"],
+  ],
+};
+
+interface CheckpointsOptions extends ConnectionOptions {
+  readonly limit?: number;
+  readonly after?: string;
+}
+
+/** `folio checkpoints [PREFIX]` */
+export function checkpointsCommand(): Command {
+  const command = new Command("checkpoints")
+    .description("print signed checkpoints; store them elsewhere, for `folio verify`")
+    .argument("[prefix]", "the sequence; default: all")
+    .option("--limit <count>", "sequences per page, 1 to 1000; default: 100, in csv all", pageLimit)
+    .option("--after <prefix>", "sequences after this one: `next` of the previous page");
+  return talksToServer(command, ["folio checkpoints INV -o json > INV-checkpoint.json"]).action(
+    async (prefix: string | undefined, options: CheckpointsOptions) => {
+      const client = connect(options);
+      await writePages(options, CHECKPOINTS, ({ limit, after }) => {
+        const query = { prefix, limit, after };
+        return client.call({ method: "GET", path: "/checkpoints", query, repeatability: "read" });
+      });
+    },
+  );
+}
+
+const CHECKPOINTS: Listing = {
+  list: "checkpoints",
+  columns: [
+    ["PREFIX", "prefix"],
+    ["RECORD", "record"],
+    ["TIME", "time"],
+    ["LINK", "link"],
+    ["KEY", "public_key"],
+  ],
+};

@@ -1,0 +1,102 @@
+import { Command, Option } from "commander";
+import { exitCode } from "../../admin/exit-code.js";
+import { property } from "../../admin/json.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { pageLimit } from "../base/option-values.js";
+import { type Listing, writePages } from "../output/output.js";
+
+interface PageOptions extends ConnectionOptions {
+  readonly limit?: number;
+  readonly after?: string;
+  readonly state?: string;
+  readonly issuedTwice?: true;
+}
+
+function pages(command: Command, what: string): Command {
+  return command
+    .option("--limit <count>", `${what} per page, 1 to 1000; default: 100, in csv all`, pageLimit)
+    .option("--after <place>", "`next` of the previous page");
+}
+
+/** `folio gaps PREFIX` */
+export function gapsCommand(): Command {
+  const command = pages(new Command("gaps"), "gaps")
+    .description("show gaps: who caused them, when and why")
+    .argument("<prefix>", "the sequence")
+    .addOption(new Option("--state <state>", "only these").choices(["reserved", "released", "void", "skipped"]));
+  return talksToServer(command, ["folio gaps INV", "folio gaps INV --state void -o json"]).action(
+    async (prefix: string, options: PageOptions) => {
+      const client = connect(options);
+      const path = `/gaps/${segment(prefix)}`;
+      await writePages(options, GAPS, ({ limit, after }) =>
+        client.call({ method: "GET", path, query: { state: options.state, limit, after }, repeatability: "read" }),
+      );
+    },
+  );
+}
+
+const GAPS: Listing = {
+  list: "gaps",
+  columns: [
+    ["FROM", "first_full_number", (fullNumber, gap) => fullNumber ?? property(gap, "first_counter")],
+    ["TO", "last_full_number", (fullNumber, gap) => fullNumber ?? property(gap, "last_counter")],
+    ["COUNT", "count"],
+    ["STATE", "state"],
+    ["SINCE", "since"],
+    ["REASON", "reason"],
+    ["BY", "generated_by"],
+    ["DOCUMENT", "document_ref"],
+  ],
+  names: [
+    ...["first_full_number", "last_full_number", "first_counter", "last_counter", "count", "period", "scope_key"],
+    ...[
+      "state",
+      "since",
+      "reason",
+      "document_ref",
+      "principal",
+      "client_id",
+      "generated_by",
+      "message_id",
+      "declare_by",
+    ],
+  ],
+};
+
+/** `folio validate [PREFIX]` */
+export function validateCommand(): Command {
+  const command = pages(new Command("validate"), "series")
+    .description("check that every number is accounted for and none was issued twice")
+    .argument("[prefix]", "the sequence; default: all")
+    .option("--issued-twice", "only series that issued a number twice without a release in between");
+  return talksToServer(command, ["folio validate INV", "folio validate --issued-twice"]).action(
+    async (prefix: string | undefined, options: PageOptions) => {
+      const client = connect(options);
+      await writePages(options, SERIES, async ({ limit, after }) => {
+        const query = { prefix, limit, after, issued_twice: options.issuedTwice };
+        const page = await client.call({ method: "GET", path: "/validate", query, repeatability: "read" });
+        if (property(page, "valid") !== true) process.exitCode = exitCode.unexpected;
+        return page;
+      });
+    },
+  );
+}
+
+const SERIES: Listing = {
+  list: "series",
+  columns: [
+    ["PREFIX", "prefix"],
+    ["PERIOD", "period"],
+    ["OF", "scope_key"],
+    ["FROM", "first_counter"],
+    ["TO", "last_counter"],
+    ["ISSUED", "issued"],
+    ["RESERVED", "reserved"],
+    ["CONFIRMED", "confirmed"],
+    ["RELEASED", "released"],
+    ["VOID", "void"],
+    ["SKIPPED", "skipped"],
+    ["PROBLEMS", "problems"],
+  ],
+};

@@ -1,0 +1,83 @@
+import { Command } from "commander";
+import { exitCodeHelp } from "../../admin/exit-code.js";
+import { property } from "../../admin/json.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { refuseUnknown } from "../base/unknown-command.js";
+import { type Listing, writeLine, writeListing, writeRecord } from "../output/output.js";
+
+interface CloseOptions extends ConnectionOptions {
+  readonly reason: string;
+  readonly hard?: true;
+  readonly clientId?: string;
+}
+
+/** `folio periods list|close|open` */
+export function periodsCommand(): Command {
+  return new Command("periods")
+    .description("close the books of a year, quarter, month, week or day")
+    .addCommand(listCommand())
+    .addCommand(closeCommand())
+    .addCommand(openCommand())
+    .hook("preSubcommand", refuseUnknown)
+    .addHelpText("after", exitCodeHelp);
+}
+
+function listCommand(): Command {
+  const command = new Command("list").description("show the days that are closed").argument("<prefix>", "the sequence");
+  return talksToServer(command, ["folio periods list INV"]).action(
+    async (prefix: string, options: ConnectionOptions) => {
+      const path = `/periods/${segment(prefix)}`;
+      const body = await connect(options).call({ method: "GET", path, repeatability: "read" });
+      writeListing(options.output, body, CLOSINGS);
+    },
+  );
+}
+
+const CLOSINGS: Listing = {
+  list: "closings",
+  what: "closed periods",
+  columns: [
+    ["FIRST DAY", "first_day"],
+    ["LAST DAY", "last_day"],
+    ["MODE", "mode"],
+  ],
+};
+
+function closeCommand(): Command {
+  const command = aboutPeriod("close")
+    .description("allow only administrators to draw numbers for the period (administrators)")
+    .option("--hard", "close it permanently, for administrators too");
+  return talksToServer(command, [
+    "FOLIO_API_KEY=admin-demo folio periods close INV 2026-11 --reason 'month-end closing'",
+    "FOLIO_API_KEY=admin-demo folio periods close INV 2026 --hard --reason 'audited'",
+  ]).action((prefix: string, period: string, options: CloseOptions) =>
+    change(prefix, period, options.hard === true ? "hard" : "soft", options),
+  );
+}
+
+function openCommand(): Command {
+  const command = aboutPeriod("open").description("allow draws for the period again (administrators)");
+  return talksToServer(command, [
+    "FOLIO_API_KEY=admin-demo folio periods open INV 2026-11 --reason 'a late invoice'",
+  ]).action((prefix: string, period: string, options: CloseOptions) => change(prefix, period, "open", options));
+}
+
+function aboutPeriod(name: string): Command {
+  return new Command(name)
+    .argument("<prefix>", "the sequence")
+    .argument("<period>", "2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20")
+    .requiredOption("--reason <text>", "why, for the audit trail (required)")
+    .option("--client-id <text>", "who does it, for the audit trail");
+}
+
+async function change(prefix: string, period: string, mode: string, options: CloseOptions): Promise<void> {
+  const body = await connect(options).call({
+    method: "POST",
+    path: `/periods/${segment(prefix)}/close`,
+    body: { period, mode, reason: options.reason, client_id: options.clientId },
+    repeatability: "once",
+  });
+  if (options.output === "table") writeLine(String(property(body, "message")));
+  else writeRecord(options.output, body);
+}

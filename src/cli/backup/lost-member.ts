@@ -1,0 +1,132 @@
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { isStoreName, readClaim } from "../../node/data-dir/identity.js";
+import { SET_ASIDE } from "../../node/data-dir/known-files.js";
+import type { Configuration, Member } from "../../raft/core/types.js";
+import { LevelDisk } from "../../raft/storage/leveldb/disk.js";
+import { StorageFailure } from "../../raft/storage/log-store.js";
+import { nodeOf } from "../../raft/storage/store-identity.js";
+import { type Description, PeerCallFailure, type PeerCalls } from "../../raft/transport/transport.js";
+
+export interface LostMember {
+  readonly nodeId: number;
+  readonly dataDir: string;
+  /** Peer addresses of other members. */
+  readonly join: readonly string[];
+}
+
+/** What the node had, as far as the cluster and the directory still tell. */
+export interface FormerMember {
+  /** undefined: it was removed already. */
+  readonly member: Member | undefined;
+  /** The cluster had assigned its id (NODE_ID=auto). */
+  readonly isAssigned: boolean;
+}
+
+export const WITHOUT_MAJORITY =
+  "without a majority of all voters, folio recover --new-cluster lets a survivor go on alone, and folio restore a backup";
+
+const DESCRIBE_MS = 3000;
+
+/**
+ * A slip in --node-id would remove a node that is well. Refused: what the directory says is another node's, who
+ * answers with the very store that the cluster knows, and an id that is no member's, unless this directory is that node's.
+ *
+ * @returns what it had
+ * @throws CommandFailure
+ */
+export async function requireLost(
+  { nodeId, dataDir, join: addresses }: LostMember,
+  calls: PeerCalls,
+): Promise<FormerMember> {
+  const entries = await entriesOf(dataDir);
+  // A note that is damaged is one of the reasons for a repair.
+  const claim = await readClaim(dataDir).catch(() => undefined);
+  const owner = claim?.nodeId ?? (await ownerOf(dataDir, entries));
+  // One that is leaving has noted so under any id.
+  const isAssigned = claim !== undefined && claim.stage !== "leaving";
+  if (owner !== undefined && owner !== nodeId) {
+    throw refused(`${dataDir} belongs to node ${owner}, not to node ${nodeId}: check --data-dir and --node-id`);
+  }
+  const configurations = await configurationsAt(addresses, calls);
+  const known = configurations.flatMap(({ members }) => members.filter(({ id }) => id === nodeId));
+  if (known.length === 0) {
+    // A run before this one was interrupted, or is repeated: the node is removed and the directory was its own.
+    if (owner === nodeId || entries.some((name) => name.startsWith(SET_ASIDE)))
+      return { member: undefined, isAssigned };
+    const ids = new Set(configurations.flatMap(({ members }) => members.map(({ id }) => id)));
+    throw refused(`node ${nodeId} is no member; members are ${[...ids].sort((a, b) => a - b).join(", ")}`);
+  }
+  for (const member of known) await requireDown(member, calls);
+  // A node that is behind may not have heard of a promotion yet.
+  return { member: known.find(({ kind }) => kind === "voter") ?? known[0], isAssigned };
+}
+
+function refused(sentence: string): CommandFailure {
+  return new CommandFailure(exitCode.conflict, `nothing was changed: ${sentence}`);
+}
+
+async function requireDown({ id, storeId, address }: Member, calls: PeerCalls): Promise<void> {
+  const found = await describe(address, calls);
+  if (found instanceof PeerCallFailure || found.nodeId !== id || found.storeId !== storeId) return;
+  throw refused(`node ${id} is up at ${address}, with the very store that the cluster knows: it is not lost`);
+}
+
+/** The configurations of the nodes that answer and belong to a cluster. */
+async function configurationsAt(addresses: readonly string[], calls: PeerCalls): Promise<readonly Configuration[]> {
+  const found = await Promise.all(addresses.map((address) => describe(address, calls)));
+  const reported = found.flatMap((answer) =>
+    answer instanceof PeerCallFailure || answer.configuration === undefined ? [] : [answer.configuration],
+  );
+  if (reported.length > 0) return reported;
+  const why = found.map((answer) => (answer instanceof PeerCallFailure ? answer.message : "it has no membership"));
+  throw new CommandFailure(
+    exitCode.notExecuted,
+    `nothing was changed: no member was found (${why.join("; ")}); ${WITHOUT_MAJORITY}`,
+  );
+}
+
+async function describe(address: string, calls: PeerCalls): Promise<Description | PeerCallFailure> {
+  try {
+    return await calls.describe(address, DESCRIBE_MS);
+  } catch (error) {
+    if (error instanceof PeerCallFailure) return error;
+    throw error;
+  }
+}
+
+async function entriesOf(dataDir: string): Promise<readonly string[]> {
+  try {
+    return await readdir(dataDir);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+    throw error;
+  }
+}
+
+/** Whose stores are in the directory, from whatever in it can still be read; undefined if nothing says so. */
+export async function ownerOf(dataDir: string, entries: readonly string[]): Promise<number | undefined> {
+  for (const name of entries.filter(isStoreName).sort()) {
+    const owner = await ownerOfStore(join(dataDir, name));
+    if (owner !== undefined) return owner;
+  }
+  return undefined;
+}
+
+export async function ownerOfStore(directory: string): Promise<number | undefined> {
+  // LevelDB would make a store of a folder without this file.
+  if (!(await entriesOf(directory)).includes("CURRENT")) return undefined;
+  try {
+    const disk = await LevelDisk.open({ directory, writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
+    try {
+      return nodeOf(disk);
+    } finally {
+      await disk.close();
+    }
+  } catch (error) {
+    if (error instanceof StorageFailure) return undefined;
+    throw error;
+  }
+}

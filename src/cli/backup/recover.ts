@@ -1,0 +1,132 @@
+import { Command, Option } from "commander";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
+import { planKeeperIn } from "../../node/data-dir/markers.js";
+import { openToRecover, runOn } from "../../node/data-dir/stores.js";
+import { type RecoveryReport, recoverNewCluster, requireMember } from "../../node/recovery/force-new-cluster.js";
+import { possibleLoss, type Survey, survey } from "../../node/recovery/inspect.js";
+import type { RecoveryPlan } from "../../node/recovery/plan.js";
+import { systemClock, systemRandomness } from "../../raft/system-clock.js";
+import { requireStores, requireUnused } from "../base/data-dir.js";
+import { asCommandFailure } from "../base/file-errors.js";
+import { nodeId, safetyDistance } from "../base/option-values.js";
+import { ask } from "../base/prompt.js";
+import { choosesOutput, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { writeProperties } from "../output/tables.js";
+import { clusterReport, eventsNotice, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
+
+interface RecoverOptions {
+  readonly dataDir: string;
+  readonly nodeId: number;
+  readonly address?: string;
+  readonly safetyDistance: number;
+  readonly yes?: true;
+  readonly output: OutputFormat;
+}
+
+/** `folio recover --new-cluster` */
+export function recoverCommand(): Command {
+  const command = new Command("recover")
+    .description("continue with one surviving node after losing the majority for good")
+    .requiredOption("--new-cluster", "required, because data that only the lost nodes had is lost")
+    .requiredOption("--data-dir <folder>", "the surviving node's folder; the node must be stopped")
+    .requiredOption("--node-id <id>", "of the surviving node", nodeId)
+    .option("--address <host:port>", "its peer address, if it has changed", peerAddress)
+    .addOption(
+      new Option("--safety-distance <count>", "how many numbers each counter skips, so that lost ones aren't repeated")
+        .argParser(safetyDistance)
+        .default(0),
+    )
+    .option("--yes", "do not ask");
+  return choosesOutput(command)
+    .addHelpText("after", HELP)
+    .action(async (options: RecoverOptions) => {
+      const report = await run(options).catch((error: unknown) => {
+        throw asCommandFailure(error);
+      });
+      if (options.output === "json") writeJson(reportOf(report));
+      else writeReport(report, options);
+    });
+}
+
+const HELP = `
+Take the survivor that knows most: compare "log ends at entry" over all of them; without a confirmation nothing changes.
+As long as a majority can come back, start it instead: then nothing is lost. When it fails or is interrupted, no node starts on
+the folder until it has run again; that run goes on from what the first one knew, with the larger of both safety distances.
+
+Examples:
+  $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1
+  $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1 --safety-distance 1000 --yes
+${exitCodeHelp}`;
+
+async function run(options: RecoverOptions): Promise<RecoveryReport> {
+  const { dataDir, nodeId, safetyDistance } = options;
+  await requireStores(dataDir);
+  await requireUnused(dataDir);
+  return runOn(await openToRecover({ dataDir, nodeId, notice }), async (stores) => {
+    const keeper = await planKeeperIn(dataDir);
+    const known = survey(stores, nodeId);
+    // Check this first, so that the operator doesn't confirm a recovery that can't work.
+    const { address: own } = requireMember(known);
+    writeSurvey(known);
+    if (keeper.interrupted !== undefined) writeInterrupted(keeper.interrupted, safetyDistance);
+    if (options.yes === undefined) await confirm();
+    const address = options.address ?? own;
+    const clusterId = systemRandomness.id();
+    return recoverNewCluster(stores, { nodeId, address, clusterId, safetyDistance, now: systemClock.wall() }, keeper);
+  });
+}
+
+/** Written to stderr: it is for the operator's decision, not part of the result. */
+function writeSurvey(known: Survey): void {
+  const { nodeId, kind, configuration, term, logEnd, applied, newestTime } = known;
+  const lines = [
+    `node ${nodeId}, ${kind ?? "no member"} in cluster ${configuration.clusterId} of ${configuration.members.length}`,
+    `log ends at entry ${logEnd.index} of term ${logEnd.term}; newest term known: ${term}`,
+    `state has applied entry ${applied.index}; newest entry is of ${new Date(newestTime).toISOString()}`,
+    "",
+    "What may be lost, and what to mind:",
+    ...possibleLoss(known).map((loss) => `- ${loss}`),
+    "",
+  ];
+  process.stderr.write(`${lines.join("\n")}\n`);
+}
+
+/** What this run takes from the one that was interrupted: its own options alone would be too little. */
+function writeInterrupted(interrupted: RecoveryPlan, safetyDistance: number): void {
+  const { knownUntil } = interrupted;
+  const slots = Math.max(safetyDistance, interrupted.safetyDistance);
+  notice(
+    `this goes on from an interrupted run: what was drawn since ${new Date(knownUntil).toISOString()} may be unknown here, and every series ` +
+      `skips ${slots} slots, the larger of its safety distance, ${interrupted.safetyDistance}, and of this run's, ${safetyDistance}`,
+  );
+}
+
+async function confirm(): Promise<void> {
+  if (!process.stdin.isTTY) {
+    throw new CommandFailure(
+      exitCode.usage,
+      "nothing was changed: confirm with --yes, since there is no terminal to ask at",
+    );
+  }
+  if ((await ask('Go on alone with what this node knows? Type "yes": ')) === "yes") return;
+  throw new CommandFailure(exitCode.usage, "nothing was changed: that was not a yes");
+}
+
+function reportOf(report: RecoveryReport) {
+  const { configuration, logEnd, applied } = report.before;
+  const before = { cluster_id: configuration.clusterId, log_end: logEnd.index, applied: applied.index };
+  return { ...clusterReport(report), before };
+}
+
+function writeReport(report: RecoveryReport, options: RecoverOptions): void {
+  const { before: _, series: __, revoked_keys: ___, members, ...cluster } = reportOf(report);
+  writeLine(`Node ${options.nodeId} is the only member of a new cluster:`);
+  writeProperties(cluster);
+  writeSeries(clusterReport(report));
+  const others = report.before.configuration.members.filter(
+    ({ id, kind }) => kind === "voter" && id !== options.nodeId,
+  );
+  writeLine(eventsNotice(report));
+  writeLine(nextSteps({ ...options, address: members[0]?.address ?? "", others }));
+}

@@ -1,0 +1,136 @@
+import { Command, Option } from "commander";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
+import { CertificateFault } from "../../lib/tls/certificates.js";
+import { parseJoin } from "../../node/config/parsers.js";
+import { askLeader } from "../../node/join/leader-client.js";
+import { PeerClient } from "../../raft/transport/grpc/client.js";
+import { peersOf } from "../../raft/transport/grpc/tls.js";
+import type { PeerCalls } from "../../raft/transport/transport.js";
+import { requireFolder, requireUnused, setAside } from "../base/data-dir.js";
+import { asCommandFailure } from "../base/file-errors.js";
+import { milliseconds, nodeId } from "../base/option-values.js";
+import { choosesOutput, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { type FormerMember, requireLost, WITHOUT_MAJORITY } from "./lost-member.js";
+import { peerAddress } from "./new-cluster.js";
+import { rejoinSteps } from "./rejoin-steps.js";
+
+interface RepairOptions {
+  readonly dataDir: string;
+  readonly nodeId: number;
+  readonly join: readonly string[];
+  readonly peerTlsDir?: string;
+  readonly deadline: number;
+  readonly output: OutputFormat;
+}
+
+const DEADLINE_MS = 15_000;
+
+/** `folio repair --rejoin` */
+export function repairCommand(): Command {
+  const command = new Command("repair")
+    .description("replace a node's damaged or lost data")
+    .requiredOption("--rejoin", "required: removes the node, sets its data aside and lets it rejoin")
+    .requiredOption("--data-dir <folder>", "the node's folder; the node must be stopped")
+    .requiredOption("--node-id <id>", "of the node", nodeId)
+    .requiredOption("--join <addresses>", "peer addresses of other members, host:port, comma-separated", addresses)
+    .addOption(
+      new Option("--peer-tls-dir <folder>", "the folder of the node's certificate, if the nodes use TLS").env(
+        "PEER_TLS_DIR",
+      ),
+    )
+    .option("--deadline <ms>", "how long to wait for the cluster to remove the node", milliseconds, DEADLINE_MS);
+  return choosesOutput(command)
+    .addHelpText("after", HELP)
+    .action(async (options: RepairOptions) => {
+      const repair = await run(options).catch((error: unknown) => {
+        throw asCommandFailure(error);
+      });
+      if (options.output === "json") writeJson(repair.report);
+      else writeReport(repair, options);
+    });
+}
+
+const HELP = `
+A majority of all voters must be up, without this node: the cluster removes it, not this folder. Nothing is
+deleted. What was done stays done when the command is interrupted; run it again. Without a majority, folio recover
+--new-cluster lets a survivor go on alone, and folio restore makes a new cluster from a backup, which is all that a lone
+node has.
+
+Example:
+  $ folio repair --rejoin --data-dir ./data/node-3 --node-id 3 --join 10.0.0.1:7070,10.0.0.2:7070
+${exitCodeHelp}`;
+
+function asUsage(error: unknown): never {
+  if (!(error instanceof CertificateFault)) throw error;
+  throw new CommandFailure(exitCode.usage, `--peer-tls-dir: ${error.message}`);
+}
+
+function addresses(text: string): readonly string[] {
+  for (const part of text.split(",")) peerAddress(part.trim());
+  return parseJoin(text);
+}
+
+interface RepairReport {
+  readonly node_id: number;
+  /** Whether this run removed the node from the cluster. */
+  readonly seat: "freed" | "free already";
+  /** What the node was; null: removed already. */
+  readonly kind: "voter" | "learner" | null;
+  /** null: there was nothing to keep. */
+  readonly set_aside: string | null;
+}
+
+interface Repair {
+  readonly former: FormerMember;
+  readonly report: RepairReport;
+}
+
+async function run({ dataDir, nodeId, join, peerTlsDir, deadline }: RepairOptions): Promise<Repair> {
+  // A typo in the path must not look like a lost disk.
+  await requireFolder(dataDir);
+  await requireUnused(dataDir);
+  const calls = new PeerClient(await peersOf(peerTlsDir).catch(asUsage));
+  const former = await requireLost({ nodeId, dataDir, join }, calls);
+  // Remove the member first: until that succeeds, its data may be the best copy left.
+  await removeMember(nodeId, { calls, join }, deadline);
+  const aside = await setAside(dataDir, new Date());
+  const seat = former.member === undefined ? "free already" : "freed";
+  return { former, report: { node_id: nodeId, seat, kind: former.member?.kind ?? null, set_aside: aside ?? null } };
+}
+
+interface Cluster {
+  readonly calls: PeerCalls;
+  readonly join: readonly string[];
+}
+
+async function removeMember(nodeId: number, { calls, join }: Cluster, deadlineMs: number): Promise<void> {
+  const ask: Parameters<typeof askLeader>[1]["ask"] = (address, request, ms) =>
+    calls.changeMembers(address, request, ms);
+  const answer = await askLeader({ kind: "remove", nodeId }, { ask, addresses: join, deadlineMs });
+  switch (answer.kind) {
+    case "done":
+      return;
+    case "refused": {
+      const members = answer.reply.configuration?.members;
+      if (members?.every(({ id }) => id !== nodeId) === true) return;
+      throw new CommandFailure(exitCode.conflict, `the cluster does not remove the node: ${answer.reply.reason}`);
+    }
+    case "unheard":
+      throw new CommandFailure(
+        exitCode.notExecuted,
+        `nothing was changed: no leader was found (${answer.why}); ${WITHOUT_MAJORITY}`,
+      );
+    case "unknown":
+      throw new CommandFailure(exitCode.outcomeUnknown, `the node may be removed or not, run it again: ${answer.why}`);
+  }
+}
+
+function writeReport({ report, former }: Repair, { nodeId, join, dataDir }: RepairOptions): void {
+  writeLine(
+    `Node ${nodeId} ${report.seat === "freed" ? "is removed from the cluster" : "was removed from the cluster already"}.`,
+  );
+  if (report.set_aside === null) writeLine(`There was nothing in ${dataDir} to set aside.`);
+  else writeLine(`The data was moved to ${report.set_aside}; delete it when you no longer need it.`);
+  writeLine(rejoinSteps({ nodeId, dataDir, join }, former));
+}

@@ -1,0 +1,121 @@
+import { InvalidArgumentError } from "commander";
+import {
+  type CivilDate,
+  civilFromDays,
+  daysFromCivil,
+  formatCivilDate,
+  isCivilDate,
+} from "../../sequence/definition/civil-date.js";
+
+/**
+ * Days and times as people write them. What can be read in two ways is refused, with both; what has a zone goes to the server as it
+ * is, and all else is meant as this machine's clock shows it.
+ */
+
+const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"] as const;
+const RELATIVE = new Map([
+  ["yesterday", -1],
+  ["today", 0],
+  ["tomorrow", 1],
+]);
+const YEAR_FIRST = /^(\d{4})([-/.]?)(\d{2})\2(\d{2})$/;
+const YEAR_LAST = /^(\d{1,2})([-/.]) ?(\d{1,2})\2 ?(\d{4})$/;
+const DAY_AND_NAME = /^(\d{1,2})\.? ([a-z]{3,9})\.?,? (\d{4})$/;
+const NAME_AND_DAY = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})$/;
+const WITH_TIME = /^(.+?)(?:t| +)(\d{1,2}):(\d{2})(?::(\d{2}))?$/;
+const WITH_ZONE = /^\d{4}-\d{2}-\d{2}t.*(?:z|[+-]\d{2}:\d{2})$/;
+/** As answers name it, 2026-Q4 and 2026-W47 too; "": none. */
+const PERIOD = /^(?:\d{4}(?:-[QW]?\d{1,2}(?:-\d{2})?)?)?$/;
+const MONTH_AND_YEAR = /^(\d{1,2})[./](\d{4})$/;
+
+const DAY_EXPECTED = "Write a day as 2026-12-18, 18.12.2026 or 18/12/2026, or yesterday, today or tomorrow.";
+
+/** @returns YYYY-MM-DD */
+export function day(text: string): string {
+  return formatCivilDate(dayOf(text));
+}
+
+/** The beginning of what is named, RFC 3339. */
+export function from(text: string): string {
+  return instant(text, 0);
+}
+
+/** The end of what is named: a day belongs to what is asked for. */
+export function until(text: string): string {
+  return instant(text, 1);
+}
+
+/** As answers name it: 2026, 2026-12 or 2026-12-18. */
+export function period(text: string): string {
+  if (PERIOD.test(text)) return text;
+  const [, month, year] = MONTH_AND_YEAR.exec(text) ?? [];
+  if (month === undefined || Number(month) < 1 || Number(month) > 12) return day(text);
+  return `${year}-${month.padStart(2, "0")}`;
+}
+
+function instant(text: string, daysOn: 0 | 1): string {
+  const written = plain(text);
+  if (WITH_ZONE.test(written)) return text.trim();
+  const [, date = written, hours, minutes, seconds = "0"] = WITH_TIME.exec(written) ?? [];
+  const { year, month, day } = dayOf(date);
+  if (hours === undefined) return local(year, month, day + daysOn);
+  if (Number(hours) > 23 || Number(minutes) > 59 || Number(seconds) > 59) {
+    throw new InvalidArgumentError("Write a time as 14:30 or 14:30:15.");
+  }
+  return local(year, month, day, Number(hours), Number(minutes), Number(seconds));
+}
+
+function local(year: number, month: number, day: number, ...time: number[]): string {
+  const date = new Date(2000, 0, 1, ...time);
+  // The constructor takes years below 100 for those of the last century.
+  date.setFullYear(year, month - 1, day);
+  return date.toISOString();
+}
+
+function plain(text: string): string {
+  return text.trim().toLowerCase().replace(/\s+/g, " ");
+}
+
+function dayOf(text: string): CivilDate {
+  const written = plain(text);
+  const daysOn = RELATIVE.get(written);
+  if (daysOn !== undefined) return civilFromDays(daysFromCivil(today()) + daysOn);
+  const readings = readingsOf(written);
+  const [one, other] = readings.filter(isCivilDate);
+  if (one === undefined) {
+    throw new InvalidArgumentError(readings.length === 0 ? DAY_EXPECTED : `There is no such day. ${DAY_EXPECTED}`);
+  }
+  if (other === undefined) return one;
+  throw new InvalidArgumentError(
+    `It may be ${formatCivilDate(one)} or ${formatCivilDate(other)}: write the one that you mean.`,
+  );
+}
+
+function today(): CivilDate {
+  const now = new Date();
+  return { year: now.getFullYear(), month: now.getMonth() + 1, day: now.getDate() };
+}
+
+/** Every way to read it, whether or not there is such a day. */
+function readingsOf(text: string): readonly CivilDate[] {
+  const yearFirst = YEAR_FIRST.exec(text);
+  if (yearFirst !== null) return [civil(yearFirst[1], yearFirst[3], yearFirst[4])];
+  const yearLast = YEAR_LAST.exec(text);
+  if (yearLast !== null) {
+    const [, first, separator, second, year] = yearLast;
+    const dayFirst = civil(year, second, first);
+    // With dots the day comes first wherever people write so.
+    return separator === "." || first === second ? [dayFirst] : [dayFirst, civil(year, first, second)];
+  }
+  const [, day, name, year] = DAY_AND_NAME.exec(text) ?? reordered(NAME_AND_DAY.exec(text));
+  const month = MONTHS.findIndex((short) => name?.startsWith(short)) + 1;
+  return month === 0 ? [] : [civil(year, String(month), day)];
+}
+
+function reordered(match: RegExpExecArray | null): readonly (string | undefined)[] {
+  return match === null ? [] : [match[0], match[2], match[1], match[3]];
+}
+
+function civil(year: string | undefined, month: string | undefined, day: string | undefined): CivilDate {
+  return { year: Number(year), month: Number(month), day: Number(day) };
+}

@@ -1,0 +1,34 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { authorityOf } from "../../../cluster/control.js";
+import { CONTROL_FILE, foundingIn } from "../../../cluster/founding.js";
+import { LaunchError } from "../../../cluster/launch-error.js";
+import { localPorts } from "../../../cluster/ports.js";
+
+/** The default data folder of `folio cluster`. */
+export const CLUSTER_FOLDER = "./data/cluster";
+
+/** REST addresses of the cluster that runs on that folder, with whatever ports it was started; else those of a cluster without an offset. */
+export function localServers(folder = CLUSTER_FOLDER): LocalServers {
+  const { ids, portOffset, ca } = runningIn(folder) ?? { ids: [1, 2, 3], portOffset: 0 };
+  const scheme = ca === undefined ? "http" : "https";
+  return { servers: ids.map((id) => `${scheme}://127.0.0.1:${localPorts(id, portOffset).rest}`), ca };
+}
+
+interface LocalServers {
+  readonly servers: readonly string[];
+  /** A file with the authority of their certificates; undefined: they speak without TLS. */
+  readonly ca?: string | undefined;
+}
+
+function runningIn(folder: string) {
+  if (!existsSync(join(folder, CONTROL_FILE))) return undefined;
+  try {
+    const founded = foundingIn(folder);
+    return founded && { ...founded, ca: authorityOf(folder) };
+  } catch (error) {
+    // Damaged: `folio cluster` says so.
+    if (error instanceof LaunchError) return undefined;
+    throw error;
+  }
+}

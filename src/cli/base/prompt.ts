@@ -1,0 +1,25 @@
+import { createInterface } from "node:readline";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+
+/** A person types and reads. Scripts, pipes and `$(folio …)` are never asked anything. */
+export function isInteractive(): boolean {
+  return process.stdin.isTTY === true && process.stdout.isTTY === true;
+}
+
+/** @returns the line that was typed; "" after Ctrl-D */
+export async function ask(question: string): Promise<string> {
+  process.stderr.write(question);
+  const lines = createInterface({ input: process.stdin });
+  try {
+    for await (const line of lines) return line.trim();
+    return "";
+  } finally {
+    lines.close();
+  }
+}
+
+/** @throws CommandFailure with `otherwise` as its message, unless the answer is yes */
+export async function requireYes(question: string, otherwise: string): Promise<void> {
+  if (!/^y(es)?$/i.test(await ask(`${question} [y/N] `))) throw new CommandFailure(exitCode.usage, otherwise);
+}

@@ -1,0 +1,58 @@
+import type { Command } from "commander";
+import { OWN_CALL } from "./program-name.js";
+
+/** Commander takes it for a parameter of the command that runs where none is named, and speaks of too many. */
+export function refuseUnknown(group: Command): void {
+  const [name] = group.args;
+  const names = group.commands.map((command) => command.name());
+  if (name === undefined || name.startsWith("-") || names.includes(name)) return;
+  const sentence = `error: there is no command '${group.name()} ${name}'; there are ${names.join(", ")}`;
+  group.error(sentence, { code: "commander.unknownCommand" });
+}
+
+const LIST = ["to list all sequences", "config list"] as const;
+const DRAW = ["to draw a number", "next PREFIX"] as const;
+const DEFINE = ["to define a sequence", "config set --help"] as const;
+const START = ["to start three nodes on this machine", "cluster"] as const;
+const HISTORY = ["to see who drew what, and when", "audit PREFIX"] as const;
+/** What people try first, and what they mean. */
+const TRIED: Readonly<Record<string, readonly [purpose: string, command: string]>> = {
+  ...{ list: LIST, ls: LIST, sequences: LIST, sequence: LIST, prefixes: LIST },
+  ...{ draw: DRAW, get: DRAW, number: DRAW, generate: DRAW, issue: DRAW, take: DRAW },
+  ...{ new: DEFINE, create: DEFINE, add: DEFINE, define: DEFINE, set: DEFINE, init: DEFINE },
+  ...{ start: START, up: START, run: START, serve: START, server: START },
+  ...{ history: HISTORY, log: HISTORY, logs: HISTORY },
+  show: ["to see a sequence's next number", "status PREFIX"],
+  nodes: ["to see the nodes", "members"],
+};
+
+/** Says which command does what the user had in mind, instead of one that is only spelt like it. */
+export function withHint(message: string): string {
+  const [, name = ""] = /^error: unknown command '(.*?)'/.exec(message) ?? [];
+  if (!Object.hasOwn(TRIED, name)) return message;
+  const [purpose, command] = TRIED[name] ?? [];
+  return `error: there is no command '${name}'; ${purpose}: ${OWN_CALL} ${command}\n`;
+}
+
+/** Commands that are safe to run by mistake. New commands count as unsafe until they are added here. */
+const HARMLESS: ReadonlySet<string> = new Set([
+  ...["next", "batch", "preview", "status", "find", "gaps", "validate", "audit", "events", "export", "checkpoints"],
+  ...["verify", "reconcile", "config", "members", "periods", "node", "cluster", "backup", "list", "get", "set"],
+  ...["completion", "report"],
+]);
+const DANGEROUS_OPTIONS: ReadonlySet<string> = new Set([
+  ...["--force", "--hard", "--write", "--yes", "--allow-overlap", "--skip-others", "--no-documents", "--no-active"],
+  ...["--close", "--new-cluster", "--rejoin", "--safety-distance", "--void"],
+]);
+const SUGGESTION = /\n\(Did you mean (?:one of )?(.*)\?\)/;
+
+/** Users copy suggestions, so never suggest a destructive command for a typo. */
+export function withoutDanger(message: string): string {
+  return message.replace(SUGGESTION, (_, names: string) => {
+    const kept = names
+      .split(", ")
+      .filter((name) => (name.startsWith("-") ? !DANGEROUS_OPTIONS.has(name) : HARMLESS.has(name)));
+    if (kept.length === 0) return "";
+    return `\n(Did you mean ${kept.length > 1 ? "one of " : ""}${kept.join(", ")}?)`;
+  });
+}

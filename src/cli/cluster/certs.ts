@@ -1,0 +1,91 @@
+import { Command } from "commander";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { CertificateFault } from "../../lib/tls/certificates.js";
+import { certifyNodes, type NodeToCertify } from "../../lib/tls/issue-certificates.js";
+import { ConfigError, hostOf, parsePeers } from "../../node/config/parsers.js";
+import { plainList } from "../../node/config/unquote.js";
+import { asCommandFailure } from "../base/file-errors.js";
+import { days } from "../base/option-values.js";
+import { writeLine } from "../output/output.js";
+
+interface CertsOptions {
+  readonly peers: string;
+  readonly hosts: string;
+  readonly joiners?: true;
+  readonly days: number;
+}
+
+const LOCAL = "1=127.0.0.1:7070,2=127.0.0.1:7071,3=127.0.0.1:7072";
+/** Callers and health checks on the node's own machine. */
+const OWN_HOSTS = ["localhost", "127.0.0.1", "::1"];
+
+/** `folio certs FOLDER` */
+export function certsCommand(): Command {
+  return new Command("certs")
+    .description("create or renew the certificates of a cluster's nodes")
+    .argument("<folder>", "where to write ca.crt, ca.key and a folder for each node")
+    .option("--peers <list>", "the nodes, as in PEERS: id=host:port, comma-separated", LOCAL)
+    .option("--hosts <list>", "other names and addresses that clients use, comma-separated", "")
+    .option("--joiners", "also create one for all nodes with NODE_ID=auto")
+    .option("--days <count>", "how long the nodes' certificates are valid", days, 365)
+    .addHelpText("after", HELP)
+    .action(async (folder: string, options: CertsOptions) => {
+      const nodes = nodesIn(options);
+      try {
+        const { isNew, validUntil } = await certifyNodes(folder, { nodes, days: options.days, now: Date.now() });
+        writeLine(
+          `${isNew ? "A new authority" : "The authority that was there"} has certified ${nodes.filter(({ id }) => id !== "auto").length} nodes, until ${day(validUntil)}:`,
+        );
+        for (const { id } of nodes) {
+          const whose = id === "auto" ? "nodes with NODE_ID=auto" : `node ${id}`;
+          writeLine(`  ${folder}/node-${id}   for PEER_TLS_DIR and TLS_DIR of ${whose}`);
+        }
+        writeLine(`Callers trust ${folder}/ca.crt. Keep ${folder}/ca.key for the next ones, and away from the nodes.`);
+      } catch (error) {
+        if (error instanceof CertificateFault) throw new CommandFailure(exitCode.usage, error.message);
+        throw asCommandFailure(error);
+      }
+    });
+}
+
+const HELP = `
+Nodes read new files by themselves within a minute. The authority stays the same as long as its two files are there.
+
+Examples:
+  $ folio certs ./certs
+  $ folio certs ./certs --peers 1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 --hosts folio.example
+
+Exit codes:
+  0  they are there
+  1  a file could not be written
+  2  the command or a value is not valid`;
+
+function nodesIn({ peers, hosts, joiners }: CertsOptions): readonly NodeToCertify[] {
+  const further = plainList(hosts).map((text) => {
+    const host = hostOf(text);
+    if (host === undefined) {
+      throw new CommandFailure(
+        exitCode.usage,
+        `--hosts holds ${JSON.stringify(text)}; expected names and addresses without a port`,
+      );
+    }
+    return host;
+  });
+  try {
+    const founders = parsePeers(peers);
+    if (founders.length === 0) throw new CommandFailure(exitCode.usage, "--peers names no node");
+    const named = founders.map(({ id, address }) => {
+      const own = hostOf(address.slice(0, address.lastIndexOf(":"))) ?? "";
+      return { id, hosts: [own, ...OWN_HOSTS, ...further] };
+    });
+    return joiners ? [...named, { id: "auto", hosts: [...OWN_HOSTS, ...further] }] : named;
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    throw new CommandFailure(exitCode.usage, error.message.replace("PEERS", "--peers"));
+  }
+}
+
+function day(time: number): string {
+  return new Date(time).toISOString().slice(0, 10);
+}

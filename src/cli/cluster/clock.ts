@@ -1,0 +1,39 @@
+import { Command } from "commander";
+import { exitCodeHelp } from "../../admin/exit-code.js";
+import { property } from "../../admin/json.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { refuseUnknown } from "../base/unknown-command.js";
+import { writeLine, writeRecord } from "../output/output.js";
+
+/** `folio clock set-back` */
+export function clockCommand(): Command {
+  return new Command("clock")
+    .description("correct the cluster's clock after it ran fast (administrators)")
+    .addCommand(setBackCommand())
+    .hook("preSubcommand", refuseUnknown)
+    .addHelpText("after", exitCodeHelp);
+}
+
+interface SetBackOptions extends ConnectionOptions {
+  readonly reason: string;
+  readonly clientId?: string;
+}
+
+function setBackCommand(): Command {
+  const command = new Command("set-back")
+    .description("set it to the leader's clock; correct the clocks of all nodes first")
+    .requiredOption("--reason <text>", "why, for the audit trail (required)")
+    .option("--client-id <text>", "who sets it back, for the audit trail");
+  return talksToServer(command, [
+    "FOLIO_API_KEY=admin-demo folio clock set-back --reason 'a wrong time server'",
+  ]).action(async ({ reason, clientId, ...options }: SetBackOptions) => {
+    const body = await connect(options).call({
+      method: "POST",
+      path: "/cluster/clock",
+      body: { reason, client_id: clientId },
+      repeatability: "once",
+    });
+    if (options.output === "table") writeLine(String(property(body, "message")));
+    else writeRecord(options.output, body);
+  });
+}

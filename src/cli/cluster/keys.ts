@@ -1,0 +1,176 @@
+import { Command, Option } from "commander";
+import { exitCodeHelp } from "../../admin/exit-code.js";
+import { property } from "../../admin/json.js";
+import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
+import type { RestCall } from "../../client/rest/client.js";
+import { plainList } from "../../node/config/unquote.js";
+import { type ConnectionOptions, connect, isUnknownCall, talksToServer } from "../base/connection.js";
+import { counter, overlapHours } from "../base/option-values.js";
+import { isInteractive, requireYes } from "../base/prompt.js";
+import { refuseUnknown } from "../base/unknown-command.js";
+import { writeLine, writeListing, writeRecord } from "../output/output.js";
+import type { Column } from "../output/tables.js";
+
+const columns: readonly Column[] = [
+  ["NAME", "name"],
+  ["ROLE", "role"],
+  [
+    "SEQUENCES",
+    "prefixes",
+    (prefixes) => (Array.isArray(prefixes) && prefixes.length > 0 ? prefixes.join(", ") : "all"),
+  ],
+  ["SITES", "sites", (sites) => (Array.isArray(sites) && sites.length > 0 ? sites.join(", ") : "all")],
+  ["KEYS", "keys", (keys) => (Array.isArray(keys) ? String(keys.length) : "")],
+  ["CHANGED", "changed_at"],
+  ["BY", "changed_by"],
+];
+
+const roles = ROLES.map((role) => `  ${role.padEnd(15)}${ROLE_MEANINGS[role]}`).join("\n");
+const ROLES_HELP = `\nRoles, each of which may do what those above it may:\n${roles}`;
+
+/** `folio keys [list|make|rotate|change|end]` */
+export function keysCommand(): Command {
+  return new Command("keys")
+    .description("manage API keys and what they may do (administrators)")
+    .addCommand(listCommand(), { isDefault: true })
+    .addCommand(makeCommand())
+    .addCommand(rotateCommand())
+    .addCommand(changeCommand())
+    .addCommand(endCommand())
+    .hook("preSubcommand", refuseUnknown)
+    .addHelpText("after", `${ROLES_HELP}\n${exitCodeHelp}`);
+}
+
+function listCommand(): Command {
+  const command = new Command("list").description(
+    "show who has keys; those in API_KEYS and ADMIN_API_KEYS are not among them",
+  );
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys list"]).action(
+    async (options: ConnectionOptions) => {
+      const body = await connect(options).call({ method: "GET", path: "/keys", repeatability: "read" });
+      writeListing(options.output, body, { list: "callers", what: "keys", columns });
+    },
+  );
+}
+
+interface Allowed {
+  readonly yes?: true;
+  readonly role?: string;
+  readonly prefixes?: string;
+  readonly sites?: string;
+  readonly callsPerMinute?: number;
+}
+
+function allows(command: Command): Command {
+  return command
+    .addOption(new Option("--role <role>", "what it may do").choices(ROLES))
+    .option("--prefixes <list>", "the sequences it may change and read, comma-separated; empty: all")
+    .option("--sites <list>", "the sites it may change numbers for, comma-separated; empty: all")
+    .option("--calls-per-minute <count>", "the limit per node; 0: no limit of its own", counter)
+    .option("-y, --yes", "don't ask before keys become mandatory");
+}
+
+function makeCommand(): Command {
+  const command = allows(
+    new Command("make")
+      .description("create a client's first key and show it once")
+      .argument("<name>", "what the audit trail calls the caller"),
+  );
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys make erp --role drawer --prefixes INV,CN"])
+    .addHelpText("after", ROLES_HELP)
+    .action(
+      async (
+        name: string,
+        { role = "drawer", prefixes, sites, callsPerMinute, ...options }: ConnectionOptions & Allowed,
+      ) => {
+        await warnOfLockout(role, options);
+        const body = { name, role, ...limits({ prefixes, sites, callsPerMinute }) };
+        writeKey(options, await change(options, { method: "POST", path: "/keys", body }));
+      },
+    );
+}
+
+function rotateCommand(): Command {
+  const command = new Command("rotate")
+    .description("create a new key for a caller and show it once; older keys stay valid for a while")
+    .argument("<name>", "the caller")
+    .option("--overlap <hours>", "how long older keys stay valid; 0: they expire at once", overlapHours, 24);
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys rotate erp --overlap 48"]).action(
+    async (name: string, { overlap, ...options }: ConnectionOptions & { readonly overlap: number }) => {
+      const body = { overlap_seconds: overlap * 3600 };
+      writeKey(options, await change(options, { method: "POST", path: `${pathOf(name)}/rotate`, body }));
+    },
+  );
+}
+
+function changeCommand(): Command {
+  const command = allows(
+    new Command("change")
+      .description("give a caller another name, role or other sequences; its keys stay valid")
+      .argument("<name>", "the caller")
+      .option("--name <name>", "what it is called from now on: it stays the same caller"),
+  );
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys change erp --name erp-emea"]).action(
+    async (name: string, given: ConnectionOptions & Allowed & { readonly name?: string }) => {
+      const { name: newName, role, prefixes, sites, callsPerMinute, ...options } = given;
+      await warnOfLockout(role, options);
+      const body = { new_name: newName, role, ...limits({ prefixes, sites, callsPerMinute }) };
+      writeHolder(options, await change(options, { method: "POST", path: pathOf(name), body }), "is changed");
+    },
+  );
+}
+
+function endCommand(): Command {
+  const command = new Command("end")
+    .description("revoke all keys of a client immediately")
+    .argument("<name>", "the caller");
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys end erp"]).action(
+    async (name: string, options: ConnectionOptions) => {
+      writeHolder(options, await change(options, { method: "DELETE", path: pathOf(name) }), "has no key any more");
+    },
+  );
+}
+
+/** The first key below an administrator's locks out every caller that has none. @throws CommandFailure if that is declined */
+async function warnOfLockout(role: string | undefined, options: ConnectionOptions & Allowed): Promise<void> {
+  if (role === undefined || role === "administrator") return;
+  const keys = await connect(options)
+    .call({ method: "GET", path: "/keys", query: { with_keyless: true }, repeatability: "read" })
+    .catch((error: unknown) => {
+      if (!isUnknownCall(error)) throw error;
+    });
+  const warning = property(property(keys, "keyless"), "warning");
+  if (typeof warning !== "string") return;
+  process.stderr.write(`Warning: ${warning}.\n`);
+  if (isInteractive() && !options.yes) await requireYes("Make keys mandatory?", "nothing was changed");
+}
+
+function pathOf(name: string): string {
+  return `/keys/${encodeURIComponent(name)}`;
+}
+
+function limits({ prefixes, sites, callsPerMinute }: { [Name in keyof Allowed]: Allowed[Name] | undefined }): object {
+  return { prefixes: listed(prefixes), sites: listed(sites), calls_per_minute: callsPerMinute };
+}
+
+function listed(names: string | undefined): readonly string[] | undefined {
+  return names === undefined ? undefined : plainList(names).filter((name) => name !== "");
+}
+
+/** Not retried after an unknown outcome: the user should check the list first. */
+function change(options: ConnectionOptions, call: Pick<RestCall, "method" | "path" | "body">): Promise<unknown> {
+  return connect(options).call({ ...call, repeatability: "once" });
+}
+
+/** The key alone, so that a script can take it; what else there is to say goes beside it. */
+function writeKey(options: ConnectionOptions, body: unknown): void {
+  if (options.output === "table") {
+    process.stderr.write(`The key of ${property(body, "name")} (${property(body, "role")}), shown only once:\n`);
+    writeLine(String(property(body, "key")));
+  } else writeRecord(options.output, body);
+}
+
+function writeHolder(options: ConnectionOptions, body: unknown, what: string): void {
+  if (options.output === "table") writeLine(`${property(body, "name")} (${property(body, "role")}) ${what}.`);
+  else writeRecord(options.output, body);
+}

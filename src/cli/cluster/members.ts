@@ -1,0 +1,150 @@
+import { Command } from "commander";
+import { exitCodeHelp } from "../../admin/exit-code.js";
+import { property } from "../../admin/json.js";
+import type { RestCall } from "../../client/rest/client.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { nodeId } from "../base/option-values.js";
+import { refuseUnknown } from "../base/unknown-command.js";
+import { type Listing, writeLine, writeListing } from "../output/output.js";
+import { type Column, writeRows } from "../output/tables.js";
+import { WAIT_MS, waitForMembers } from "./members-wait.js";
+
+const columns: readonly Column[] = [
+  ["ID", "id"],
+  ["ROLE", "role"],
+  ["KIND", "kind"],
+  ["REACHABLE", "reachable", (reachable) => (reachable === true ? "yes" : "no")],
+  ["TERM", "term"],
+  ["LAST", "last_index"],
+  ["COMMIT", "commit_index"],
+  ["APPLIED", "applied_index"],
+  ["MATCH", "match_index"],
+  ["BEHIND", "lag"],
+  ["PEER", "address"],
+  ["REST", "rest_address"],
+  ["GRPC", "grpc_address"],
+  ["VERSION", "version"],
+  ["LEVEL", "newest_level"],
+];
+
+/** As long as a container takes to start on a busy machine. */
+const ADDING_MS = 60_000;
+
+/** `folio members [list|add|promote|remove|transfer]` */
+export function membersCommand(): Command {
+  return new Command("members")
+    .description("show, add and remove nodes (changes: administrators)")
+    .addCommand(listCommand(), { isDefault: true })
+    .addCommand(addCommand())
+    .addCommand(promoteCommand())
+    .addCommand(removeCommand())
+    .addCommand(transferCommand())
+    .hook("preSubcommand", refuseUnknown)
+    .addHelpText("after", exitCodeHelp);
+}
+
+function listCommand(): Command {
+  const command = new Command("list")
+    .description(
+      "show the cluster's nodes: role, term, indices, how many entries each is behind the leader, version and newest level",
+    )
+    .option(
+      "--wait",
+      `first wait until every member is ready and has caught up, for ${WAIT_MS / 1000} s or --deadline`,
+    );
+  return talksToServer(command, [
+    "folio members list",
+    "folio members --wait",
+    "folio members -o json | jq .leader_id",
+  ]).action(async (options: ConnectionOptions & { readonly wait?: true }) => {
+    const body = options.wait
+      ? await waitForMembers(options)
+      : await connect(options).call({ method: "GET", path: "/cluster", repeatability: "read" });
+    writeListing(options.output, body, { list: "nodes", columns }, (nodes) => writeNodes(body, nodes));
+  });
+}
+
+function writeNodes(body: unknown, nodes: readonly unknown[]): void {
+  const leader = property(body, "leader_id") ?? "none known";
+  const health = property(body, "healthy") === true ? "healthy" : "not healthy";
+  const level = property(body, "level");
+  writeLine(
+    `cluster ${property(body, "cluster_id")}: ${health}, leader ${leader}, term ${property(body, "term")}` +
+      (level === undefined ? "" : `, level ${level}`),
+  );
+  writeRows(nodes, columns);
+  if (property(body, "ready") === true) return;
+  writeLine(`node ${property(body, "node_id")} is not ready: ${property(body, "reason")}`);
+}
+
+function addCommand(): Command {
+  const command = new Command("add")
+    .description(
+      "add a node that was started with PEERS, as a learner (a node started with JOIN joins by itself). " +
+        "Waits up to a minute, or --deadline, for a node that is still starting",
+    )
+    .argument("<id>", "the node's NODE_ID", nodeId)
+    .argument("<address>", "host:port of its peer port")
+    .option("--voter", "make it a voter once it has caught up");
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members add 4 10.0.0.4:7070 --voter"]).action(
+    async (id: number, address: string, options: ConnectionOptions & { readonly voter?: true }) => {
+      const body = { id, address, voter: options.voter === true };
+      await change(options, { method: "POST", path: "/cluster/members", body }, ADDING_MS);
+    },
+  );
+}
+
+function promoteCommand(): Command {
+  const command = new Command("promote")
+    .description("turn a learner into a voter")
+    .argument("<id>", "the learner", nodeId);
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members promote 4"]).action(
+    async (id: number, options: ConnectionOptions) => {
+      await change(options, { method: "POST", path: `/cluster/members/${id}/promote` });
+    },
+  );
+}
+
+function removeCommand(): Command {
+  const command = new Command("remove")
+    .description("remove a node, running or not")
+    .argument("<id>", "the node", nodeId);
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members remove 4 --server 10.0.0.1:8080"]).action(
+    async (id: number, options: ConnectionOptions) => {
+      await change(options, { method: "DELETE", path: `/cluster/members/${id}` });
+    },
+  );
+}
+
+function transferCommand(): Command {
+  const command = new Command("transfer")
+    .description("make another node the leader; clients see no error")
+    .argument("[id]", "the new leader; default: the voter with the most complete log", nodeId);
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members transfer 2"]).action(
+    async (id: number | undefined, options: ConnectionOptions) => {
+      await change(options, { method: "POST", path: "/cluster/leader", body: id === undefined ? {} : { id } });
+    },
+  );
+}
+
+async function change(
+  options: ConnectionOptions,
+  call: Pick<RestCall, "method" | "path" | "body">,
+  presetMs?: number,
+): Promise<void> {
+  // Not retried after an unknown outcome: the operator should check the members first.
+  const body = await connect(options, presetMs).call({ ...call, repeatability: "once" });
+  writeListing(options.output, body, MEMBERS, (members) => {
+    writeLine(String(property(body, "message")));
+    writeRows(members, MEMBERS.columns);
+  });
+}
+
+const MEMBERS: Listing = {
+  list: "members",
+  columns: [
+    ["ID", "id"],
+    ["KIND", "kind"],
+    ["PEER", "address"],
+  ],
+};

@@ -1,0 +1,61 @@
+import type { Command } from "commander";
+import { stockCommand } from "../shop/cli/stock-command.js";
+import { auditCommand } from "./audit/audit.js";
+import { closeCommand, reportCommand } from "./audit/close.js";
+import { eventsCommand } from "./audit/events.js";
+import { checkpointsCommand, exportCommand, summaryCommand } from "./audit/export.js";
+import { gapsCommand, validateCommand } from "./audit/gaps.js";
+import { periodsCommand } from "./audit/periods.js";
+import { verifyCommand } from "./audit/verify.js";
+import { clockCommand } from "./cluster/clock.js";
+import { keysCommand } from "./cluster/keys.js";
+import { membersCommand } from "./cluster/members.js";
+import { completionCommand } from "./completion/completion.js";
+import { loadProcessCommands } from "./lazy-commands.js";
+import { demoCommand } from "./numbers/demo.js";
+import { batchCommand, nextCommand, statusCommand } from "./numbers/draw.js";
+import { findCommand, previewCommand } from "./numbers/find.js";
+import { confirmCommand, releaseCommand, reserveCommand, voidCommand } from "./numbers/settle.js";
+import { buildProgram, runProgram } from "./program.js";
+import { configCommand } from "./sequences/config.js";
+import { resetCommand } from "./sequences/reset.js";
+
+/** Runs `folio` with these parameters. @returns the exit code */
+export async function runFolio(version: string, parameters: readonly string[]): Promise<number> {
+  return runProgram(await folioProgram(version, parameters), parameters);
+}
+
+/** All commands; of those that run nodes or read files only the ones are loaded that the parameters name. */
+export async function folioProgram(version: string, parameters: readonly string[]): Promise<Command> {
+  return buildProgram(version, [
+    nextCommand(),
+    batchCommand(),
+    reserveCommand(),
+    confirmCommand(),
+    releaseCommand(),
+    voidCommand(),
+    gapsCommand(),
+    validateCommand(),
+    statusCommand(),
+    previewCommand(),
+    findCommand(),
+    configCommand(),
+    resetCommand(),
+    reportCommand(),
+    closeCommand(),
+    periodsCommand(),
+    auditCommand(),
+    eventsCommand(),
+    exportCommand(),
+    checkpointsCommand(),
+    summaryCommand(),
+    verifyCommand(),
+    stockCommand(),
+    membersCommand(),
+    keysCommand(),
+    clockCommand(),
+    demoCommand(),
+    completionCommand(),
+    ...(await loadProcessCommands(parameters, version)),
+  ]);
+}

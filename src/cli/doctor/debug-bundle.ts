@@ -1,0 +1,123 @@
+import { constants } from "node:fs";
+import { open, readdir, stat } from "node:fs/promises";
+import { arch, cpus, release, totalmem } from "node:os";
+import { join } from "node:path";
+import { strToU8, zipSync } from "fflate";
+import { diagnose, lineOf } from "../../admin/doctor/diagnose.js";
+import type { NodeLook } from "../../admin/doctor/node-report.js";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { property } from "../../admin/json.js";
+import { variableNames } from "../../node/config/config.js";
+import { ConfigError } from "../../node/config/parsers.js";
+import { secretVariables, withSecretFiles } from "../../node/config/secret-files.js";
+import { HIDDEN, keysIn, redactor } from "./redaction.js";
+
+export interface BundleParts {
+  readonly version: string;
+  readonly looks: readonly NodeLook[];
+  readonly env: NodeJS.ProcessEnv;
+  /** Known to the caller beside those in `env`. */
+  readonly secrets: readonly string[];
+  /** undefined: no files are looked at. */
+  readonly dataDir: string | undefined;
+  readonly now: Date;
+}
+
+const LOG_BYTES_MAX = 2 * 1024 * 1024;
+const FILES_MAX = 10_000;
+
+/** What a maintainer wants to see of a cluster, in a ZIP archive without secrets and without names of persons. */
+export async function debugBundle(parts: BundleParts): Promise<Uint8Array> {
+  const { version, looks, secrets, dataDir, now } = parts;
+  const env = withKnownSecrets(parts.env);
+  const keys = [...secretVariables, "FOLIO_API_KEY", "FOLIO_MONITORING_KEY"].flatMap((name) => keysIn(env[name] ?? ""));
+  const hide = redactor([...secrets, ...keys]);
+  const files: Record<string, string> = {
+    "findings.txt": diagnose(looks, now.getTime()).map(lineOf).join("\n"),
+    "versions.json": json({ folio: version, node: process.version, ...machine(), made: now.toISOString() }),
+    "configuration.json": json(configurationOf(env)),
+    ...Object.assign({}, ...looks.map(filesOfNode)),
+    ...(dataDir === undefined ? {} : await filesOfFolder(dataDir)),
+  };
+  return zipSync(Object.fromEntries(Object.entries(files).map(([name, text]) => [name, strToU8(`${hide(text)}\n`)])));
+}
+
+/** Those in files, too, as far as they can be read. */
+function withKnownSecrets(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  try {
+    return withSecretFiles(env);
+  } catch (error) {
+    if (error instanceof ConfigError) return env;
+    throw error;
+  }
+}
+
+function json(body: unknown): string {
+  return JSON.stringify(body, undefined, 2);
+}
+
+function machine(): object {
+  return {
+    platform: process.platform,
+    release: release(),
+    arch: arch(),
+    processors: cpus().length,
+    memory: totalmem(),
+  };
+}
+
+/** Only Folio's variables: the rest of the environment may be private. */
+function configurationOf(env: NodeJS.ProcessEnv): Readonly<Record<string, string>> {
+  const given = variableNames.flatMap((name) => {
+    const value = env[name];
+    if (value === undefined || value === "") return [];
+    return [[name, secretVariables.includes(name) ? HIDDEN : value] as const];
+  });
+  return Object.fromEntries(given);
+}
+
+function filesOfNode({ address, cluster, health, metrics, failure }: NodeLook): Readonly<Record<string, string>> {
+  const id = property(cluster, "node_id");
+  const folder = `nodes/${id === undefined ? address.replace(/[^\w.-]/g, "-") : `node-${id}`}`;
+  if (failure !== "") return { [`${folder}/failure.txt`]: `${address}: ${failure}` };
+  const impersonal = metrics.split("\n").filter((line) => !line.startsWith("numbers_drawn_by_person_total{"));
+  return {
+    [`${folder}/cluster.json`]: json(cluster),
+    [`${folder}/health.json`]: json(health),
+    [`${folder}/metrics.txt`]: impersonal.join("\n"),
+  };
+}
+
+/** Names and sizes of all files, and the end of each log; nothing of the data themselves. */
+async function filesOfFolder(dataDir: string): Promise<Readonly<Record<string, string>>> {
+  const names = await readdir(dataDir, { recursive: true }).catch((error: Error) => {
+    throw new CommandFailure(exitCode.usage, `--data-dir ${dataDir}: ${error.message}`);
+  });
+  const sizes: string[] = [];
+  const logs: Record<string, string> = {};
+  for (const name of names.sort().slice(0, FILES_MAX)) {
+    // LevelDB removes files while it works.
+    const found = await stat(join(dataDir, name)).catch(() => undefined);
+    if (found?.isFile() !== true) continue;
+    sizes.push(`${found.size}\t${name}`);
+    // Its own write-ahead logs are called 000123.log.
+    if (/(^|[\\/])(?!\d+\.log$)[^\\/]+\.log$/.test(name)) {
+      logs[`logs/${name.replaceAll("\\", "/")}`] = await endOf(join(dataDir, name), found.size);
+    }
+  }
+  return { "files.txt": sizes.join("\n"), ...logs };
+}
+
+async function endOf(path: string, size: number): Promise<string> {
+  const file = await open(path, constants.O_RDONLY);
+  try {
+    const begin = Math.max(0, size - LOG_BYTES_MAX);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(size - begin), 0, size - begin, begin);
+    const text = buffer.toString("utf8", 0, bytesRead);
+    // A line of which the beginning is missing could hide what a secret looks like.
+    return begin === 0 ? text : text.slice(text.indexOf("\n") + 1);
+  } finally {
+    await file.close();
+  }
+}

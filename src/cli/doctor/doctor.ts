@@ -1,0 +1,68 @@
+import { Command } from "commander";
+import { diagnose, type Finding, lineOf } from "../../admin/doctor/diagnose.js";
+import { safetyLines, safetyText } from "../../admin/doctor/security-report.js";
+import { readTypos } from "../../admin/doctor/typos.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { property } from "../../admin/json.js";
+import { typoRemedy } from "../../sequence/prefix-typos.js";
+import { connect, talksToServer } from "../base/connection.js";
+import { type Listing, writeLine, writeListing } from "../output/output.js";
+import { diagnoseFolder } from "./diagnose-data-dir.js";
+import { numbersIssuedTwice } from "./duplicates.js";
+import { type LookOptions, lookAtNodes, takesMonitoringKey } from "./probe-nodes.js";
+
+interface DoctorOptions extends LookOptions {
+  readonly dataDir?: string;
+}
+
+const FINDINGS: Listing = {
+  list: "findings",
+  columns: [
+    ["ABOUT", "about"],
+    ["PROBLEM", "problem"],
+    ["REMEDY", "remedy"],
+  ],
+};
+
+/** `folio doctor` */
+export function doctorCommand(): Command {
+  const command = new Command("doctor")
+    .description("check a cluster or a node's folder, and whether the cluster is secure; changes nothing")
+    .option("--data-dir <folder>", "also check a node's data");
+  return talksToServer(takesMonitoringKey(command), [
+    "folio doctor",
+    "FOLIO_API_KEY=KEY folio doctor --server https://10.0.0.1:8080,https://10.0.0.2:8080 --ca ca.crt",
+    "folio doctor --data-dir /var/lib/folio",
+  ])
+    .addHelpText("after", "\nExit codes: 0 everything is fine, 1 there are problems, 6 no node answered.")
+    .action(async ({ dataDir, ...options }: DoctorOptions) => {
+      const looks = await lookAtNodes(options);
+      const ofFolder = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
+      const serves = looks.some(({ cluster }) => property(cluster, "healthy") === true);
+      const ofNumbers = serves ? [...(await numbersIssuedTwice(options)), ...(await mistypedPrefixes(options))] : [];
+      const findings = [...diagnose(looks, Date.now()), ...ofNumbers, ...ofFolder];
+      const answered = looks.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
+      const safety = safetyLines(looks);
+      writeListing(options.output, { answered, findings, safety }, FINDINGS, () => {
+        writeFindings(answered, findings);
+        if (safety !== undefined) writeLine(safetyText(safety));
+      });
+      const isWrong = findings.length > 0 || safety?.some((line) => line.is_exposed) === true;
+      if (isWrong) process.exitCode = answered.length === 0 ? exitCode.notExecuted : exitCode.unexpected;
+    });
+}
+
+async function mistypedPrefixes(options: LookOptions): Promise<readonly Finding[]> {
+  // The check for numbers issued twice already reports sequences that can't be read.
+  const typos = await readTypos(connect(options)).catch(() => []);
+  return typos.map((typo) => ({
+    about: `sequence ${typo.prefix}`,
+    problem: `a draw created it, and it looks like a typo for ${typo.meant}`,
+    remedy: typoRemedy(typo),
+  }));
+}
+
+function writeFindings(answered: readonly string[], findings: readonly Finding[]): void {
+  for (const finding of findings) writeLine(lineOf(finding));
+  if (findings.length === 0) writeLine(`everything is fine, according to ${answered.join(", ")}`);
+}

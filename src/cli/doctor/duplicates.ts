@@ -1,0 +1,26 @@
+import type { Finding } from "../../admin/doctor/diagnose.js";
+import { list, property } from "../../admin/json.js";
+import { type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
+
+/** Sequences with a number that two documents have. */
+export async function numbersIssuedTwice(options: ConnectionOptions): Promise<readonly Finding[]> {
+  const query = { issued_twice: true, limit: 100 };
+  try {
+    const page = await connect(options).call({ method: "GET", path: "/validate", query, repeatability: "read" });
+    return list(page, "series").map((series) => ({
+      about: `sequence ${property(series, "prefix")}`,
+      problem: list(series, "problems").join("; "),
+      remedy: "folio find NUMBER names both documents: give one of them another number, and inform its recipient",
+    }));
+  } catch (error) {
+    if (isUnknownCall(error)) return [];
+    const problem = `whether numbers were issued twice could not be looked at: ${(error as Error).message}`;
+    return [
+      {
+        about: "the cluster",
+        problem,
+        remedy: "run folio validate --issued-twice with a key that reads all sequences",
+      },
+    ];
+  }
+}

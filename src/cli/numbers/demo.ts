@@ -1,0 +1,27 @@
+import { Argument, Command } from "commander";
+import { list, property } from "../../admin/json.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { writeLine, writeRecord } from "../output/output.js";
+
+const DEMOS = ["basic", "concurrent", "gaps", "load-test", "failover"] as const;
+/** Longer than any of them takes, on a slow machine, too. */
+const DEADLINE_MS = 60_000;
+
+/** `folio demo NAME` */
+export function demoCommand(): Command {
+  const command = new Command("demo")
+    .description("run a demonstration if DEMO_ENABLED is set; failover kills the leader (administrators)")
+    .addArgument(new Argument("<name>", "which demonstration").choices(DEMOS));
+  return talksToServer(command, ["folio demo basic", "FOLIO_API_KEY=admin-demo folio demo failover"]).action(
+    async (name: string, options: ConnectionOptions) => {
+      const body = await connect({ deadline: DEADLINE_MS, ...options }).call({
+        method: "POST",
+        path: `/demo/${name}`,
+        repeatability: "once",
+      });
+      if (options.output !== "table") return writeRecord(options.output, body);
+      for (const step of list(body, "steps")) writeLine(String(step));
+      writeLine(`\n${String(property(body, "summary"))}`);
+    },
+  );
+}

@@ -1,0 +1,167 @@
+import { Command, Option } from "commander";
+import { list, property } from "../../admin/json.js";
+import { FolioError } from "../../client/error.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { day } from "../base/dates.js";
+import { count } from "../base/option-values.js";
+import { type ScopeOptions, takesScope } from "../base/scope-options.js";
+import { type OutputFormat, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
+import { writeProperties, writeRows } from "../output/tables.js";
+import { confirmNewPrefix } from "./confirm-new-prefix.js";
+
+interface DrawOptions extends ConnectionOptions, ScopeOptions {
+  readonly plain?: true;
+  readonly clientId?: string;
+  readonly generatedBy?: string;
+  readonly correlationId?: string;
+  readonly documentDate?: string;
+  readonly documentRef?: string;
+  readonly idempotencyKey?: string;
+}
+
+function draws(command: Command): Command {
+  command
+    .option("--client-id <text>", "the client that draws, for the audit trail")
+    .option("--generated-by <text>", "the person it is for, for the audit trail")
+    .option("--correlation-id <text>", "your transaction's id, for the audit trail");
+  return takesScope(command)
+    .option("--document-date <date>", "such as 2026-12-18 or 18.12.2026; decides the period; default: today", day)
+    .option("--document-ref <text>", "your document's id: a retry gets the same number")
+    .option("--idempotency-key <key>", "a retry with the same key gets the same answer; generated if omitted")
+    .addOption(new Option("--plain", "only the numbers, one per line").conflicts("output"));
+}
+
+function drawBody(prefix: string, options: DrawOptions): Record<string, unknown> {
+  return {
+    prefix,
+    client_id: options.clientId,
+    generated_by: options.generatedBy,
+    correlation_id: options.correlationId,
+    site: options.site,
+    partition: options.partition,
+    document_type: options.documentType,
+    document_date: options.documentDate,
+    document_ref: options.documentRef,
+  };
+}
+
+/** A replayed number looks like a new one. Say so, in case the user gave two documents the same id. */
+function noteReplay(body: unknown, { documentRef, output, plain }: DrawOptions): void {
+  if (property(body, "replayed") !== true || (!plain && output === "json")) return;
+  const whose = documentRef === undefined ? "this key" : `the document ${documentRef}`;
+  process.stderr.write(`not a new number: ${whose} already had it\n`);
+}
+
+/** `folio next PREFIX` */
+export function nextCommand(): Command {
+  const command = draws(new Command("next").description("draw the next number").argument("<prefix>", "the sequence"));
+  return talksToServer(command, [
+    "folio next SG",
+    "NUMBER=$(folio next SG --plain)",
+    "folio next INV --document-date 2026-11-20 --document-ref invoice-4711",
+  ]).action(async (prefix: string, options: DrawOptions) => {
+    await confirmNewPrefix(prefix, options);
+    const body = await connect(options).call({
+      method: "POST",
+      path: "/next",
+      body: drawBody(prefix, options),
+      repeatability: "keyed",
+      idempotencyKey: options.idempotencyKey,
+    });
+    noteReplay(body, options);
+    const isAtTerminal = options.output === "table" && command.getOptionValueSource("output") === "default";
+    if (options.plain || isAtTerminal) writeLine(String(property(body, "full_number")));
+    else writeRecord(options.output, body);
+  });
+}
+
+/** `folio batch PREFIX COUNT` */
+export function batchCommand(): Command {
+  const command = new Command("batch")
+    .description("draw many numbers at once")
+    .argument("<prefix>", "the sequence")
+    .argument("<count>", "1 to 1000000; above 10000, you get ranges only", count)
+    .option("--contiguous", "draw one continuous range");
+  return talksToServer(draws(command), ["folio batch SG 100", "folio batch SG 100 --plain > numbers.txt"]).action(
+    async (prefix: string, amount: number, options: DrawOptions & { readonly contiguous?: true }) => {
+      if (options.plain && amount > LISTED_MAX) {
+        throw new FolioError("VALIDATION_ERROR", `with --plain, count must be an integer from 1 to ${LISTED_MAX}`);
+      }
+      await confirmNewPrefix(prefix, options);
+      const body = await connect(options).call({
+        method: "POST",
+        path: "/batch",
+        body: { ...drawBody(prefix, options), count: amount, contiguous: options.contiguous, ...expansion(amount) },
+        repeatability: "keyed",
+        idempotencyKey: options.idempotencyKey,
+      });
+      noteReplay(body, options);
+      if (options.plain) for (const number of list(body, "full_numbers")) writeLine(String(number));
+      else writeBatch(options.output, body);
+    },
+  );
+}
+
+/** The server lists at most this many numbers. Larger batches must ask for ranges only. */
+const LISTED_MAX = 10_000;
+
+function expansion(amount: number): { readonly expand?: false } {
+  return amount > LISTED_MAX ? { expand: false } : {};
+}
+
+const rangeColumns = [
+  ["FIRST", "first_full_number"],
+  ["LAST", "last_full_number"],
+  ["FIRST COUNTER", "first_counter"],
+  ["LAST COUNTER", "last_counter"],
+] as const;
+
+/** A spreadsheet gets every number, where the answer has them. */
+function writeBatch(output: OutputFormat, body: unknown): void {
+  const numbers = list(body, "full_numbers");
+  if (output === "csv" && numbers.length > 0) {
+    writeNumbers(numbers);
+    return;
+  }
+  writeListing(output, body, { list: "ranges", columns: rangeColumns }, (ranges) => {
+    const lists = ["full_numbers", "ranges"];
+    writeProperties(
+      body,
+      Object.keys(Object(body)).filter((name) => !lists.includes(name)),
+    );
+    writeRows(ranges, rangeColumns);
+  });
+}
+
+/** They repeat other fields, for programs written for the older counter service. */
+const OLDER_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
+
+/** `folio status PREFIX` */
+export function statusCommand(): Command {
+  const command = new Command("status")
+    .description("show a sequence's next number and status")
+    .argument("<prefix>", "the sequence");
+  takesScope(command).addOption(
+    new Option("--consistency <kind>", "linearizable, or local: as this node has it").choices([
+      "linearizable",
+      "local",
+    ]),
+  );
+  return talksToServer(command, ["folio status SG", "folio status SG --consistency local -o json"]).action(
+    async (prefix: string, options: DrawOptions & { readonly consistency?: string }) => {
+      const body = await connect(options).call({
+        method: "GET",
+        path: `/status/${segment(prefix)}`,
+        query: {
+          consistency: options.consistency,
+          site: options.site,
+          partition: options.partition,
+          document_type: options.documentType,
+        },
+        repeatability: "read",
+      });
+      writeRecord(options.output, body, options.output === "table" && process.stdout.isTTY ? OLDER_FIELDS : []);
+    },
+  );
+}

@@ -1,0 +1,79 @@
+import { Command } from "commander";
+import { list } from "../../admin/json.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { count } from "../base/option-values.js";
+import { type ScopeOptions, takesScope } from "../base/scope-options.js";
+import { type Listing, writeJson, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
+import { writeProperties, writeRows } from "../output/tables.js";
+
+interface PreviewOptions extends ConnectionOptions, ScopeOptions {
+  readonly count: number;
+}
+
+/** `folio preview PREFIX` */
+export function previewCommand(): Command {
+  const command = new Command("preview")
+    .description("show the next numbers without drawing them")
+    .argument("<prefix>", "the sequence")
+    .option("--count <count>", "how many", count, 10);
+  takesScope(command);
+  return talksToServer(command, ["folio preview INV", "folio preview INV --count 3"]).action(
+    async (prefix: string, options: PreviewOptions) => {
+      const { count, site, partition, documentType } = options;
+      const body = await connect(options).call({
+        method: "GET",
+        path: `/preview/${segment(prefix)}`,
+        query: { count, site, partition, document_type: documentType },
+        repeatability: "read",
+      });
+      const numbers = list(body, "full_numbers");
+      if (options.output === "json") writeJson(body);
+      else if (options.output === "csv") writeNumbers(numbers);
+      else for (const number of numbers) writeLine(String(number));
+    },
+  );
+}
+
+/** `folio find NUMBER`, `folio find PREFIX --document-ref REF` */
+export function findCommand(): Command {
+  const command = new Command("find")
+    .description("show everything about a number, or a document's numbers")
+    .argument("<number-or-prefix>", "the full number, or with --document-ref the sequence")
+    .option("--document-ref <text>", "the document");
+  return talksToServer(command, ["folio find INV2026-0001", "folio find INV --document-ref invoice-4711"]).action(
+    async (subject: string, options: ConnectionOptions & { readonly documentRef?: string }) => {
+      const { documentRef, output } = options;
+      const query =
+        documentRef === undefined ? { full_number: subject } : { prefix: subject, document_ref: documentRef };
+      const body = await connect(options).call({ method: "GET", path: "/numbers", query, repeatability: "read" });
+      if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
+      else if (output === "csv") writeNumbers(list(body, "full_numbers"));
+      else writeRecord(output, body, ["ranges"]);
+    },
+  );
+}
+
+const FOUND: Listing = {
+  list: "numbers",
+  columns: [
+    ["NUMBER", "full_number"],
+    ["SEQUENCE", "prefix"],
+    ["DRAWN", "generated_at"],
+    ["DOCUMENT", "document_ref"],
+    ["BY", "generated_by"],
+    ["CLIENT", "client_id"],
+    ["PRINCIPAL", "principal"],
+    ["MESSAGE ID", "message_id"],
+  ],
+  names: [
+    ...["full_number", "prefix", "counter", "period", "generated_at", "document_ref", "document_date"],
+    ...["generated_by", "client_id", "principal", "correlation_id", "request_id", "message_id", "count"],
+  ],
+};
+
+/** Mostly there is one: a line for each of its properties has room for all. */
+function writeFound(numbers: readonly unknown[]): void {
+  if (numbers.length === 1) writeProperties(numbers[0]);
+  else writeRows(numbers, FOUND.columns);
+}

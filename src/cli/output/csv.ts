@@ -1,0 +1,12 @@
+import { property } from "../../admin/json.js";
+import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
+
+/**
+ * Rows under a header of the names.
+ * @param goesOn the header stands before earlier rows already
+ */
+export function writeCsv(rows: readonly unknown[], names: readonly string[], goesOn = false): void {
+  const lines = rows.map((row) => csvLine(names.map((name) => property(row, name))));
+  if (!goesOn) lines.unshift((process.stdout.isTTY ? "" : BYTE_ORDER_MARK) + csvLine(names));
+  process.stdout.write(lines.join(""));
+}

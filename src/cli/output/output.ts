@@ -1,0 +1,108 @@
+import { type Command, Option } from "commander";
+import { list, property } from "../../admin/json.js";
+import { visibleText } from "../../lib/escape-invisible.js";
+import { writeCsv } from "./csv.js";
+import { type Column, writeProperties, writeRows } from "./tables.js";
+
+export type OutputFormat = "table" | "json" | "csv";
+
+/** Adds the option that every command has which prints more than a line. */
+export function choosesOutput(
+  command: Command,
+  json = "the report by names that stay",
+  formats: readonly OutputFormat[] = ["table", "json"],
+): Command {
+  const isTerminal = process.stdout.isTTY;
+  const csv = formats.includes("csv") ? ", csv: for a spreadsheet" : "";
+  return command.addOption(
+    new Option("-o, --output <format>", `table${csv}, or json: ${json}`)
+      .choices(formats)
+      .default(isTerminal ? "table" : "json", "table on a terminal, else json"),
+  );
+}
+
+export function writeJson(body: unknown): void {
+  writeLine(JSON.stringify(body, undefined, 2));
+}
+
+export function writeLine(text: string): void {
+  process.stdout.write(`${visibleText(text)}\n`);
+}
+
+/** One object. @param without what a table leaves out: lists that say nothing new */
+export function writeRecord(output: OutputFormat, body: unknown, without: readonly string[] = []): void {
+  const names = Object.keys(Object(body)).filter((name) => !without.includes(name));
+  if (output === "json") writeJson(body);
+  else if (output === "csv") writeCsv([body], names);
+  else writeProperties(body, names);
+}
+
+/** A column of full numbers, for a spreadsheet. */
+export function writeNumbers(fullNumbers: readonly unknown[]): void {
+  writeCsv(
+    fullNumbers.map((number) => ({ full_number: number })),
+    ["full_number"],
+  );
+}
+
+/** A list of objects that the body holds under a name. */
+export interface Listing {
+  readonly list: string;
+  /** What an empty list has none of; default: the list's name. */
+  readonly what?: string;
+  readonly columns: readonly Column[];
+  /** What a spreadsheet gets, if that is more than what fits a terminal. */
+  readonly names?: readonly string[];
+  /** Of a file, the beginning is written. */
+  readonly goesOn?: boolean;
+}
+
+/** @param table prints the body on a terminal; default: the rows only */
+export function writeListing(
+  output: OutputFormat,
+  body: unknown,
+  { list: name, what = name, columns, names = columns.map(([, property]) => property), goesOn }: Listing,
+  table = (rows: readonly unknown[]) =>
+    writeRows(rows, columns, goesOn || property(body, "next") ? "" : `No ${what}.\n`),
+): void {
+  if (output === "json") writeJson(body);
+  else if (output === "csv") writeCsv(list(body, name), names, goesOn);
+  else table(list(body, name));
+}
+
+interface PageOptions {
+  readonly output: OutputFormat;
+  readonly all?: true;
+  readonly limit?: number;
+  readonly after?: string;
+}
+
+interface PageQuery {
+  readonly limit: number | undefined;
+  readonly after: string | undefined;
+}
+
+/** What the server lists at once. */
+const PAGE_LIMIT_MAX = 1000;
+
+/**
+ * Writes a page and where the next one begins: on a terminal below the rows, but not among the rows of a file. With `all` it goes on to the
+ * end, and so it does for a spreadsheet, unless a part was asked for.
+ */
+export async function writePages(
+  { output, all, limit, after: first }: PageOptions,
+  listing: Listing,
+  read: (query: PageQuery) => Promise<unknown>,
+): Promise<void> {
+  const isFile = output === "csv" && limit === undefined;
+  for (let after = first, goesOn = false; ; goesOn = true) {
+    const page = await read({ limit: isFile ? PAGE_LIMIT_MAX : limit, after });
+    writeListing(output, page, { ...listing, goesOn });
+    const next = property(page, "next");
+    if (typeof next !== "string") return;
+    after = next;
+    if (isFile || all) continue;
+    if (output !== "json") (output === "csv" ? process.stderr : process.stdout).write(`more: --after ${next}\n`);
+    return;
+  }
+}

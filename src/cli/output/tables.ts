@@ -1,0 +1,104 @@
+import { styleText } from "node:util";
+import { property } from "../../admin/json.js";
+import { visibleText } from "../../lib/escape-invisible.js";
+import { type TableParts, tableLines, widthOf, wrapped } from "./box-table.js";
+import { fitColumns } from "./column-widths.js";
+
+/** One column: its heading, the property it shows, and how. */
+export type Column = readonly [heading: string, property: string, show?: (value: unknown, row: unknown) => unknown];
+
+/** Below this width, a table without some of its columns is harder to read than lines of text with everything. */
+const TABLE_WIDTH_LEAST = 80;
+/** Blanks and borders of two columns. */
+const AROUND_TWO = 7;
+const ROOM_LEAST = 10;
+
+/** One row per element, in the given columns. On a terminal what is too long or too much is cut; elsewhere nothing is. */
+export function writeRows(rows: readonly unknown[], columns: readonly Column[], ifEmpty = "Nothing to list.\n"): void {
+  if (rows.length === 0 && process.stdout.isTTY) {
+    process.stdout.write(ifEmpty);
+    return;
+  }
+  const cells = rows.map((row) =>
+    columns.map(([, name, show]) => {
+      const value = property(row, name);
+      return shown(show === undefined ? value : show(value, row));
+    }),
+  );
+  const headings = columns.map(([heading]) => heading);
+  const natural = headings.map((heading, place) =>
+    cells.reduce((widest, row) => Math.max(widest, widthOf(row[place] ?? "")), widthOf(heading)),
+  );
+  const { columns: available } = process.stdout;
+  if (!process.stdout.isTTY || available === undefined) {
+    writeTable(cells, { headings, widths: natural });
+    return;
+  }
+  const isFilled = headings.map((_, place) => cells.some((row) => row[place] !== ""));
+  const { widths, leftOut } = fitColumns(natural, isFilled, available);
+  if (leftOut.length > 0 && available < TABLE_WIDTH_LEAST) {
+    for (const row of cells) process.stdout.write(paragraphOf(headings, row, available));
+    return;
+  }
+  const kept = [...widths.keys()];
+  writeTable(
+    cells.map((row) => kept.map((place) => row[place] ?? "")),
+    { headings: kept.map((place) => headings[place] ?? ""), widths: [...widths.values()] },
+  );
+  if (leftOut.length === 0) return;
+  const names = leftOut.map((place) => headings[place]).join(", ");
+  process.stdout.write(`Not shown: ${names}. Widen the window, or use -o json.\n`);
+}
+
+function writeTable(rows: readonly (readonly string[])[], parts: Omit<TableParts, "emphasized">): void {
+  for (const line of tableLines(rows, { ...parts, emphasized })) process.stdout.write(`${line}\n`);
+}
+
+/** The first value, and below it the others with their headings, as many in a line as fit. */
+function paragraphOf(headings: readonly string[], row: readonly string[], available: number): string {
+  const [first = "", ...others] = row;
+  const lines = [emphasized(first)];
+  let line = "";
+  for (const [place, value] of others.entries()) {
+    if (value === "") continue;
+    const part = `${headings[place + 1]?.toLowerCase()} ${value}`;
+    if (line !== "" && widthOf(`  ${line}, ${part},`) > available) {
+      lines.push(`  ${line},`);
+      line = part;
+    } else line = line === "" ? part : `${line}, ${part}`;
+  }
+  if (line !== "") lines.push(`  ${line}`);
+  return `${lines.join("\n")}\n`;
+}
+
+/** The named properties of one object, a line each; lists and nested objects in JSON. */
+export function writeProperties(body: unknown, names = Object.keys(Object(body))): void {
+  const values = names.map((name) => shown(property(body, name)));
+  const [longest, natural] = [names, values].map((texts) => Math.max(0, ...texts.map(widthOf))) as [number, number];
+  const room = process.stdout.isTTY ? process.stdout.columns - longest - AROUND_TWO : natural;
+  // Here the rest goes on in the next line: nothing else shows it.
+  const width = room > ROOM_LEAST ? Math.min(natural, room) : natural;
+  const rows = names.flatMap((name, place) =>
+    wrapped(values[place] ?? "", width).map((piece, line) => [line === 0 ? name : "", piece]),
+  );
+  writeTable(rows, { widths: [longest, width] });
+}
+
+/** A line of what does not wait for the rest of its table. */
+export function writeCells(values: readonly unknown[]): void {
+  process.stdout.write(`${values.map(shown).join("  ").trimEnd()}\n`);
+}
+
+/** Only on a colour terminal, and not with NO_COLOR. */
+function emphasized(text: string): string {
+  const { isTTY } = process.stdout;
+  return isTTY && !process.env["NO_COLOR"] && process.stdout.hasColors() ? styleText("bold", text) : text;
+}
+
+/** Control characters of stored texts must not reach a terminal. */
+export function shown(value: unknown): string {
+  if (value === undefined || value === null) return "";
+  const text = typeof value === "object" ? JSON.stringify(value) : String(value);
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is replaced
+  return visibleText(text.replace(/[\u0000-\u001f\u007f-\u009f]/g, "?"));
+}

@@ -1,0 +1,116 @@
+import { Command } from "commander";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
+import { FolioError, type FolioErrorCode } from "../../client/error.js";
+import type { FolioRestClient } from "../../client/rest/client.js";
+import { type FileSequence, readSequencesFile } from "../../node/bootstrap/sequences-file.js";
+import { SequencesFileFault } from "../../node/bootstrap/sequences-file-error.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { writeCsv } from "../output/csv.js";
+import { writeJson, writeLine } from "../output/output.js";
+import { writeRows } from "../output/tables.js";
+
+interface ApplyOptions extends ConnectionOptions {
+  readonly dryRun?: true;
+  readonly clientId?: string;
+}
+
+/** As POST /sequences/plan answers it. */
+interface Planned {
+  readonly prefix: string;
+  readonly outcome: "created" | "changed" | "unchanged" | "refused";
+  readonly version: number;
+  readonly changes: readonly { readonly setting: string; readonly from: unknown; readonly to: unknown }[];
+  readonly code: FolioErrorCode | null;
+  readonly detail: string | null;
+}
+
+/** `folio apply FILE`: the definitions of a running cluster become what the file says. */
+export function applyCommand(): Command {
+  const command = new Command("apply")
+    .description("update a cluster's sequences from a file (administrators); others stay unchanged")
+    .argument("<file>", "the sequences, YAML or JSON, as SEQUENCES_FILE takes them")
+    .option("--dry-run", "only show what would change")
+    .option("--client-id <text>", "who changes it, for the audit trail");
+  return talksToServer(command, [
+    "FOLIO_API_KEY=admin-demo folio apply sequences.yaml --dry-run",
+    "FOLIO_API_KEY=admin-demo folio apply sequences.yaml",
+  ]).action(apply);
+}
+
+async function apply(path: string, options: ApplyOptions): Promise<void> {
+  const sequences = await sequencesIn(path);
+  const client = connect(options);
+  const plan = await planFor(client, sequences);
+  const refused = plan.find(({ outcome }) => outcome === "refused");
+  const isApplied = refused === undefined && options.dryRun !== true;
+  if (isApplied) await carryOut(client, plan, { sequences, clientId: options.clientId });
+  if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
+  else if (options.output === "csv") writeCsv(rowsOf(plan), ["prefix", "outcome", "setting", "from", "to"]);
+  else writePlan(plan, isApplied);
+  if (refused === undefined) return;
+  const line = sequences.find(({ prefix }) => prefix === refused.prefix)?.line;
+  throw new CommandFailure(
+    exitCodeOf(refused.code ?? "CONFLICT"),
+    `nothing was changed: ${path}, line ${line}: ${refused.prefix}: ${refused.detail}`,
+  );
+}
+
+async function sequencesIn(path: string): Promise<readonly FileSequence[]> {
+  try {
+    return (await readSequencesFile(path)).sequences;
+  } catch (error) {
+    if (!(error instanceof SequencesFileFault)) throw error;
+    throw new CommandFailure(exitCode.usage, `${path}: ${error.message}`);
+  }
+}
+
+async function planFor(client: FolioRestClient, sequences: readonly FileSequence[]): Promise<readonly Planned[]> {
+  const body = { sequences: sequences.map(({ prefix, settings }) => ({ prefix, ...settings })) };
+  const answer = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });
+  return (answer as { readonly sequences: readonly Planned[] }).sequences;
+}
+
+/** Applies each change only to the version that was previewed. */
+async function carryOut(
+  client: FolioRestClient,
+  plan: readonly Planned[],
+  { sequences, clientId }: { readonly sequences: readonly FileSequence[]; readonly clientId: string | undefined },
+): Promise<void> {
+  for (const [place, { prefix, outcome, version }] of plan.entries()) {
+    if (outcome === "unchanged") continue;
+    const headers = version === 0 ? { "if-none-match": "*" } : { "if-match": `"${version}"` };
+    const body = { ...sequences[place]?.settings, client_id: clientId };
+    try {
+      await client.call({ method: "POST", path: `/config/${prefix}`, body, headers, repeatability: "once" });
+    } catch (error) {
+      if (!(error instanceof FolioError)) throw error;
+      const sentence = `${prefix}: ${error.message}; those before it in the file are done: apply it again`;
+      throw new CommandFailure(exitCodeOf(error.code), sentence);
+    }
+  }
+}
+
+const COLUMNS = [
+  ["SEQUENCE", "prefix"],
+  ["OUTCOME", "outcome"],
+  ["SETTING", "setting"],
+  ["FROM", "from"],
+  ["TO", "to"],
+] as const;
+
+/** One for each change of a setting. */
+function rowsOf(plan: readonly Planned[]): readonly object[] {
+  return plan.flatMap(({ prefix, outcome, changes }): readonly object[] => {
+    if (outcome === "unchanged") return [];
+    return changes.length === 0 ? [{ prefix, outcome }] : changes.map((change) => ({ prefix, outcome, ...change }));
+  });
+}
+
+function writePlan(plan: readonly Planned[], isApplied: boolean): void {
+  const rows = rowsOf(plan);
+  if (rows.length > 0) writeRows(rows, COLUMNS);
+  const same = plan.filter(({ outcome }) => outcome === "unchanged").length;
+  const rest = `${same} of ${plan.length} sequences ${same === 1 ? "is" : "are"} as the file says already.`;
+  writeLine(isApplied || rows.length === 0 ? rest : `${rest} Nothing was changed.`);
+}

@@ -1,0 +1,165 @@
+import { Command, Option } from "commander";
+import { exitCodeHelp } from "../../admin/exit-code.js";
+import { property } from "../../admin/json.js";
+import { EDGE_NAMES } from "../../api/schema/setting-names.js";
+import { FolioError } from "../../client/error.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
+import { PROFILE_NAMES } from "../../sequence/definition/profile-names.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { counter, version } from "../base/option-values.js";
+import { type Listing, writePages, writeRecord } from "../output/output.js";
+import { refreshZonesCommand } from "./refresh-zones.js";
+
+interface SetOptions extends ConnectionOptions {
+  readonly allowOverlap?: true;
+  readonly ifVersion?: number;
+  readonly clientId?: string;
+}
+
+/** Words that the domain looks up. */
+const WORDS: Readonly<Partial<Record<SettingName, readonly string[]>>> = { profile: ["", ...PROFILE_NAMES] };
+
+/** How each setting is given here; flags have a second option that turns them off. */
+const settingOptions = Object.fromEntries(SETTING_NAMES.map((name) => [name, optionsOf(name)])) as Readonly<
+  Record<SettingName, readonly Option[]>
+>;
+
+function optionsOf(name: SettingName): readonly Option[] {
+  const rule = DEFINITION_SETTINGS[name];
+  const flag = name
+    .replace(/^is/, "")
+    .replace(/(?!^)[A-Z]/g, (letter) => `-${letter}`)
+    .toLowerCase();
+  const purpose = `${rule.purpose.charAt(0).toLowerCase()}${rule.purpose.slice(1)}`;
+  if (rule.kind === "flag") return [new Option(`--${flag}`, purpose), new Option(`--no-${flag}`, `turn --${flag} off`)];
+  if (rule.kind === "integer") return [new Option(`--${flag} <number>`, purpose).argParser(counter)];
+  const option = new Option(`--${flag} <text>`, purpose);
+  const words = "words" in rule ? rule.words : WORDS[name];
+  return [words === undefined ? option : option.choices(words)];
+}
+
+/** `folio config get|set|list|delete|refresh-zones` */
+export function configCommand(): Command {
+  return new Command("config")
+    .description("show and change the definitions of sequences")
+    .addCommand(getCommand())
+    .addCommand(setCommand())
+    .addCommand(listCommand())
+    .addCommand(deleteCommand())
+    .addCommand(refreshZonesCommand())
+    .addHelpText("after", exitCodeHelp);
+}
+
+function getCommand(): Command {
+  const command = new Command("get").description("show a definition").argument("<prefix>", "the sequence");
+  return talksToServer(command, ["folio config get INV", "folio config get INV -o json"]).action(
+    async (prefix: string, options: ConnectionOptions) => {
+      const body = await connect(options).call({
+        method: "GET",
+        path: `/config/${segment(prefix)}`,
+        repeatability: "read",
+      });
+      writeRecord(options.output, body);
+    },
+  );
+}
+
+function setCommand(): Command {
+  const command = new Command("set")
+    .description("create or change a definition (administrators); settings you omit stay unchanged")
+    .argument("<prefix>", "the sequence");
+  for (const option of Object.values(settingOptions).flat()) command.addOption(option);
+  command
+    .option("--allow-overlap", "allow numbers that another sequence could produce too")
+    .option("--if-version <version>", "only if this is still the current version", version)
+    .option("--client-id <text>", "who changes it, for the audit trail");
+  return talksToServer(command, [
+    "FOLIO_API_KEY=admin-demo folio config set INV --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly",
+    "folio config set SG --no-active --if-version 3",
+  ]).action(async (prefix: string, options: SetOptions) => {
+    const changes = changesOf(options);
+    if (Object.values(changes).every((value) => value === undefined)) {
+      throw new FolioError(
+        "VALIDATION_ERROR",
+        "nothing to change: name at least one setting; see folio config set --help",
+      );
+    }
+    const body = await connect(options).call({
+      method: "POST",
+      path: `/config/${segment(prefix)}`,
+      body: { ...changes, allow_overlap: options.allowOverlap, client_id: options.clientId },
+      headers: options.ifVersion === undefined ? {} : { "if-match": `"${options.ifVersion}"` },
+      repeatability: "once",
+    });
+    writeRecord(options.output, body);
+  });
+}
+
+/** By REST's names. */
+function changesOf(options: object): Record<string, unknown> {
+  return Object.fromEntries(
+    SETTING_NAMES.flatMap((name) =>
+      settingOptions[name].map((option) => [EDGE_NAMES[name].rest, property(options, option.attributeName())]),
+    ),
+  );
+}
+
+function listCommand(): Command {
+  const command = new Command("list")
+    .description("show all sequences, a page at a time")
+    .option("--after <prefix>", "continue after this sequence")
+    .option("--limit <count>", "how many, up to 1000", counter);
+  return talksToServer(command, ["folio config list"]).action(
+    async (options: ConnectionOptions & { readonly after?: string; readonly limit?: number }) => {
+      const client = connect(options);
+      await writePages(options, DEFINITIONS, ({ limit, after }) =>
+        client.call({ method: "GET", path: "/sequences", query: { limit, after }, repeatability: "read" }),
+      );
+    },
+  );
+}
+
+const DEFINITIONS: Listing = {
+  list: "sequences",
+  columns: [
+    ["PREFIX", "prefix"],
+    ["TEMPLATE", "format_template"],
+    ["RESET", "reset_rule"],
+    ["TIME ZONE", "time_zone"],
+    ["START", "start"],
+    ["STEP", "step"],
+    ["ACTIVE", "is_active"],
+    ["VERSION", "version"],
+  ],
+  names: ["prefix", ...SETTING_NAMES.map((name) => EDGE_NAMES[name].rest), "version", "created_at", "updated_at"],
+};
+
+interface DeleteOptions extends ConnectionOptions {
+  readonly reason: string;
+  readonly force?: true;
+  readonly ifVersion?: number;
+  readonly clientId?: string;
+}
+
+function deleteCommand(): Command {
+  const command = new Command("delete")
+    .description("delete a sequence created by mistake (administrators); its history stays readable")
+    .argument("<prefix>", "the sequence")
+    .requiredOption("--reason <text>", "why, for the audit trail (required)")
+    .option("--force", "delete it even if it issued numbers, which a new sequence of that name could repeat")
+    .option("--if-version <version>", "only if this is still the current version", version)
+    .option("--client-id <text>", "who deletes it, for the audit trail");
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typing error'"]).action(
+    async (prefix: string, options: DeleteOptions) => {
+      const { reason, force, ifVersion, clientId } = options;
+      const body = await connect(options).call({
+        method: "DELETE",
+        path: `/sequences/${segment(prefix)}`,
+        query: { reason, force, expected_version: ifVersion, client_id: clientId },
+        repeatability: "once",
+      });
+      writeRecord(options.output, body);
+    },
+  );
+}

@@ -1,0 +1,61 @@
+import { Command } from "commander";
+import { list, property } from "../../admin/json.js";
+import type { FolioRestClient } from "../../client/rest/client.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { type Listing, writeLine, writeListing } from "../output/output.js";
+import { writeRows } from "../output/tables.js";
+
+/** What the server lists at once. */
+const PAGE_LIMIT = 1000;
+
+const RENEWED: Listing = {
+  list: "renewed",
+  columns: [
+    ["RENEWED", "prefix"],
+    ["TIME ZONE", "time_zone"],
+    ["VERSION", "version"],
+  ],
+};
+
+interface RefreshOptions extends ConnectionOptions {
+  readonly clientId?: string;
+}
+
+/** `folio config refresh-zones`: every definition with a time zone is given that zone once more, which brings its newest table. */
+export function refreshZonesCommand(): Command {
+  const command = new Command("refresh-zones")
+    .description("update the time zone rules of all sequences (administrators), once all nodes run a newer Node.js")
+    .option("--client-id <text>", "who updates them, for the audit trail");
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
+    async (options: RefreshOptions) => {
+      const client = connect(options);
+      const renewed: unknown[] = [];
+      for await (const definition of zonedDefinitions(client)) {
+        const version = property(definition, "version");
+        const body = await client.call({
+          method: "POST",
+          path: `/config/${segment(String(property(definition, "prefix")))}`,
+          body: { time_zone: property(definition, "time_zone"), client_id: options.clientId },
+          // Another operator may be giving it another zone.
+          headers: { "if-match": `"${version}"` },
+          repeatability: "once",
+        });
+        if (property(body, "version") !== version) renewed.push(body);
+      }
+      writeListing(options.output, { renewed }, RENEWED, (rows) => {
+        if (rows.length > 0) writeRows(rows, RENEWED.columns);
+        else writeLine("all sequences have the newest time-zone data that the nodes know");
+      });
+    },
+  );
+}
+
+async function* zonedDefinitions(client: FolioRestClient): AsyncGenerator<unknown> {
+  for (let after: unknown = ""; typeof after === "string"; ) {
+    const query = { after: after === "" ? undefined : after, limit: PAGE_LIMIT };
+    const page = await client.call({ method: "GET", path: "/sequences", query, repeatability: "read" });
+    for (const definition of list(page, "sequences")) if (property(definition, "time_zone") !== "UTC") yield definition;
+    after = property(page, "next");
+  }
+}

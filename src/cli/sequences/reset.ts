@@ -1,0 +1,50 @@
+import { Command } from "commander";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { period } from "../base/dates.js";
+import { counter, version } from "../base/option-values.js";
+import { type ScopeOptions, takesScope } from "../base/scope-options.js";
+import { writeRecord } from "../output/output.js";
+
+interface ResetOptions extends ConnectionOptions, ScopeOptions {
+  readonly reason: string;
+  readonly force?: true;
+  readonly expectedVersion?: number;
+  readonly period?: string;
+  readonly clientId?: string;
+}
+
+/** `folio reset PREFIX NEW_VALUE --reason …` */
+export function resetCommand(): Command {
+  const command = new Command("reset")
+    .description("set a counter (administrators); the next number is NEW_VALUE + step")
+    .argument("<prefix>", "the sequence")
+    .argument("<new-value>", "the counter afterwards", counter)
+    .requiredOption("--reason <text>", "why, for the audit trail (required)")
+    .option("--force", "allow repeating issued numbers")
+    .option("--expected-version <version>", "only if this is still the definition's version", version)
+    .option("--period <period>", "such as 2026 or 2026-11; default: the current one", period);
+  takesScope(command).option("--client-id <text>", "who resets it, for the audit trail");
+  return talksToServer(command, [
+    'FOLIO_API_KEY="$ADMIN_KEY" folio reset SG 1000 --reason "numbers up to 1000 were issued by the old system"',
+    "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",
+  ]).action(async (prefix: string, newValue: number, options: ResetOptions) => {
+    const body = await connect(options).call({
+      method: "POST",
+      path: "/reset",
+      body: {
+        prefix,
+        new_value: newValue,
+        reason: options.reason,
+        force: options.force,
+        expected_version: options.expectedVersion,
+        period: options.period,
+        site: options.site,
+        partition: options.partition,
+        document_type: options.documentType,
+        client_id: options.clientId,
+      },
+      repeatability: "once",
+    });
+    writeRecord(options.output, body);
+  });
+}

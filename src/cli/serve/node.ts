@@ -1,0 +1,219 @@
+import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
+import closeWithGrace from "close-with-grace";
+import { Command } from "commander";
+import type { Logger } from "pino";
+import { exitCode } from "../../admin/exit-code.js";
+import { ListenFailure } from "../../lib/errors.js";
+import { type Config, loadConfig, misspeltVariables, nodeEnvironment } from "../../node/config/config.js";
+import { ConfigError, quoted } from "../../node/config/parsers.js";
+import { withSecretFiles } from "../../node/config/secret-files.js";
+import { founderDoubts } from "../../node/config/single-node-check.js";
+import { frontCount } from "../../node/config/worker-count.js";
+import { Interrupted } from "../../node/join/join.js";
+import { claimNodeIdentity } from "../../node/join/membership.js";
+import { type RunningNode, startNode } from "../../node/node.js";
+import type { NodeOptions } from "../../node/replica.js";
+import { LineOutput, lineDescriptor } from "../../node/telemetry/log-writer.js";
+import { createLogger, logDropped } from "../../node/telemetry/logger.js";
+import { FRONT_MARK } from "../../node/workers/messages.js";
+import { FolderFailure } from "../../raft/storage/durable-directory.js";
+import { StorageFailure } from "../../raft/storage/log-store.js";
+import { nodeFolder } from "../base/find-data-dir.js";
+import { stopSignals } from "../base/signals.js";
+import { KeyFiles } from "./key-files.js";
+import { Systemd } from "./systemd.js";
+
+/** Calls under way are answered for this long after a signal; then the process ends anyhow. */
+const GRACE_MS = 10_000;
+const CLOSE_DEADLINE_MS = 20_000;
+
+/**
+ * What close-with-grace would take besides SIGTERM, SIGINT and SIGHUP. Those of a fault, such as a read of a mapped
+ * table that the disk cannot give, must end the process where they are raised: for a listener in JavaScript the failed
+ * instruction runs again, and so for ever. The others aren't used to stop a node.
+ */
+const LEFT_TO_THE_SYSTEM: closeWithGrace.Signals[] = [
+  ...(["SIGBUS", "SIGSEGV", "SIGILL", "SIGFPE", "SIGTRAP", "SIGABRT"] as const),
+  ...(["SIGQUIT", "SIGUSR2"] as const),
+];
+
+/** `folio node`: one node, configured by environment only, until SIGTERM or SIGINT. */
+export function nodeCommand(version: string): Command {
+  return (
+    new Command("node")
+      .description("run one node, configured by environment variables")
+      // Not --env-file: Node.js looks for that one everywhere on the command line, and reads it itself.
+      .option("--env <file>", "also read variables from a file; the environment takes precedence")
+      .addHelpText("after", HELP)
+      .action(({ env }: { readonly env?: string }, command: Command) => {
+        if (env !== undefined) readVariables(env, command);
+        return runNode(version);
+      })
+  );
+}
+
+function readVariables(file: string, command: Command): void {
+  try {
+    process.loadEnvFile(file);
+  } catch (error) {
+    command.error(`folio: ${quoted(file)} cannot be read: ${(error as Error).message}`, { exitCode: exitCode.usage });
+  }
+}
+
+const HELP = `
+The variables, their defaults and what they mean are in docs/configuration.md. The first start of a
+cluster needs all of PEERS:
+
+  NODE_ID=1 PEERS=1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 HOST=10.0.0.1 folio node
+
+Another node joins it while it runs, as a learner that becomes a voter unless VOTER=false:
+
+  NODE_ID=4 JOIN=10.0.0.1:7070,10.0.0.2:7070 HOST=10.0.0.4 folio node
+
+Exit codes:
+  0  stopped in order by SIGTERM, SIGINT or, where it writes to a terminal, SIGHUP; a second one ends it at once, with 1
+  1  it could not start, or had to end: the last line of its log says why, with LOG_LEVEL=silent that of stderr
+  2  the configuration is not valid`;
+
+function isListenFailure(failure: Error): boolean {
+  // REST says it in the words of the system, which name the address.
+  const { syscall } = failure as NodeJS.ErrnoException;
+  return failure instanceof ListenFailure || syscall === "listen" || syscall === "getaddrinfo";
+}
+
+/** Logs why the node exited. If the log is silent or blocked, the reason goes to stderr. */
+function logEnd(failure: Error, logger: Logger, output: LineOutput): void {
+  const { message } = failure;
+  const { sentence, details } = endOf(failure);
+  logger.fatal(details, sentence);
+  if (logger.isLevelEnabled("fatal") && output.flushSync()) return;
+  const whole = sentence.includes(message) ? sentence : `${sentence}: ${message}`;
+  const errors = new LineOutput(lineDescriptor(process.stderr), () => undefined);
+  errors.write(`folio node: ${whole}\n`);
+  errors.flushSync();
+}
+
+function endOf(failure: Error): { readonly sentence: string; readonly details: object } {
+  const { message } = failure;
+  if (isListenFailure(failure) || failure instanceof FolderFailure || failure instanceof ConfigError) {
+    return { sentence: `this node cannot start: ${message}`, details: {} };
+  }
+  // The message has the finding, the place and the remedy. A stack wouldn't help the operator.
+  if (failure instanceof StorageFailure) {
+    return { sentence: `this node ends: ${message}`, details: { code: failure.code } };
+  }
+  return { sentence: "this node can no longer be trusted and ends", details: { err: failure } };
+}
+
+/** grpc-js writes to stderr what its callers get as errors anyway. GRPC_VERBOSITY turns that back on. */
+function quietenGrpc(): void {
+  if (process.env["GRPC_VERBOSITY"] === undefined) setLogVerbosity(logVerbosity.NONE);
+}
+
+async function runNode(version: string): Promise<void> {
+  quietenGrpc();
+  const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
+  const config = orExit(() => configOf(env));
+  if (process.env[FRONT_MARK] !== undefined)
+    return (await import("../../node/workers/worker.js")).runFrontProcess(config);
+  const level = config.logLevel;
+  const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
+  process.once("exit", () => output.flushSync());
+  let logger = createLogger({ level, nodeId: config.nodeId }, output);
+  // Node's default handler would block on a slow stderr.
+  process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));
+  warnOfSettings(config, env, logger);
+  const systemd = new Systemd(process.env, (message) => logger.warn(message));
+  const fatal = (failure: Error) => {
+    logEnd(failure, logger, output);
+    // At once: nothing may be acknowledged any more.
+    process.exit(failure instanceof ConfigError ? exitCode.usage : exitCode.unexpected);
+  };
+  const stopping = new AbortController();
+  const start = async (): Promise<RunningNode | undefined> => {
+    try {
+      const { nodeId, store } = await claimNodeIdentity(config, logger, stopping.signal);
+      logger = createLogger({ level, nodeId }, output);
+      return await startNode({
+        config: { ...config, nodeId },
+        store,
+        version,
+        logger,
+        logLines: output,
+        fronts: await frontsOf(config, output, logger),
+        fatal,
+        stopping: stopping.signal,
+      });
+    } catch (error) {
+      if (error instanceof Interrupted) return undefined;
+      throw error;
+    }
+  };
+  const started = start();
+  // From the first moment: a node may ask for long to be let in.
+  const skip = [...LEFT_TO_THE_SYSTEM];
+  process.on("SIGBREAK", () => process.emit("SIGINT"));
+  if (!stopSignals.includes("SIGHUP")) {
+    skip.push("SIGHUP");
+    process.on("SIGHUP", () => logger.info("SIGHUP is ignored: this node writes to no terminal"));
+  }
+  const delay = config.shutdownDrainMs + CLOSE_DEADLINE_MS;
+  closeWithGrace({ delay, logger: false, skip }, async ({ err, signal }) => {
+    if (err !== undefined) fatal(err);
+    logger.info({ signal }, "stopping");
+    systemd.stopping(delay);
+    stopping.abort();
+    const node = await started;
+    await node?.stop(GRACE_MS);
+    logger.info("stopped");
+  });
+  try {
+    const node = await started;
+    if (node === undefined) return;
+    systemd.watchStart(() => node.backend.cluster());
+    const notice = (level: "info" | "warn", message: string) => logger[level](message);
+    new KeyFiles(nodeEnvironment(process.env), { take: (keys) => node.takeKeys(keys), notice }).watch();
+  } catch (error) {
+    fatal(error instanceof Error ? error : new Error(String(error)));
+  }
+}
+
+/** Loaded where there are any. */
+async function frontsOf(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["fronts"]> {
+  const count = frontCount(config);
+  if (count === 0) return undefined;
+  const { frontsFor } = await import("../../node/workers/pool.js");
+  return frontsFor({ count, logger, writeLine: (line) => output.write(line) });
+}
+
+function warnOfSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {
+  // Never their values: one of them may be a key.
+  for (const { given, meant } of misspeltVariables(env)) {
+    logger.warn({ variable: given }, `${given} is set, but no node reads it: is it to be ${meant}?`);
+  }
+  for (const doubt of founderDoubts(config, env)) logger.warn(doubt);
+  if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
+}
+
+function otherSpelling({ dataDir }: Config, meant: string): string {
+  return (
+    `this node's data are in ${quoted(dataDir)}, as DATA_DIR was written once, and stay there: ` +
+    `stop the node and rename the folder to ${quoted(meant)}`
+  );
+}
+
+function configOf(env: NodeJS.ProcessEnv): Config {
+  const config = loadConfig(env);
+  if (!env["DATA_DIR"]) return config;
+  return { ...config, dataDir: nodeFolder(config.dataDir, process.env["DATA_DIR"]) };
+}
+
+function orExit<Value>(read: () => Value): Value {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    process.stderr.write(`${error.message}\n`);
+    return process.exit(exitCode.usage);
+  }
+}

@@ -1,0 +1,38 @@
+import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
+import { FolioError } from "../error.js";
+
+/** PEM text, or the bytes of a PEM file. */
+type Pem = string | Uint8Array;
+
+export interface TlsOptions {
+  /** Authorities that the nodes' certificates may come from; those that Node trusts if absent. */
+  readonly ca?: Pem;
+  /** The certificate and the private key that this client shows, if the nodes ask for one. */
+  readonly cert?: Pem;
+  readonly key?: Pem;
+}
+
+/** @throws FolioError VALIDATION_ERROR for a certificate or key that cannot be used */
+export function credentialsOf(tls: boolean | TlsOptions): ChannelCredentials {
+  if (tls === false) return credentials.createInsecure();
+  const { ca, cert, key } = tls === true ? {} : tls;
+  if ((cert === undefined) !== (key === undefined)) {
+    throw new FolioError("VALIDATION_ERROR", "tls needs cert and key together", { field: "tls" });
+  }
+  for (const [name, pem] of Object.entries({ ca, cert, key })) {
+    if (pem === undefined || Buffer.from(pem).includes("-----BEGIN ")) continue;
+    throw new FolioError("VALIDATION_ERROR", `tls.${name} must be what a PEM file holds, not its path`, {
+      field: "tls",
+    });
+  }
+  try {
+    return credentials.createSsl(bytesOf(ca), bytesOf(key), bytesOf(cert));
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    throw new FolioError("VALIDATION_ERROR", `tls: ${error.message}`, { field: "tls", cause: error });
+  }
+}
+
+function bytesOf(pem: Pem | undefined): Buffer | null {
+  return pem === undefined ? null : Buffer.from(pem);
+}

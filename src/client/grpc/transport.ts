@@ -1,0 +1,177 @@
+import { randomUUID } from "node:crypto";
+import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
+import {
+  type GetNextRequest,
+  type GetNextResponse,
+  SequentialIDServiceService as rpcs,
+} from "../../generated/sequentialid/sequential_id.js";
+import { Rotation } from "../balancer.js";
+import { FolioError } from "../error.js";
+import { defaultRetryLimits, type RetryLimits, requireDeadline, withFailover } from "../failover.js";
+import { requireUnicode } from "../fields.js";
+import { Lanes } from "../idempotency-lanes.js";
+import type { Call, Caller, CallOptions, RequestOf, ResponseOf, Responses, RpcName } from "../transport.js";
+import { NodeConnection } from "./connection.js";
+import { folioErrorOf } from "./errors.js";
+import { ResponseStream } from "./response-stream.js";
+import { credentialsOf, type TlsOptions } from "./tls.js";
+
+export interface FolioClientOptions {
+  /** gRPC addresses of the nodes, host:port. Draws go to the leader, other calls to each in turn; all fail over. */
+  readonly addresses: readonly string[];
+  readonly apiKey?: string;
+  /** How long a call may take with all its attempts; default 15 000. */
+  readonly deadlineMs?: number;
+  readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
+  /** true: TLS with the authorities that Node trusts. Default: plain text. */
+  readonly tls?: boolean | TlsOptions;
+  /** For what `tls` does not cover; wins over it. */
+  readonly channelCredentials?: ChannelCredentials;
+}
+
+/** What ts-proto generates for one RPC. */
+interface Rpc<Request, Response> {
+  readonly path: string;
+  readonly requestSerialize: (request: Request) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Response;
+}
+
+type Attempt<Request, Response> = (
+  node: NodeConnection,
+  rpc: Rpc<Request, Response>,
+  request: Request,
+  metadata: Metadata,
+  at: { readonly timeoutMs: number; readonly requestId: string },
+) => Promise<Response>;
+
+/** Calls over gRPC, at whichever node answers, with the retries that are safe for each. */
+export class GrpcCaller implements Caller {
+  readonly #rotation: Rotation<NodeConnection>;
+  readonly #nodes: readonly NodeConnection[];
+  readonly #lanes = new Lanes();
+  readonly #limits: RetryLimits;
+  readonly #apiKey: string | undefined;
+
+  constructor(options: FolioClientOptions) {
+    this.#limits = {
+      ...defaultRetryLimits,
+      ...options.retry,
+      deadlineMs: options.deadlineMs ?? defaultRetryLimits.deadlineMs,
+    };
+    requireDeadline(this.#limits.deadlineMs);
+    for (const address of options.addresses) requireAddress(address);
+    this.#apiKey = options.apiKey;
+    const credentials = options.channelCredentials ?? credentialsOf(options.tls ?? false);
+    this.#nodes = options.addresses.map(
+      (address) => new NodeConnection({ address, credentials, metadata: () => this.#metadata() }),
+    );
+    this.#rotation = new Rotation(this.#nodes, options.addresses);
+  }
+
+  close(): void {
+    this.#rotation.close();
+    for (const node of this.#nodes) node.close();
+  }
+
+  run<Name extends RpcName>(name: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {
+    const rpc = rpcNamed(name);
+    // A node has something faster for draws than many calls at once.
+    const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
+    requireUnicode(request);
+    const { metadata, requestId, deadlineMs } = this.#prepare(call.options);
+    return this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
+      withFailover(this.#rotation, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
+        node.attempt(() => attempt(node, rpc, keyed, metadata, { timeoutMs, requestId })),
+      ),
+    );
+  }
+
+  /** At whichever node answers first. */
+  async open<Name extends RpcName>(
+    name: Name,
+    request: RequestOf<Name>,
+    options: CallOptions & { readonly signal?: AbortSignal },
+  ): Promise<Responses<ResponseOf<Name>>> {
+    const rpc = rpcNamed(name);
+    requireUnicode(request);
+    const { metadata, requestId, deadlineMs } = this.#prepare(options);
+    return withFailover(this.#rotation, this.#limitsFor(deadlineMs), { repeatability: "read" }, (node, timeoutMs) =>
+      node.attempt(() =>
+        ResponseStream.open(node, rpc, request, { metadata, timeoutMs, requestId, signal: options.signal }),
+      ),
+    );
+  }
+
+  #metadata(): Metadata {
+    const metadata = new Metadata();
+    if (this.#apiKey !== undefined) setText(metadata, "x-api-key", this.#apiKey);
+    return metadata;
+  }
+
+  #prepare({ requestId = randomUUID(), deadlineMs = this.#limits.deadlineMs }: CallOptions) {
+    const metadata = this.#metadata();
+    setText(metadata, "x-request-id", requestId);
+    return { metadata, requestId, deadlineMs };
+  }
+
+  #limitsFor(deadlineMs: number): RetryLimits {
+    return deadlineMs === this.#limits.deadlineMs ? this.#limits : { ...this.#limits, deadlineMs };
+  }
+}
+
+/** A REST URL would otherwise fail with a confusing name resolution error. */
+function requireAddress(address: string): void {
+  if (!/^(https?:|$)/i.test(address)) return;
+  const message = `addresses must be gRPC addresses, as host:port, not "${address}"`;
+  throw new FolioError("VALIDATION_ERROR", message, { field: "addresses" });
+}
+
+/** Metadata takes printable ASCII only, and throws a nameless error for anything else. */
+function setText(metadata: Metadata, name: string, value: string): void {
+  if (!/^[\x20-\x7e]+$/.test(value)) {
+    throw new FolioError("VALIDATION_ERROR", `${name} must be printable ASCII characters`, { field: name });
+  }
+  metadata.set(name, value);
+}
+
+/** A draw, for which nodes have something faster than many calls at once. */
+function drawAt(...[node, rpc, request, metadata, at]: Parameters<Attempt<GetNextRequest, GetNextResponse>>) {
+  return node.draws.draw({ request, ...at }, () => invoke(node, rpc, request, metadata, at));
+}
+
+function invoke<Request, Response>(
+  node: NodeConnection,
+  rpc: Rpc<Request, Response>,
+  request: Request,
+  metadata: Metadata,
+  { timeoutMs, requestId }: { readonly timeoutMs: number; readonly requestId: string },
+): Promise<Response> {
+  const deadline = Date.now() + timeoutMs;
+  return new Promise((resolve, reject) => {
+    const answered = (error: ServiceError | null, response?: Response): void => {
+      if (error !== null) reject(folioErrorOf(error, node.address, requestId));
+      else if (response === undefined) reject(new FolioError("OUTCOME_UNKNOWN", `${node.address} answered nothing`));
+      else resolve(response);
+    };
+    const { path, requestSerialize, responseDeserialize } = rpc;
+    try {
+      node.channel.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        request,
+        metadata,
+        { deadline },
+        answered,
+      );
+    } catch (error) {
+      // So grpc-js says that the client was closed.
+      if (!(error instanceof Error)) throw error;
+      reject(new FolioError("NOT_EXECUTED", `${node.address}: ${error.message}`, { requestId, cause: error }));
+    }
+  });
+}
+
+function rpcNamed<Name extends RpcName>(name: Name): Rpc<RequestOf<Name>, ResponseOf<Name>> {
+  return rpcs[name] as unknown as Rpc<RequestOf<Name>, ResponseOf<Name>>;
+}

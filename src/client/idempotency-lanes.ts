@@ -1,0 +1,91 @@
+import { randomBytes, randomUUID } from "node:crypto";
+import { FolioError, isLateTurn, withDocument, withKey } from "./error.js";
+import type { DrawGuard } from "./transport.js";
+
+/** A cluster keeps a lane for at least this long. By the wall clock, which also runs while the machine sleeps. */
+const IDLE_MS_MAX = 3_600_000;
+
+interface Lane {
+  readonly name: string;
+  /** Of its next draw. */
+  turn: number;
+  answeredAt: number;
+}
+
+/** Makes a call with all its attempts. */
+type Send<Request, Response> = (request: Request, deadlineMs: number) => Promise<Response>;
+
+/**
+ * The idempotency keys that a client generates (clients/README.md). A lane carries one draw at a time, and the cluster
+ * keeps only its newest key.
+ */
+export class Lanes {
+  readonly #now: () => number;
+  #client = clientName();
+  #opened = 0;
+  /** A stack, so that as few lanes as possible stay in use. */
+  #free: Lane[] = [];
+
+  constructor(now: () => number = Date.now) {
+    this.#now = now;
+  }
+
+  /** Sends a call. A draw gets a key if it needs one, and an unknown outcome says how to retry. */
+  run<Request, Response>(
+    guard: DrawGuard | undefined,
+    request: Request,
+    deadlineMs: number,
+    send: Send<Request, Response>,
+  ): Promise<Response> {
+    if (guard === "lane") return this.#draw(request, deadlineMs, send);
+    const answered = send(request, deadlineMs);
+    if (guard === undefined) return answered;
+    return answered.catch((error: unknown) => {
+      throw guard === "document" ? withDocument(error) : withKey(error, guard.key);
+    });
+  }
+
+  async #draw<Request, Response>(
+    request: Request,
+    deadlineMs: number,
+    send: Send<Request, Response>,
+    isRenewed = false,
+  ): Promise<Response> {
+    const endsAt = performance.now() + deadlineMs;
+    const lane = this.#take();
+    // A UUID is the cheapest source of random characters.
+    const idempotencyKey = `~${lane.name}~${lane.turn}~${randomUUID().slice(-12)}`;
+    try {
+      const response = await send({ ...request, idempotencyKey }, deadlineMs);
+      lane.turn += 1;
+      lane.answeredAt = this.#now();
+      this.#free.push(lane);
+      return response;
+    } catch (error) {
+      if (!(error instanceof FolioError)) throw error;
+      if (isLateTurn(error) && !isRenewed) {
+        // Nothing was drawn. The lane has expired, or a copy of this client uses it.
+        this.#client = clientName();
+        this.#free = [];
+        return this.#draw(request, Math.max(1, endsAt - performance.now()), send, true);
+      }
+      // A lane in doubt is never used again, so that the key in the error keeps finding its number.
+      if (error.code !== "OUTCOME_UNKNOWN" && error.code !== "INTERNAL_ERROR") this.#free.push(lane);
+      throw withKey(error, idempotencyKey);
+    }
+  }
+
+  /** Also drops lanes that never drew: at the limit of keys they would hide those that still work. */
+  #take(): Lane {
+    const oldest = this.#now() - IDLE_MS_MAX;
+    for (let lane = this.#free.pop(); lane !== undefined; lane = this.#free.pop()) {
+      if (lane.answeredAt > oldest) return lane;
+    }
+    this.#opened += 1;
+    return { name: `${this.#client}.${this.#opened}`, turn: 1, answeredAt: Number.NEGATIVE_INFINITY };
+  }
+}
+
+function clientName(): string {
+  return randomBytes(12).toString("base64url");
+}

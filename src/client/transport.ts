@@ -1,0 +1,58 @@
+import type { SequentialIDServiceService } from "../generated/sequentialid/sequential_id.js";
+import type { Repeatability } from "./failover.js";
+
+type Rpcs = typeof SequentialIDServiceService;
+export type RpcName = keyof Rpcs;
+export type RequestOf<Name extends RpcName> = ReturnType<Rpcs[Name]["requestDeserialize"]>;
+export type ResponseOf<Name extends RpcName> = ReturnType<Rpcs[Name]["responseDeserialize"]>;
+
+/** Options that every call takes. */
+export interface CallOptions {
+  /** For the whole call with all its attempts; the client's deadline if absent. */
+  readonly deadlineMs?: number;
+  /** Named in the nodes' logs and in the journal; made up if absent. */
+  readonly requestId?: string;
+}
+
+/** The caller's key ("" for none), the draw's document, or a key that the client generates (idempotency-lanes.ts). */
+export type DrawGuard = { readonly key: string } | "document" | "lane";
+
+export interface Call {
+  readonly repeatability: Repeatability;
+  /** Only of a draw: what makes it safe to retry. */
+  readonly draw?: DrawGuard;
+  readonly options: CallOptions;
+}
+
+/** Responses that come one after the other, until they are left. */
+export interface Responses<Response> {
+  /** @throws FolioError when they break off */
+  responses(): AsyncGenerator<Response, void, undefined>;
+  close(): void;
+}
+
+/** The way to Folio: what is asked for, and by which RPC, whatever carries it. Rejects with FolioError only. */
+export interface Caller {
+  run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>>;
+  /** Resolves when the first response is there. */
+  open<Name extends RpcName>(
+    rpc: Name,
+    request: RequestOf<Name>,
+    options: CallOptions & { readonly signal?: AbortSignal },
+  ): Promise<Responses<ResponseOf<Name>>>;
+  close(): void;
+}
+
+export function drawing(
+  options: CallOptions & { readonly idempotencyKey?: string | undefined; readonly documentRef?: string | undefined },
+): Call {
+  const { idempotencyKey: key, documentRef } = options;
+  if (key !== undefined && key !== null)
+    return { repeatability: key === "" ? "once" : "keyed", draw: { key }, options };
+  return { repeatability: "keyed", draw: namesDocument(documentRef) ? "document" : "lane", options };
+}
+
+/** Nodes trim a document's id, so a blank one protects no retry. */
+export function namesDocument(documentRef: string | undefined): boolean {
+  return /\S/.test(documentRef ?? "");
+}

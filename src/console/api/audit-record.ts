@@ -1,0 +1,100 @@
+import { countOf, span, whoIs, wordOf } from "../format.js";
+
+/** What the journal tells of one command. */
+export interface TrailRecord {
+  readonly message_id: string;
+  readonly kind: string;
+  readonly prefix: string;
+  readonly time: string;
+  readonly principal: string;
+  readonly generated_by: string;
+  readonly period?: string;
+  readonly ranges?: readonly { readonly first_counter: number; readonly last_counter: number }[];
+  readonly first_full_number?: string;
+  readonly last_full_number?: string;
+  readonly count?: number;
+  readonly site?: string;
+  readonly partition?: string;
+  readonly document_ref?: string;
+  readonly reason?: string;
+  readonly action?: string;
+  readonly name?: string;
+  readonly node_id?: number;
+  readonly old_value?: number;
+  readonly new_value?: number;
+  readonly mode?: string;
+  readonly first_day?: string;
+  readonly last_day?: string;
+  readonly limit_ms?: number;
+  readonly version?: number;
+  readonly change?: Readonly<Record<string, unknown>>;
+}
+
+const KEYS_DONE: Readonly<Record<string, string>> = {
+  make: "created",
+  rotate: "replaced",
+  change: "changed",
+  end: "revoked",
+};
+/** Recorded when it begins: it may yet fail. */
+const MEMBERS_BEGUN: Readonly<Record<string, string>> = {
+  add: "was asked to join",
+  promote: "was asked to become a voter",
+  remove: "was asked to leave",
+  transfer: "was asked to lead",
+};
+const CLOSED: Readonly<Record<string, string>> = {
+  soft: "closed for everyone but administrators",
+  hard: "closed for good",
+  open: "opened again",
+};
+
+/** What happened, in words that follow the numbers it happened to. */
+export function happened(record: TrailRecord): string {
+  const { kind, action = "", name, node_id: node, first_day: from, last_day: to, mode = "" } = record;
+  switch (kind) {
+    case "voided":
+      return "voided";
+    case "takenOver":
+      return "taken over from another system";
+    case "reserved":
+      return `reserved for ${span((record.limit_ms ?? 0) / 1000)}`;
+    case "reset":
+      return `counter moved from ${record.old_value} to ${record.new_value}`;
+    case "configured":
+      return settingsChanged(record);
+    case "periodClosed":
+      return `${from === to ? from : `${from} to ${to}`} ${CLOSED[mode] ?? mode}`;
+    case "keyChanged":
+      return `key of ${name} ${KEYS_DONE[action] ?? action}`;
+    case "memberChanged":
+      return `node ${node} ${MEMBERS_BEGUN[action] ?? action}`;
+    case "clockSetBack":
+      return "clock set back";
+    default:
+      return wordOf(kind);
+  }
+}
+
+function settingsChanged({ change = {}, version }: TrailRecord): string {
+  if (version === 1) return "created";
+  const names = Object.keys(change).map(wordOf);
+  return names.length === 0 ? "saved without changes" : `settings changed: ${names.join(", ")}`;
+}
+
+/** The numbers it was about: in full where the record has them, by their counters elsewhere. */
+export function numbersOf({ ranges = [], period = "", count = 0, ...record }: TrailRecord): string {
+  const { first_full_number: first, last_full_number: last } = record;
+  if (first !== undefined) return count > 1 ? `${first} to ${last} (${countOf(count, "number")})` : first;
+  const counters = ranges.map(({ first_counter: from, last_counter: to }) => (from === to ? from : `${from} to ${to}`));
+  if (counters.length === 0) return "";
+  return `no. ${counters.join(", ")}${period === "" ? "" : ` of ${period}`}`;
+}
+
+/** In a sentence: what, by whom, for which document, and why. */
+export function recordText(record: TrailRecord): string {
+  const { prefix, document_ref: document = "", reason = "" } = record;
+  const subject = numbersOf(record) || prefix;
+  const done = `${subject} ${happened(record)} by ${whoIs(record)}`.trimStart();
+  return `${done}${document === "" ? "" : ` for ${document}`}${reason === "" ? "" : `: ${reason}`}`;
+}

@@ -1,0 +1,237 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { TrailRecord } from "../api/audit-record.js";
+import type { Cluster, Member } from "../api/types.js";
+import { Confirm } from "../components/dialog.js";
+import { DialogButton } from "../components/dialog-button.js";
+import { Empty, Failure } from "../components/feedback.js";
+import { Field } from "../components/field.js";
+import { Records } from "../components/records.js";
+import { clock, countOf } from "../format.js";
+import { linkTo } from "../router.js";
+import { useLoaded, useShared } from "../state.js";
+import { NeedsAttention } from "./attention.js";
+import { Backups } from "./backups.js";
+import { Keys } from "./keys.js";
+
+const EVENTS_MAX = 12;
+
+interface Action {
+  readonly title: string;
+  readonly happens: string;
+  readonly word: string;
+  readonly isDangerous?: boolean;
+  readonly run: () => Promise<{ readonly message: string }>;
+}
+
+/** The nodes as they are now, and what an operator does with them. */
+export function ClusterPage() {
+  const { cluster, withKey, tell } = useShared();
+  const [action, setAction] = useState<Action>();
+  const events = useEvents(cluster);
+  if (cluster === undefined) return <Empty>No node has answered yet.</Empty>;
+  const perform = async ({ run }: Action): Promise<void> => {
+    try {
+      tell((await withKey(run)).message);
+    } catch (error) {
+      tell((error as Error).message, "bad");
+    }
+  };
+  return (
+    <>
+      <div class="title">
+        <h1>Cluster</h1>
+        <span class="aside">
+          term {cluster.term}, {countOf(cluster.commit_index, "log entry", "log entries")}
+        </span>
+        <AddNode />
+      </div>
+      {!cluster.healthy && <p class="failure">{cluster.reason || "The nodes have no majority: all draws fail."}</p>}
+      <ul class="nodes">
+        {cluster.nodes.map((node) => (
+          <Node key={node.id} node={node} cluster={cluster} onAction={setAction} />
+        ))}
+      </ul>
+      <NeedsAttention />
+      <section class="card">
+        <h2>What happened</h2>
+        {events.length > 0 && (
+          <ol class="log" aria-live="polite">
+            {events.map(({ key, at, text }) => (
+              <li key={key}>
+                <time>{at}</time> {text}
+              </li>
+            ))}
+          </ol>
+        )}
+        <Before />
+      </section>
+      <Backups last={cluster.last_backup} />
+      <Keys />
+      {action !== undefined && (
+        <Confirm
+          title={action.title}
+          action={action.word}
+          isDangerous={action.isDangerous ?? false}
+          onConfirm={() => void perform(action)}
+          onClose={() => setAction(undefined)}
+        >
+          <p>{action.happens}</p>
+        </Confirm>
+      )}
+    </>
+  );
+}
+
+/** Changes of keys, nodes and the clock that were recorded before the page was opened. */
+function Before() {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(
+    (signal) =>
+      connection.get("api/v1/audit", { query: { kind: "cluster", order: "desc", limit: EVENTS_MAX }, signal }),
+    "cluster",
+  );
+  return (
+    <>
+      <Failure error={error} onRetry={reload} />
+      {value?.records.length === 0 && <Empty>No key, node or clock was ever changed.</Empty>}
+      <Records records={value?.records ?? []} />
+      <a href={linkTo(["numbers"], { kind: "cluster" })}>All changes</a>
+    </>
+  );
+}
+
+interface NodeProps {
+  readonly node: Member;
+  readonly cluster: Cluster;
+  readonly onAction: (action: Action) => void;
+}
+
+function Node({ node, cluster, onAction }: NodeProps) {
+  const { connection } = useShared();
+  const { id, kind, role, reachable, lag } = node;
+  const { leader_id: leader } = cluster;
+  const isLeader = id === leader;
+  const voters = cluster.nodes.filter((member) => member.kind === "voter").length;
+  const lead: Action = {
+    title: `Let node ${id} lead`,
+    happens: `Node ${leader} hands over once node ${id} has everything. Callers wait for some milliseconds and see no error.`,
+    word: "Hand over",
+    run: () => connection.post("api/v1/cluster/leader", { body: { id } }),
+  };
+  const promote: Action = {
+    title: `Make node ${id} a voter`,
+    happens: `Node ${id} counts for the majority from then on: ${voters + 1} voters, of whom ${Math.floor((voters + 1) / 2) + 1} must be there.`,
+    word: "Make it a voter",
+    run: () => connection.post(`api/v1/cluster/members/${id}/promote`),
+  };
+  const remove: Action = {
+    title: `Remove node ${id}`,
+    happens: removalOf(node, voters, isLeader),
+    word: "Remove it",
+    isDangerous: true,
+    run: () => connection.delete(`api/v1/cluster/members/${id}`),
+  };
+  return (
+    <li class={`card node ${isLeader ? "leads" : ""} ${reachable ? "" : "away"}`}>
+      <h2>
+        Node {id} <span class="role">{reachable ? role : "no answer"}</span>
+      </h2>
+      <dl>
+        <dt>Behind by</dt>
+        <dd>{lag === null ? "unknown" : lag === 0 ? "nothing" : countOf(lag, "entry", "entries")}</dd>
+        <dt>Address</dt>
+        <dd>{node.rest_address || node.address}</dd>
+        <dt>Version</dt>
+        <dd>{node.version || "unknown"}</dd>
+      </dl>
+      <div class="actions">
+        {kind === "voter" && !isLeader && reachable && leader !== null && (
+          <button type="button" onClick={() => onAction(lead)}>
+            Make leader
+          </button>
+        )}
+        {kind === "learner" && (
+          <button type="button" onClick={() => onAction(promote)}>
+            Promote
+          </button>
+        )}
+        <button type="button" class="quiet" onClick={() => onAction(remove)}>
+          Remove
+        </button>
+      </div>
+    </li>
+  );
+}
+
+function removalOf({ id, kind }: Member, voters: number, isLeader: boolean): string {
+  const end = `Node ${id} stops serving, and the cluster can no longer use its data.`;
+  if (kind === "learner") return end;
+  const left = voters - 1;
+  const spare = Math.ceil(left / 2) - 1;
+  const bears = spare < 1 ? "none of them may fail" : `${spare} of them may fail`;
+  return `${end} ${countOf(left, "voter")} stay, and ${bears}.${isLeader ? " Another node leads first." : ""}`;
+}
+
+/** Starts with the new node itself: the cluster only lets it in. */
+function AddNode() {
+  const { connection, tell } = useShared();
+  const add = async ({ id, address }: Readonly<Record<string, string>>): Promise<void> => {
+    const body = { id: Number(id), address, voter: true };
+    tell((await connection.post<{ message: string }>("api/v1/cluster/members", { body })).message);
+  };
+  return (
+    <DialogButton label="Add a node" title="Add a node" action="Add it" save={add}>
+      <p>
+        Start the new node first, with <code>JOIN</code> set. It copies all data, and becomes a voter once it has caught
+        up.
+      </p>
+      <Field label="Number" name="id" type="number" min={1} required />
+      <Field label="Address for the other nodes" name="address" required placeholder="10.0.0.4:7070" />
+    </DialogButton>
+  );
+}
+
+interface ClusterEvent {
+  readonly key: number;
+  readonly at: string;
+  readonly text: string;
+}
+
+/** What changed from one answer to the next, newest first. */
+function useEvents(cluster: Cluster | undefined): readonly ClusterEvent[] {
+  const [events, setEvents] = useState<readonly ClusterEvent[]>([]);
+  const before = useRef<Cluster | undefined>(undefined);
+  useEffect(() => {
+    const changes = before.current === undefined || cluster === undefined ? [] : changesOf(before.current, cluster);
+    if (cluster !== undefined) before.current = cluster;
+    if (changes.length === 0) return;
+    const at = clock(new Date());
+    setEvents((known) =>
+      [
+        ...changes.map((text, index) => ({ key: (known[0]?.key ?? 0) + changes.length - index, at, text })),
+        ...known,
+      ].slice(0, EVENTS_MAX),
+    );
+  }, [cluster]);
+  return events;
+}
+
+function changesOf(before: Cluster, after: Cluster): readonly string[] {
+  const changes: string[] = [];
+  for (const node of after.nodes) {
+    const earlier = before.nodes.find(({ id }) => id === node.id);
+    if (earlier === undefined) changes.push(`Node ${node.id} joined.`);
+    else if (earlier.reachable && !node.reachable) changes.push(`Node ${node.id} gives no answer.`);
+    else if (!earlier.reachable && node.reachable) changes.push(`Node ${node.id} is back.`);
+    if (earlier?.kind === "learner" && node.kind === "voter") changes.push(`Node ${node.id} is a voter now.`);
+  }
+  for (const { id } of before.nodes) {
+    if (!after.nodes.some((node) => node.id === id)) changes.push(`Node ${id} was removed.`);
+  }
+  if (before.leader_id !== after.leader_id) {
+    changes.push(
+      after.leader_id === null ? "There is no leader." : `Node ${after.leader_id} leads, in term ${after.term}.`,
+    );
+  }
+  return changes;
+}

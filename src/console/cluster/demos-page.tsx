@@ -1,0 +1,103 @@
+import { useState } from "preact/hooks";
+import { Empty, Failure } from "../components/feedback.js";
+import { useShared } from "../state.js";
+
+interface Report {
+  readonly name: string;
+  readonly steps: readonly string[];
+  readonly success: boolean;
+  readonly summary: string;
+}
+
+/** Longer than any of them takes, on a slow machine, too. */
+const TIMEOUT_MS = 60_000;
+
+const DEMOS = [
+  {
+    path: "basic",
+    title: "Six documents",
+    about: "Two sites draw from one sequence: each number follows the one before.",
+  },
+  {
+    path: "concurrent",
+    title: "All at once",
+    about: "Four callers draw a hundred numbers at the same time: none comes twice.",
+  },
+  {
+    path: "gaps",
+    title: "An abandoned invoice",
+    about: "Its number is released, and the next invoice gets it: no gap is left.",
+  },
+  { path: "load-test", title: "Load", about: "Ten callers draw a thousand numbers as fast as it goes." },
+  {
+    path: "failover",
+    title: "Kill the leader",
+    about: "The leader is killed while numbers are drawn, and they keep coming. It needs an administrator's key.",
+  },
+] as const;
+
+/** What the cluster can do, shown with the cluster itself. */
+export function DemosPage() {
+  const { cluster } = useShared();
+  if (cluster?.serves_demos === false) return <Empty>Demonstrations are turned off on this node (DEMO_ENABLED).</Empty>;
+  return (
+    <>
+      <div class="title">
+        <h1>Demonstrations</h1>
+        <p class="aside">They draw from the sequence INVOICE.</p>
+      </div>
+      <ul class="demos">
+        {DEMOS.map((demo) => (
+          <Demo key={demo.path} {...demo} />
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function Demo({ path, title, about }: (typeof DEMOS)[number]) {
+  const { connection, withKey } = useShared();
+  const [report, setReport] = useState<Report>();
+  const [error, setError] = useState<Error>();
+  const [isRunning, setRunning] = useState(false);
+  const run = async (): Promise<void> => {
+    setRunning(true);
+    setError(undefined);
+    try {
+      setReport(await withKey(() => connection.post<Report>(`api/v1/demo/${path}`, { timeoutMs: TIMEOUT_MS })));
+    } catch (failure) {
+      setError(failure as Error);
+    } finally {
+      setRunning(false);
+    }
+  };
+  return (
+    <li class="card">
+      <h2>{title}</h2>
+      <p>{about}</p>
+      <div class="actions">
+        <button
+          type="button"
+          disabled={isRunning}
+          aria-label={isRunning ? undefined : `Show it: ${title}`}
+          onClick={() => void run()}
+        >
+          {isRunning ? "Running …" : "Show it"}
+        </button>
+      </div>
+      <Failure error={error} />
+      {report !== undefined && (
+        <div aria-live="polite">
+          <p class={report.success ? "good-text" : "bad-text"}>{report.summary}</p>
+          <ol class="steps">
+            {report.steps.map((step, index) => (
+              <li key={index} class={/ERROR|FAILED/.test(step) ? "bad-text" : ""}>
+                {step}
+              </li>
+            ))}
+          </ol>
+        </div>
+      )}
+    </li>
+  );
+}

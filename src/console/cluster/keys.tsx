@@ -1,0 +1,121 @@
+import { useEffect, useState } from "preact/hooks";
+import { Dialog } from "../components/dialog.js";
+import { DialogButton } from "../components/dialog-button.js";
+import { Empty, Failure } from "../components/feedback.js";
+import { ChoiceField, Field } from "../components/field.js";
+import { type Column, Table } from "../components/table.js";
+import { instant, sentence } from "../format.js";
+import { useLoaded, useShared } from "../state.js";
+
+interface Holder {
+  readonly name: string;
+  readonly role: string;
+  readonly prefixes: readonly string[];
+  readonly keys: readonly { readonly made_at: string; readonly ends_at: string | null }[];
+  readonly changed_by: string;
+}
+
+interface Made {
+  readonly name: string;
+  readonly key: string;
+}
+
+const ROLES = [
+  ["drawer", "Draw numbers"],
+  ["reader", "Read only"],
+  ["operator", "Change sequences, too"],
+  ["administrator", "Everything"],
+] as const;
+
+const DAY_SECONDS = 86_400;
+
+/** Who has a key that the cluster keeps, and what it may do. */
+export function Keys() {
+  const { connection, tell } = useShared();
+  const [made, setMade] = useState<Made>();
+  const { value, error, reload } = useLoaded<{
+    readonly callers: readonly Holder[];
+    readonly keyless?: { readonly warning: string };
+  }>((signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }), "keys");
+  useEffect(() => connection.onKey(reload), [connection, reload]);
+  const create = async ({ prefixes = "", ...fields }: Readonly<Record<string, string>>): Promise<void> => {
+    const body = { ...fields, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) };
+    setMade(await connection.post<Made>("api/v1/keys", { body }));
+    reload();
+  };
+  const replace = async ({ name }: Holder): Promise<void> => {
+    const body = { overlap_seconds: DAY_SECONDS };
+    setMade(await connection.post<Made>(`api/v1/keys/${encodeURIComponent(name)}/rotate`, { body }));
+    reload();
+  };
+  const revoke = async ({ name }: Holder): Promise<void> => {
+    await connection.delete(`api/v1/keys/${encodeURIComponent(name)}`);
+    tell(`The keys of ${name} are revoked`);
+    reload();
+  };
+  const columns: readonly Column<Holder>[] = [
+    { title: "Name", cell: ({ name }) => name, by: ({ name }) => name },
+    { title: "May", cell: ({ role }) => ROLES.find(([word]) => word === role)?.[1] ?? role, by: ({ role }) => role },
+    { title: "Sequences", cell: ({ prefixes }) => prefixes.join(", ") || "all" },
+    { title: "Newest key", cell: ({ keys }) => instant(keys.at(-1)?.made_at ?? ""), class: "short" },
+    {
+      title: "Actions",
+      cell: (holder) => (
+        <span class="buttons">
+          <DialogButton
+            label="Replace"
+            title={`New key for ${holder.name}`}
+            action="Create a new key"
+            save={() => replace(holder)}
+          >
+            <p>The old key works for one more day.</p>
+          </DialogButton>
+          <DialogButton
+            label="Revoke"
+            title={`Revoke the keys of ${holder.name}`}
+            action="Revoke"
+            isDangerous
+            save={() => revoke(holder)}
+          >
+            <p>Programs that use them are refused at once.</p>
+          </DialogButton>
+        </span>
+      ),
+    },
+  ];
+  return (
+    <section class="card">
+      <h2>Keys</h2>
+      <Failure error={error} onRetry={reload} />
+      {value?.callers.length === 0 && <Empty>None yet, apart from those in the nodes' settings.</Empty>}
+      {value !== undefined && value.callers.length > 0 && (
+        <Table label="Keys" rows={value.callers} columns={columns} keyOf={({ name }) => name} />
+      )}
+      <div class="actions">
+        <DialogButton
+          label="New key"
+          title="New key"
+          action="Create the key"
+          isDisabled={value === undefined}
+          save={create}
+        >
+          <Field label="Name" name="name" required maxLength={63} placeholder="erp" />
+          <ChoiceField label="May" name="role" choices={ROLES} />
+          <Field label="Sequences" name="prefixes" placeholder="all, or INV, PO" />
+          {value?.keyless !== undefined && <p class="failure">{sentence(value.keyless.warning)}</p>}
+        </DialogButton>
+      </div>
+      {made !== undefined && (
+        <Dialog title={`Key of ${made.name}`} onClose={() => setMade(undefined)}>
+          <p>Copy it now. It won't be shown again.</p>
+          <output class="preview">{made.key}</output>
+          <div class="actions">
+            <button type="button" class="primary" onClick={() => setMade(undefined)}>
+              Done
+            </button>
+          </div>
+        </Dialog>
+      )}
+    </section>
+  );
+}

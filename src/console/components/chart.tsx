@@ -1,0 +1,69 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import type UPlot from "uplot";
+import "uplot/dist/uPlot.min.css";
+import { clock } from "../format.js";
+
+interface ChartProps {
+  readonly label: string;
+  /** Seconds since 1970. */
+  readonly times: readonly number[];
+  readonly values: readonly (number | null)[];
+}
+
+const HEIGHT = 180;
+const DARK = "(prefers-color-scheme: dark)";
+
+/** Whether the page is dark; it may change while one looks. */
+function useIsDark(): boolean {
+  const [isDark, setDark] = useState(() => matchMedia(DARK).matches);
+  useEffect(() => {
+    const scheme = matchMedia(DARK);
+    const changed = () => setDark(scheme.matches);
+    scheme.addEventListener("change", changed);
+    return () => scheme.removeEventListener("change", changed);
+  }, []);
+  return isDark;
+}
+
+/** A line over time, in the page's colours. */
+export function Chart({ label, times, values }: ChartProps) {
+  const place = useRef<HTMLDivElement>(null);
+  const chart = useRef<UPlot>(undefined);
+  const isDark = useIsDark();
+  // null: the node that served the page is gone.
+  const [library, setLibrary] = useState<typeof import("./plot.js") | null>();
+  useEffect(() => {
+    import("./plot.js").then(setLibrary, () => setLibrary(null));
+  }, []);
+  useEffect(() => {
+    const element = place.current;
+    if (element === null || !library) return undefined;
+    const style = getComputedStyle(element);
+    const axis = { stroke: style.getPropertyValue("--quiet"), grid: { stroke: style.getPropertyValue("--line") } };
+    const accent = style.getPropertyValue("--accent");
+    const drawn = library.emptyPlot(
+      {
+        width: element.clientWidth,
+        height: HEIGHT,
+        legend: { show: false },
+        scales: { y: { range: (_chart, _min, max) => [0, Math.max(1, max * 1.1)] } },
+        axes: [{ ...axis, values: (_chart, ticks) => ticks.map((tick) => clock(new Date(tick * 1000))) }, axis],
+        series: [
+          {},
+          { label, stroke: accent, fill: style.getPropertyValue("--soft"), width: 2, points: { show: false } },
+        ],
+      },
+      element,
+    );
+    chart.current = drawn;
+    const observer = new ResizeObserver(() => drawn.setSize({ width: element.clientWidth, height: HEIGHT }));
+    observer.observe(element);
+    return () => {
+      observer.disconnect();
+      drawn.destroy();
+    };
+  }, [label, isDark, library]);
+  useEffect(() => chart.current?.setData([[...times], [...values]]), [times, values, isDark, library]);
+  if (library === null) return <p class="aside">The chart could not be loaded. Reload the page to see it.</p>;
+  return <div ref={place} class="chart" role="img" aria-label={label} />;
+}

@@ -1,0 +1,34 @@
+import type { ComponentChildren } from "preact";
+import { CallFailure } from "../api/connection.js";
+import { useShared } from "../state.js";
+
+/** Why there is nothing to see, or why it may be old. */
+export function Failure({ error, onRetry }: { readonly error: Error | undefined; readonly onRetry?: () => void }) {
+  const { withKey } = useShared();
+  if (error === undefined) return null;
+  const isLocked = error instanceof CallFailure && error.isLocked;
+  const signIn = async (): Promise<void> => {
+    let isRefused = true;
+    // A key is asked for once; whether it is good, the retry tells.
+    const answered = withKey(async () => {
+      if (!isRefused) return;
+      isRefused = false;
+      throw error;
+    });
+    await answered.then(onRetry, () => undefined);
+  };
+  return (
+    <p class={isLocked ? "locked" : "failure"} role={isLocked ? undefined : "alert"}>
+      {isLocked ? "You need a key to see this." : error.message}
+      {isLocked && (
+        <button type="button" onClick={() => void signIn()}>
+          Sign in
+        </button>
+      )}
+    </p>
+  );
+}
+
+export function Empty({ children }: { readonly children: ComponentChildren }) {
+  return <p class="empty">{children}</p>;
+}

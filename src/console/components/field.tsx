@@ -1,0 +1,88 @@
+import type { ComponentChildren } from "preact";
+import type { Definition } from "../api/types.js";
+
+interface FieldProps {
+  readonly label: string;
+  readonly name: string;
+  /** Below the field, and read out with it. */
+  readonly hint?: ComponentChildren;
+  readonly type?: "text" | "search" | "number" | "date" | "email";
+  readonly required?: boolean;
+  readonly placeholder?: string;
+  readonly maxLength?: number | undefined;
+  readonly min?: number;
+  readonly max?: number;
+  readonly step?: number;
+  readonly minLength?: number;
+  /** The id of a datalist. */
+  readonly list?: string;
+  readonly defaultValue?: string | number | undefined;
+  /** Makes this a controlled input: the parent keeps the value and may change it. */
+  readonly value?: string;
+  readonly onInput?: (event: InputEvent & { readonly currentTarget: HTMLInputElement }) => void;
+}
+
+/** One field of a form. */
+export function Field({ label, hint, type = "text", ...input }: FieldProps) {
+  const id = `hint-${input.name}`;
+  return (
+    <div class="field">
+      <label>
+        {label}
+        <input type={type} autocomplete="off" {...input} aria-describedby={hint === undefined ? undefined : id} />
+      </label>
+      {hint !== undefined && (
+        <p class="hint" id={id}>
+          {hint}
+        </p>
+      )}
+    </div>
+  );
+}
+
+interface ChoiceProps {
+  readonly label: string;
+  readonly name: string;
+  /** Each with what people read. */
+  readonly choices: readonly (readonly [value: string, text: string])[];
+  readonly chosen?: string;
+  readonly onChoice?: (value: string) => void;
+}
+
+export function ChoiceField({ label, name, choices, chosen, onChoice }: ChoiceProps) {
+  return (
+    <label>
+      {label}
+      <select name={name} onChange={(event) => onChoice?.(event.currentTarget.value)}>
+        {choices.map(([value, text]) => (
+          <option key={value} value={value} selected={value === chosen}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+/** Changes of numbers need a reason for the audit trail. */
+export function ReasonField({ example }: { readonly example: string }) {
+  return <Field label="Reason" name="reason" required maxLength={200} placeholder={example} />;
+}
+
+const SCOPE_FIELDS = [
+  ["site", "Site", "{SITE}"],
+  ["partition", "Partition", "{PARTITION}"],
+  ["document_type", "Document type", "{TYPE}"],
+] as const;
+
+/** Only those that the sequence counts by or prints. */
+export function ScopeFields({ definition: { scope, format_template: format } }: { readonly definition: Definition }) {
+  const used = SCOPE_FIELDS.filter(([name, , token]) => name === scope || format.includes(token));
+  return (
+    <>
+      {used.map(([name, label]) => (
+        <Field key={name} label={label} name={name} required placeholder="required" />
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,28 @@
+import type { Cluster } from "../api/types.js";
+import { useShared } from "../state.js";
+
+/** Whose key the tab holds, as the cluster sees it. */
+export function SignedIn() {
+  const { connection, cluster } = useShared();
+  if (!connection.hasKey) return null;
+  const signOut = (): void => {
+    connection.setKey("");
+    // Nothing that was read with the key stays on the page.
+    location.reload();
+  };
+  return (
+    <p class="signed-in">
+      <span>{callerText(cluster?.caller)}</span>
+      <button type="button" class="quiet" onClick={signOut}>
+        Sign out
+      </button>
+    </p>
+  );
+}
+
+function callerText(caller: Cluster["caller"]): string {
+  if (caller === undefined) return "";
+  if (caller.principal === "anonymous") return "Unknown key";
+  if (!caller.principal.startsWith("key:")) return `Signed in as ${caller.principal}`;
+  return caller.is_administrator ? "Signed in as administrator" : "Signed in with an unnamed key";
+}

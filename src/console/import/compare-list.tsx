@@ -1,0 +1,84 @@
+import { useState } from "preact/hooks";
+import { Dialog } from "../components/dialog.js";
+import { type Column, Table } from "../components/table.js";
+import { capitalised, countOf, instant } from "../format.js";
+import { useShared } from "../state.js";
+import { ListReader } from "./list-reader.js";
+import type { ChosenList, Comparison } from "./lists.js";
+import { loadLists } from "./load-lists.js";
+
+type Found = Comparison["findings"][number];
+
+const COLUMNS: readonly Column<Found>[] = [
+  {
+    title: "Number",
+    cell: ({ firstFullNumber: first, lastFullNumber: last }) => (
+      <>
+        <span class="full-number">{first}</span>
+        {last !== first && (
+          <>
+            {" to "}
+            <span class="full-number">{last}</span>
+          </>
+        )}
+      </>
+    ),
+    by: ({ firstFullNumber }) => firstFullNumber,
+  },
+  { title: "Found", cell: ({ what }) => capitalised(what), by: ({ what }) => what },
+  { title: "Lines", cell: ({ shownLines }) => shownLines },
+  { title: "Document", cell: ({ documentRef }) => documentRef },
+  { title: "Issued", cell: ({ time }) => time && instant(time), by: ({ time }) => time },
+];
+
+const SHOWN_MAX = 500;
+
+/** Holds the ERP's own list against the numbers that were handed out; changes nothing. */
+export function CompareList({ prefix }: { readonly prefix: string }) {
+  const { connection, withKey } = useShared();
+  const [isOpen, setOpen] = useState(false);
+  const [result, setResult] = useState<Comparison>();
+  const read = (chosen: ChosenList) =>
+    withKey(async () => (await loadLists()).compare({ connection, prefix, ...chosen }));
+  const close = (): void => setOpen(false);
+  return (
+    <>
+      <button type="button" onClick={() => setOpen(true)}>
+        Compare a list
+      </button>
+      {isOpen && (
+        <Dialog title={`Compare a list with ${prefix}`} onClose={close}>
+          <p>
+            See which numbers your accounting has and Folio never issued, or the other way round. Nothing is changed.
+          </p>
+          <ListReader read={read} result={result} onResult={setResult} />
+          {result !== undefined && (
+            <p role="status">
+              {countOf(result.listed, "number")} in the list, {result.issued} issued:{" "}
+              {result.findings.length === 0 ? "they agree" : countOf(result.findings.length, "difference")}.
+            </p>
+          )}
+          {result !== undefined && result.findings.length > 0 && (
+            <Table
+              label="Differences"
+              rows={result.findings}
+              columns={COLUMNS}
+              keyOf={({ kind, firstFullNumber }) => `${kind} ${firstFullNumber}`}
+              most={SHOWN_MAX}
+            />
+          )}
+          {result !== undefined && result.findings.length > SHOWN_MAX && (
+            <p class="aside">
+              There are more. <code>folio reconcile {prefix} FILE</code> lists them all.
+            </p>
+          )}
+          <div class="actions">
+            <button type="button" onClick={close}>
+              Close
+            </button>
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
+}

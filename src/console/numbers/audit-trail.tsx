@@ -1,0 +1,147 @@
+import { happened, numbersOf, type TrailRecord } from "../api/audit-record.js";
+import { Empty, Failure } from "../components/feedback.js";
+import { ChoiceField, Field } from "../components/field.js";
+import { type Column, Table } from "../components/table.js";
+import { capitalised, instant, whoIs } from "../format.js";
+import { linkTo } from "../router.js";
+import { useLoaded, useShared } from "../state.js";
+
+const PAGE = 50;
+
+interface TrailAnswer {
+  readonly records: readonly TrailRecord[];
+  readonly next: string | null;
+}
+
+const FIELDS = [
+  ["prefix", "Sequence", "search"],
+  ["document_ref", "Document", "search"],
+  ["site", "Site", "search"],
+  ["generated_by", "Person", "search"],
+  ["from", "From", "date"],
+  ["to", "Until", "date"],
+] as const;
+
+const KINDS: readonly (readonly [string, string])[] = [
+  ["", "anything"],
+  ["drawn", "numbers drawn"],
+  ["reserved", "numbers reserved"],
+  ["confirmed", "numbers confirmed"],
+  ["released", "numbers released"],
+  ["voided", "numbers voided"],
+  ["reset", "counters moved"],
+  ["configured", "settings changed"],
+  ["periodClosed", "periods closed"],
+  ["takenOver", "numbers taken over"],
+  ["deleted", "sequences deleted"],
+  ["explained", "explanations"],
+  ["cluster", "keys, nodes and the clock"],
+];
+
+const COLUMNS: readonly Column<TrailRecord>[] = [
+  {
+    title: "When",
+    cell: ({ time }) => <time dateTime={time}>{instant(time)}</time>,
+    by: ({ time }) => time,
+    class: "short",
+  },
+  { title: "What", cell: (record) => capitalised(happened(record)), by: happened },
+  {
+    title: "Number",
+    cell: NumbersCell,
+    by: ({ prefix, ...record }) => `${prefix} ${numbersOf({ prefix, ...record })}`,
+  },
+  {
+    title: "For document",
+    cell: ({ document_ref: name = "" }) => name !== "" && <DocumentLink name={name} />,
+    by: ({ document_ref: document = "" }) => document,
+  },
+  { title: "By", cell: whoIs, by: whoIs },
+  { title: "Why", cell: ({ reason = "" }) => reason, by: ({ reason = "" }) => reason },
+];
+
+function NumbersCell(record: TrailRecord) {
+  const { prefix, first_full_number: first, last_full_number: last, count = 0 } = record;
+  if (first === undefined) return [prefix, numbersOf(record)].filter(Boolean).join(" ");
+  return (
+    <>
+      <a class="full-number" href={linkTo(["numbers"], { q: first })}>
+        {first}
+      </a>
+      {count > 1 && (
+        <>
+          {" to "}
+          <span class="full-number">{last}</span>
+        </>
+      )}
+    </>
+  );
+}
+
+function DocumentLink({ name }: { readonly name: string }) {
+  return <a href={linkTo(["numbers"], { document_ref: name })}>{name}</a>;
+}
+
+/** A day of the reader's calendar as a moment; other texts are the API's to judge. */
+function momentOf(text: string, daysLater: number): string {
+  const date = new Date(`${text}T00:00`);
+  if (Number.isNaN(date.getTime())) return text;
+  date.setDate(date.getDate() + daysLater);
+  return date.toISOString();
+}
+
+/** Who did what, by the filters in the page's address. */
+export function Trail({ query }: { readonly query: URLSearchParams }) {
+  const { connection } = useShared();
+  const given = (name: string) => query.get(name) ?? "";
+  const prefix = given("prefix");
+  const filters = {
+    kind: given("kind"),
+    document_ref: given("document_ref"),
+    site: given("site"),
+    generated_by: given("generated_by"),
+    from: momentOf(given("from"), 0),
+    to: momentOf(given("to"), 1),
+  };
+  const after = given("after");
+  const { value, error, reload } = useLoaded<TrailAnswer>(
+    (signal) =>
+      connection.get(prefix === "" ? "api/v1/audit" : `api/v1/audit/${encodeURIComponent(prefix)}`, {
+        query: { ...filters, after, order: "desc", limit: PAGE },
+        signal,
+      }),
+    `${prefix} ${JSON.stringify(filters)} ${after}`,
+  );
+  const filter = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const wanted = [...new FormData(event.currentTarget as HTMLFormElement)];
+    location.hash = linkTo(["numbers"], Object.fromEntries(wanted.map(([name, text]) => [name, String(text).trim()])));
+  };
+  return (
+    <section class="card">
+      <h2>Activity</h2>
+      <form class="draw" key={query.toString()} onSubmit={filter}>
+        <ChoiceField label="What" name="kind" choices={KINDS} chosen={filters.kind} />
+        {FIELDS.map(([name, label, type]) => (
+          <Field key={name} label={label} name={name} type={type} defaultValue={given(name)} />
+        ))}
+        <button type="submit">Show</button>
+      </form>
+      <Failure error={error} onRetry={reload} />
+      {value?.records.length === 0 && <Empty>Nothing was recorded that matches.</Empty>}
+      {value !== undefined && value.records.length > 0 && (
+        <Table
+          label="Activity, newest first"
+          rows={value.records}
+          columns={COLUMNS}
+          keyOf={(record) => record.message_id}
+        />
+      )}
+      {value?.next != null && (
+        <p>
+          <a href={linkTo(["numbers"], { ...Object.fromEntries(query), after: value.next })}>Earlier records</a>
+        </p>
+      )}
+    </section>
+  );
+}

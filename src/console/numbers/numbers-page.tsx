@@ -1,0 +1,148 @@
+import { useState } from "preact/hooks";
+import type { TrailRecord } from "../api/audit-record.js";
+import { CallFailure, type Connection } from "../api/connection.js";
+import { Empty, Failure } from "../components/feedback.js";
+import { Records } from "../components/records.js";
+import { capitalised, countOf, instant, whoIs } from "../format.js";
+import { linkTo } from "../router.js";
+import { useLoaded, useShared } from "../state.js";
+import { Trail } from "./audit-trail.js";
+import { Explain } from "./explain.js";
+import { NumberAction } from "./number-actions.js";
+
+interface Found {
+  readonly full_number: string;
+  readonly prefix: string;
+  readonly period: string;
+  readonly generated_at: string;
+  readonly message_id: string;
+  readonly count: number;
+  readonly document_ref: string;
+  readonly principal: string;
+  readonly generated_by: string;
+  readonly state: string;
+  readonly changes: readonly TrailRecord[];
+}
+
+const ACTIONS = ["release", "void"] as const;
+
+/** A confirmed number can only be voided. */
+function mayBecome(state: string, kind: (typeof ACTIONS)[number]): boolean {
+  if (state === "void") return false;
+  return kind === "void" || state === "issued" || state === "reserved";
+}
+
+/** What became of a number, and the trail of a sequence. Every view has an address of its own. */
+export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
+  const asked = query.get("q") ?? "";
+  const [text, setText] = useState(asked);
+  const search = (event: Event): void => {
+    event.preventDefault();
+    location.hash = linkTo(["numbers"], { q: text.trim(), prefix: query.get("prefix") ?? "" });
+  };
+  return (
+    <>
+      <div class="title">
+        <h1>Numbers</h1>
+      </div>
+      <form class="search" onSubmit={search}>
+        <input
+          type="search"
+          aria-label="A number or a document"
+          placeholder="INV2026-4713, 4713, or a document such as invoice-4711"
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+        <button type="submit" class="primary">
+          Find
+        </button>
+      </form>
+      {asked !== "" && <Lives key={asked} asked={asked} prefix={query.get("prefix") ?? ""} />}
+      <Trail query={query} />
+    </>
+  );
+}
+
+/** A search that finds no number is tried as a document. */
+function OfDocument({ documentRef, hasNumbers }: { readonly documentRef: string; readonly hasNumbers: boolean }) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(
+    (signal) => connection.get("api/v1/audit", { query: { document_ref: documentRef, order: "desc" }, signal }),
+    documentRef,
+  );
+  if (value === undefined) return <Failure error={error} onRetry={reload} />;
+  if (value.records.length === 0)
+    return hasNumbers ? null : <Empty>No number and no document is called {documentRef}.</Empty>;
+  return (
+    <section class="card lives">
+      <h2>{documentRef}</h2>
+      <Records records={value.records} />
+    </section>
+  );
+}
+
+interface Search {
+  readonly asked: string;
+  /** Limits the search for a counter; "": all sequences. */
+  readonly prefix: string;
+}
+
+/** As it was typed, then as a counter or in another letter case. */
+async function find(connection: Connection, { asked, prefix }: Search, signal: AbortSignal): Promise<readonly Found[]> {
+  const lower = asked.toLowerCase();
+  const spellings = [...new Set([asked, asked.toUpperCase(), lower, capitalised(lower)])];
+  const counters = /^\d{1,15}$/.test(asked) ? [{ counter: Number(asked), prefix }] : [];
+  for (const query of [...spellings.map((text) => ({ full_number: text })), ...counters]) {
+    try {
+      return (await connection.get<{ numbers: Found[] }>("api/v1/numbers", { query, signal })).numbers;
+    } catch (failure) {
+      if (!(failure instanceof CallFailure) || failure.status !== 404) throw failure;
+    }
+  }
+  return [];
+}
+
+/** Who drew it, when, and for which document. */
+function Lives({ asked, prefix }: Search) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded(
+    (signal) => find(connection, { asked, prefix }, signal),
+    `${prefix} ${asked}`,
+  );
+  if (value === undefined) return <Failure error={error} onRetry={reload} />;
+  const isExact = value.some((found) => found.full_number === asked);
+  return (
+    <>
+      {!isExact && <OfDocument documentRef={asked} hasNumbers={value.length > 0} />}
+      <ul class="lives">
+        {value.map((found) => (
+          <li key={found.message_id} class="card">
+            <h2>
+              <span class="full-number">{found.full_number}</span> <span class="aside">{found.state}</span>
+            </h2>
+            <p>
+              Drawn on {instant(found.generated_at)} by {whoIs(found)}
+              {found.document_ref === "" ? ", for no document that was named" : `, for ${found.document_ref}`}
+              {found.count > 1 && `, with ${countOf(found.count - 1, "other")}`}.
+            </p>
+            <Records records={found.changes} />
+            <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>
+            <div class="actions">
+              <Explain prefix={found.prefix} documentRef={found.document_ref} onDone={reload} />
+              {ACTIONS.filter((kind) => mayBecome(found.state, kind)).map((kind) => (
+                <NumberAction
+                  key={kind}
+                  kind={kind}
+                  prefix={found.prefix}
+                  fullNumber={found.full_number}
+                  messageId={found.message_id}
+                  onDone={reload}
+                />
+              ))}
+            </div>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}

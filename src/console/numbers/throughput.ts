@@ -1,0 +1,71 @@
+import { useEffect, useState } from "preact/hooks";
+import type { Connection } from "../api/connection.js";
+import { type DrawnSoFar, drawnSince, drawnSoFar } from "../api/metrics.js";
+
+const EVERY_MS = 1000;
+const POINTS = 120;
+
+/** One look at all nodes. */
+export interface Point {
+  /** Seconds since 1970. */
+  readonly time: number;
+  /** null: no node reported metrics. */
+  readonly numbersPerSecond: number | null;
+  /** What a call took on average; null: there were no draws. */
+  readonly latencyMs: number | null;
+}
+
+/** How fast the cluster draws, from the metrics of its nodes. */
+export function useThroughput(connection: Connection): readonly Point[] {
+  const [points, setPoints] = useState<readonly Point[]>([]);
+  useEffect(() => {
+    const seen = new Map<string, DrawnSoFar>();
+    let last = 0;
+    let timer: ReturnType<typeof setTimeout>;
+    let isOver = false;
+    const look = async (): Promise<void> => {
+      const changes = document.hidden
+        ? []
+        : await Promise.all(connection.bases.map((base) => lookAt(connection, base, seen)));
+      const now = Date.now() / 1000;
+      const point = pointOf(changes, now, now - last);
+      if (last > 0) setPoints((before) => [...before, point].slice(-POINTS));
+      last = now;
+      if (!isOver) timer = setTimeout(() => void look(), EVERY_MS);
+    };
+    void look();
+    return () => {
+      isOver = true;
+      clearTimeout(timer);
+    };
+  }, [connection]);
+  return points;
+}
+
+async function lookAt(
+  connection: Connection,
+  base: string,
+  seen: Map<string, DrawnSoFar>,
+): Promise<DrawnSoFar | undefined> {
+  try {
+    const now = drawnSoFar(await connection.textOf(base, "metrics"));
+    const before = seen.get(base);
+    seen.set(base, now);
+    return before === undefined ? undefined : drawnSince(before, now);
+  } catch {
+    // A node that is down draws nothing; one with MONITORING_KEYS does not tell.
+    return undefined;
+  }
+}
+
+function pointOf(changes: readonly (DrawnSoFar | undefined)[], time: number, seconds: number): Point {
+  const sum = { numbers: 0, calls: 0, seconds: 0 };
+  for (const change of changes) {
+    sum.numbers += change?.numbers ?? 0;
+    sum.calls += change?.calls ?? 0;
+    sum.seconds += change?.seconds ?? 0;
+  }
+  const latencyMs = sum.calls === 0 ? null : (sum.seconds / sum.calls) * 1000;
+  const isMeasured = changes.some((change) => change !== undefined);
+  return { time, numbersPerSecond: isMeasured ? sum.numbers / seconds : null, latencyMs };
+}

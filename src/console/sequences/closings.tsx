@@ -1,0 +1,87 @@
+import { DialogButton } from "../components/dialog-button.js";
+import { Failure } from "../components/feedback.js";
+import { ChoiceField, Field, ReasonField } from "../components/field.js";
+import { linkTo } from "../router.js";
+import { useLoaded, useShared } from "../state.js";
+
+interface Closing {
+  readonly first_day: string;
+  readonly last_day: string;
+  readonly mode: string;
+}
+
+const MODES = [
+  ["soft", "Only administrators draw numbers for it"],
+  ["hard", "No more numbers can be drawn for it, ever"],
+  ["open", "Open it again"],
+] as const;
+
+const MONTHS_SHOWN = 12;
+
+/** Which days are closed, and closing another period. */
+export function Closings({ prefix }: { readonly prefix: string }) {
+  const { connection, tell } = useShared();
+  const path = `api/v1/periods/${encodeURIComponent(prefix)}`;
+  const { value, error, reload } = useLoaded<{ readonly closings: readonly Closing[] }>(
+    (signal) => connection.get(path, { signal }),
+    prefix,
+  );
+  const close = async (body: Readonly<Record<string, string>>): Promise<void> => {
+    const { message } = await connection.post<{ message: string }>(`${path}/close`, { body });
+    tell(message);
+    reload();
+  };
+  const periods = periodsBefore(new Date());
+  const review = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const period = String(new FormData(event.currentTarget as HTMLFormElement).get("month")).trim();
+    location.hash = linkTo(["sequences", prefix, period]);
+    scrollTo(0, 0);
+  };
+  return (
+    <section class="card">
+      <h2>Month-end closing</h2>
+      <form class="draw short" onSubmit={review}>
+        <Field label="Month or year" name="month" required list="periods" defaultValue={periods[0]} />
+        <button type="submit">Review and close</button>
+      </form>
+      <datalist id="periods">
+        {periods.map((period) => (
+          <option key={period} value={period} />
+        ))}
+      </datalist>
+      <Failure error={error} onRetry={reload} />
+      {value?.closings.length === 0 && (
+        <p class="aside">Nothing is closed yet. A closed month or year gets no more numbers.</p>
+      )}
+      <ul class="log">
+        {value?.closings.map(({ first_day: first, last_day: last, mode }) => (
+          <li key={first}>
+            {first} to {last}, {mode === "hard" ? "for good" : "open to administrators"}
+          </li>
+        ))}
+      </ul>
+      <div class="actions">
+        <DialogButton
+          label="Close or reopen a period"
+          title={`Close or reopen a period of ${prefix}`}
+          action="Save"
+          save={close}
+        >
+          <Field label="Period" name="period" required list="periods" placeholder="2026-11, 2026-Q4 or 2026" />
+          <ChoiceField label="From now on" name="mode" choices={MODES} />
+          <ReasonField example="month-end closing" />
+        </DialogButton>
+      </div>
+    </section>
+  );
+}
+
+/** Months that are over, newest first, and the year before. */
+function periodsBefore(now: Date): readonly string[] {
+  const months = Array.from({ length: MONTHS_SHOWN }, (_, place) => {
+    const month = new Date(Date.UTC(now.getFullYear(), now.getMonth() - 1 - place, 1));
+    return month.toISOString().slice(0, "2026-11".length);
+  });
+  return [...months, String(now.getFullYear() - 1)];
+}

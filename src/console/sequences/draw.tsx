@@ -1,0 +1,81 @@
+import { useState } from "preact/hooks";
+import type { Definition, Drawn } from "../api/types.js";
+import { Failure } from "../components/feedback.js";
+import { Field, ScopeFields } from "../components/field.js";
+import { instant } from "../format.js";
+import { NumberAction } from "../numbers/number-actions.js";
+import { linkTo } from "../router.js";
+import { useDrawing } from "./use-drawing.js";
+
+const LAST_MAX = 20;
+
+interface DrawProps {
+  readonly definition: Definition;
+  readonly onDrawn: () => void;
+}
+
+/** Draws real numbers, and releases those that aren't needed. */
+export function Draw({ definition, onDrawn }: DrawProps) {
+  const { prefix, document_required: isRequired = false } = definition;
+  const { draw, isBusy, error } = useDrawing();
+  const [last, setLast] = useState<readonly Drawn[]>([]);
+  const submit = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
+    const form = event.currentTarget as HTMLFormElement;
+    const given = [...new FormData(form)].filter(([, value]) => String(value).trim() !== "");
+    const drawn = await draw({ prefix, ...Object.fromEntries(given) });
+    if (drawn === undefined) return;
+    setLast((before) => [drawn, ...before.filter((one) => one.message_id !== drawn.message_id)].slice(0, LAST_MAX));
+    // The next number is for another document.
+    const document = form.elements.namedItem("document_ref");
+    if (document instanceof HTMLInputElement) document.value = "";
+    onDrawn();
+  };
+  const forget = (released: Drawn): void => {
+    setLast((before) => before.filter((one) => one !== released));
+    onDrawn();
+  };
+  return (
+    <>
+      <form class="draw" onSubmit={(event) => void submit(event)}>
+        <Field
+          label="Document"
+          name="document_ref"
+          required={isRequired}
+          placeholder={isRequired ? "required" : "optional"}
+        />
+        <Field label="Document date" name="document_date" type="date" />
+        <ScopeFields definition={definition} />
+        <button type="submit" class="primary" disabled={isBusy}>
+          Draw a number
+        </button>
+      </form>
+      <p class="hint">
+        This draws a real number, for today unless you enter a date. If you don't need it, release it here.
+      </p>
+      <Failure error={error} />
+      <ol class="drawn" aria-live="polite" aria-label="Numbers drawn on this page">
+        {last.map((drawn) => (
+          <li key={drawn.message_id}>
+            <a class="full-number" href={linkTo(["numbers"], { q: drawn.full_number })}>
+              {drawn.full_number}
+            </a>
+            <span class="aside">
+              {drawn.replayed ? "Not new: this document has had it since " : ""}
+              {instant(drawn.generated_at)}
+            </span>
+            {!drawn.replayed && (
+              <NumberAction
+                kind="release"
+                prefix={prefix}
+                fullNumber={drawn.full_number}
+                messageId={drawn.message_id}
+                onDone={() => forget(drawn)}
+              />
+            )}
+          </li>
+        ))}
+      </ol>
+    </>
+  );
+}

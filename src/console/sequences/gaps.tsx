@@ -1,0 +1,131 @@
+import { DialogButton } from "../components/dialog-button.js";
+import { Failure } from "../components/feedback.js";
+import { Field, ReasonField } from "../components/field.js";
+import { type Column, Table } from "../components/table.js";
+import { capitalised, countOf, instant, whoIs } from "../format.js";
+import { linkTo } from "../router.js";
+import { useLoaded, useShared } from "../state.js";
+
+interface Gap {
+  readonly state: string;
+  readonly period: string;
+  readonly count: number;
+  readonly first_full_number: string | null;
+  readonly last_full_number: string | null;
+  readonly first_counter: number;
+  readonly last_counter: number;
+  readonly since: string | null;
+  readonly reason: string;
+  readonly message_id: string;
+  readonly principal: string;
+  readonly generated_by: string;
+  readonly document_ref: string;
+}
+
+interface GapsAnswer {
+  readonly gaps: readonly Gap[];
+  readonly next: string | null;
+}
+
+interface GapsProps {
+  readonly prefix: string;
+  /** Changes when something happened to the sequence's numbers. */
+  readonly round: number;
+  readonly onSettled: () => void;
+}
+
+const SHOWN = 20;
+
+/** Numbers that no document carries, and why. */
+export function Gaps({ prefix, round, onSettled }: GapsProps) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded<GapsAnswer>(
+    (signal) => connection.get(`api/v1/gaps/${encodeURIComponent(prefix)}`, { query: { limit: SHOWN }, signal }),
+    `${prefix} ${round}`,
+  );
+  const columns: readonly Column<Gap>[] = [
+    { title: "Number", cell: (gap) => <GapNumbers gap={gap} />, by: ({ first_counter: first }) => first },
+    { title: "State", cell: ({ state }) => capitalised(state), by: ({ state }) => state, class: "short" },
+    {
+      title: "Since",
+      cell: ({ since }) => (since === null ? "–" : instant(since)),
+      by: ({ since }) => since ?? "",
+      class: "short",
+    },
+    { title: "By", cell: (gap) => (gap.generated_by || gap.principal ? whoIs(gap) : "") },
+    { title: "Why", cell: ({ reason }) => reason },
+    {
+      title: "Actions",
+      cell: (gap) => gap.state === "reserved" && <Reserved prefix={prefix} gap={gap} onSettled={onSettled} />,
+    },
+  ];
+  return (
+    <section class="card">
+      <h2>Gaps</h2>
+      <Failure error={error} onRetry={reload} />
+      {value?.gaps.length === 0 && <p class="aside">None: every number so far belongs to a document.</p>}
+      {value !== undefined && value.gaps.length > 0 && (
+        <Table
+          label="Gaps"
+          rows={value.gaps}
+          columns={columns}
+          keyOf={({ message_id: id, first_counter: first }) => `${id} ${first}`}
+        />
+      )}
+      {value?.next != null && (
+        <p class="aside">
+          There are more. <code>folio gaps {prefix}</code> lists them all.
+        </p>
+      )}
+    </section>
+  );
+}
+
+function GapNumbers({ gap }: { readonly gap: Gap }) {
+  const { count, first_full_number: first, last_full_number: last } = gap;
+  if (first === null) {
+    const { first_counter: from, last_counter: to, period } = gap;
+    const year = period === "" ? "" : ` of ${period}`;
+    return <>{count === 1 ? `no. ${from}${year}` : `no. ${from} to ${to}${year} (${countOf(count, "number")})`}</>;
+  }
+  if (count === 1) {
+    return (
+      <a class="full-number" href={linkTo(["numbers"], { q: first })}>
+        {first}
+      </a>
+    );
+  }
+  return (
+    <>
+      <span class="full-number">{first}</span> to <span class="full-number">{last}</span> ({countOf(count, "number")})
+    </>
+  );
+}
+
+/** A reserved number, which expires unless it is confirmed in time. */
+function Reserved({ prefix, gap, onSettled }: { readonly prefix: string } & { gap: Gap; onSettled: () => void }) {
+  const { connection, tell } = useShared();
+  const numbers = gap.first_full_number ?? countOf(gap.count, "number");
+  const settle = (action: "confirm" | "release", done: string) => async (body: Readonly<Record<string, string>>) => {
+    const id = encodeURIComponent(`${prefix}~${gap.message_id}`);
+    await connection.post(`api/v1/reservations/${id}/${action}`, { body });
+    tell(`${numbers} ${done}`);
+    onSettled();
+  };
+  return (
+    <span class="buttons">
+      <DialogButton label="Use" title={`Use ${numbers}`} action="Use it" save={settle("confirm", "is in use")}>
+        <Field label="Document" name="document_ref" required maxLength={200} placeholder="invoice-4711" />
+      </DialogButton>
+      <DialogButton
+        label="Release"
+        title={`Release ${numbers}`}
+        action="Release"
+        isDangerous
+        save={settle("release", "is released")}
+      >
+        <ReasonField example="the order was cancelled" />
+      </DialogButton>
+    </span>
+  );
+}

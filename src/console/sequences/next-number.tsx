@@ -1,0 +1,107 @@
+import { useState } from "preact/hooks";
+import type { Definition, Status } from "../api/types.js";
+import { DialogButton } from "../components/dialog-button.js";
+import { Failure } from "../components/feedback.js";
+import { Field, ReasonField } from "../components/field.js";
+import { count, wordOf } from "../format.js";
+import { loadLists } from "../import/load-lists.js";
+import { useLoaded, useSettled, useShared } from "../state.js";
+
+interface NextNumberProps {
+  readonly definition: Definition;
+  readonly onDone: () => void;
+}
+
+/** Moves a counter, so that the next number is the one that is asked for. */
+export function NextNumber({ definition, onDone }: NextNumberProps) {
+  const { connection, tell } = useShared();
+  const { prefix, scope, step } = definition;
+  const [next, setNext] = useState("");
+  const [place, setPlace] = useState("");
+  const set = async ({ next: wanted, repeat, ...fields }: Readonly<Record<string, string>>): Promise<void> => {
+    const body = { ...fields, prefix, new_value: Number(wanted) - step, force: repeat === "on" };
+    await connection.post("api/v1/reset", { body });
+    tell(`The next number of ${[prefix, fields[scope]].filter(Boolean).join(" ")} is no. ${wanted}`);
+    onDone();
+  };
+  return (
+    <DialogButton label="Set the next number" title={`Next number of ${prefix}`} action="Set it" isDangerous save={set}>
+      <div class="columns">
+        <Field
+          label="Next number"
+          name="next"
+          type="number"
+          required
+          min={0}
+          placeholder="4711"
+          onInput={(event) => setNext(event.currentTarget.value)}
+        />
+        {scope !== "global" && (
+          <Field
+            label={`Of which ${wordOf(scope)}`}
+            name={scope}
+            required
+            onInput={(event) => setPlace(event.currentTarget.value)}
+          />
+        )}
+      </div>
+      <Preview definition={definition} next={next} place={place} />
+      <ReasonField example="the old system ended at 4710" />
+    </DialogButton>
+  );
+}
+
+interface PreviewProps {
+  readonly definition: Definition;
+  readonly next: string;
+  readonly place: string;
+}
+
+/** What would come of it, before anything happens. */
+function Preview({ definition, next, place }: PreviewProps) {
+  const { connection } = useShared();
+  const { prefix, scope, step } = definition;
+  const where = useSettled<Readonly<Record<string, string>>>(scope === "global" ? {} : { [scope]: place });
+  const { value, error } = useLoaded(
+    async (signal) => {
+      if (where[scope] === "") return undefined;
+      const path = `api/v1/status/${encodeURIComponent(prefix)}`;
+      const [status, { numberWriter }] = await Promise.all([
+        connection.get<Status>(path, { query: where, signal }),
+        loadLists(),
+      ]);
+      return { status, write: numberWriter({ config: definition, ...where }) };
+    },
+    `${prefix} ${JSON.stringify(where)}`,
+  );
+  if (value === undefined) return <Failure error={error} />;
+  const { status, write } = value;
+  const wanted = Number(next);
+  const now = status.current_counter + step;
+  return (
+    <>
+      <output class="preview" aria-live="polite">
+        <span>
+          Now: <b>{status.next_full_number ?? write(now)}</b>
+        </span>
+        {next !== "" && Number.isSafeInteger(wanted) && (
+          <span>
+            Then: <b>{write(wanted)}</b>
+          </span>
+        )}
+      </output>
+      {next !== "" && wanted > now && (
+        <p>
+          {count((wanted - now) / step)} numbers from {write(now)} to {write(wanted - step)} are skipped. They are
+          recorded as gaps with your reason.
+        </p>
+      )}
+      {next !== "" && wanted < now && (
+        <label class="check">
+          <input type="checkbox" name="repeat" />
+          Issue numbers from {write(wanted)} to {write(now - step)} a second time if they were drawn
+        </label>
+      )}
+    </>
+  );
+}

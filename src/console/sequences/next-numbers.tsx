@@ -1,0 +1,60 @@
+import type { Status } from "../api/types.js";
+import { Empty, Failure } from "../components/feedback.js";
+import { type Column, Table } from "../components/table.js";
+import { capitalised, wordOf } from "../format.js";
+import { useLoaded, useShared } from "../state.js";
+
+/** Limits for the series searched and the counters shown. Beyond them, the user looks one up by name. */
+const SERIES_MAX = 1000;
+const SHOWN_MAX = 50;
+
+interface Counter {
+  readonly name: string;
+  readonly next: string | null;
+}
+
+interface NextNumbersProps {
+  readonly prefix: string;
+  /** site, partition or document_type: what has a counter of its own. */
+  readonly scope: string;
+  /** How many numbers there are: another one was drawn, and the next is another. */
+  readonly drawn: number;
+}
+
+/** The next number of each site, or of whatever else has its own counter. */
+export function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded(async (signal) => {
+    const { series } = await connection.get<{ readonly series: readonly { readonly scope_key: string }[] }>(
+      "api/v1/validate",
+      { query: { prefix, limit: SERIES_MAX }, signal },
+    );
+    const begin = `${scope}=`;
+    const keys = series.map(({ scope_key: key }) => key).filter((key) => key.startsWith(begin));
+    const names = [...new Set(keys)].map((key) => key.slice(begin.length)).sort();
+    const path = `api/v1/status/${encodeURIComponent(prefix)}`;
+    const shown = names.slice(0, SHOWN_MAX).map(async (name) => {
+      const { next_full_number: next } = await connection.get<Status>(path, { query: { [scope]: name }, signal });
+      return { name, next };
+    });
+    return { counters: await Promise.all(shown), more: names.length - shown.length };
+  }, `${prefix} ${scope} ${drawn}`);
+  const columns: readonly Column<Counter>[] = [
+    { title: capitalised(wordOf(scope)), cell: ({ name }) => name, by: ({ name }) => name },
+    { title: "Next number", cell: ({ next }) => next ?? "none left", class: "full-number" },
+  ];
+  if (value === undefined) return <Failure error={error} onRetry={reload} />;
+  if (value.counters.length === 0) return <Empty>No {wordOf(scope)} has drawn a number yet.</Empty>;
+  return (
+    <section class="card">
+      <h2>Next number of each {wordOf(scope)}</h2>
+      <Table
+        label={`Next number of each ${wordOf(scope)}`}
+        rows={value.counters}
+        columns={columns}
+        keyOf={({ name }) => name}
+      />
+      {value.more > 0 && <p class="aside">And {value.more} more.</p>}
+    </section>
+  );
+}

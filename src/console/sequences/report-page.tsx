@@ -1,0 +1,133 @@
+import { useState } from "preact/hooks";
+import { DialogButton } from "../components/dialog-button.js";
+import { Failure } from "../components/feedback.js";
+import { ChoiceField, Field } from "../components/field.js";
+import { linkTo } from "../router.js";
+import { saveAs } from "../save-as.js";
+import { useLoaded, useShared } from "../state.js";
+import { loadReport, type Report } from "./report.js";
+
+const MODES = [
+  ["soft", "Only administrators can add numbers, or reopen it"],
+  ["hard", "No more numbers, permanently"],
+] as const;
+
+/** The report of a month or another period: to review, close and print. */
+export function ReportPage({ prefix, period }: { readonly prefix: string; readonly period: string }) {
+  const { connection } = useShared();
+  const load = (signal: AbortSignal) => loadReport(connection, prefix, period, signal);
+  // Unlike a reload, this hides the old report, so it can't be printed as the final one.
+  const [closes, setCloses] = useState(0);
+  const { value: report, error, reload } = useLoaded(load, `${prefix} ${period} ${closes}`);
+  const back = (
+    <a class="button" href={linkTo(["sequences", prefix])}>
+      Back to {prefix}
+    </a>
+  );
+  if (report === undefined || error !== undefined) {
+    return (
+      <>
+        {back}
+        {error === undefined ? <p role="status">Reading the records …</p> : <Failure error={error} onRetry={reload} />}
+      </>
+    );
+  }
+  const { answer, document } = report;
+  const save = () => saveAs(new Blob([JSON.stringify(answer, undefined, 2)]), `${report.fileName}.json`);
+  return (
+    <>
+      <div class="buttons no-print">
+        {back}
+        {answer.mode !== "hard" && <Close report={report} onClosed={() => setCloses(closes + 1)} />}
+        <button type="button" class={answer.mode === "open" ? "" : "primary"} onClick={() => print()}>
+          Print
+        </button>
+        <button type="button" onClick={save}>
+          Save the checkpoint
+        </button>
+      </div>
+      <article class="card report">
+        <h1>{document.title}</h1>
+        <p class="aside">{document.subtitle}</p>
+        {document.sections.map((section) => (
+          <Section key={section.heading} {...section} />
+        ))}
+        <p class="signature">Date, signature</p>
+      </article>
+    </>
+  );
+}
+
+function Close({
+  report: { answer, periodName },
+  onClosed,
+}: {
+  readonly report: Report;
+  readonly onClosed: () => void;
+}) {
+  const { connection, tell } = useShared();
+  const { prefix, period } = answer;
+  const isOpen = answer.mode === "open";
+  const close = async (fields: Readonly<Record<string, string>>): Promise<void> => {
+    const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
+    await connection.post(`api/v1/periods/${encodeURIComponent(prefix)}/close`, { body: { period, ...given } });
+    tell(`${periodName} is closed. Print the report and save its checkpoint.`);
+    onClosed();
+  };
+  return (
+    <DialogButton
+      label={isOpen ? `Close ${periodName}` : "Close permanently"}
+      class={isOpen ? "primary" : ""}
+      title={`Close ${periodName} of ${prefix}`}
+      action="Close it"
+      isDangerous={!isOpen}
+      save={close}
+    >
+      {!answer.is_over && <p class="failure">The period isn't over. Draws for its remaining days will be refused.</p>}
+      <ChoiceField label="From now on" name="mode" choices={isOpen ? MODES : MODES.slice(1)} />
+      <Field label="Reason" name="reason" required maxLength={200} defaultValue="period-end closing" />
+      <Field label="Your name" name="generated_by" maxLength={200} placeholder="optional" />
+    </DialogButton>
+  );
+}
+
+function Section({ heading, columns, rows, notes }: Report["document"]["sections"][number]) {
+  return (
+    <section>
+      <h2>{heading}</h2>
+      {rows.length > 0 && (
+        <table aria-label={heading}>
+          {columns !== undefined && (
+            <thead>
+              <tr>
+                {columns.map((title) => (
+                  <th key={title}>{title}</th>
+                ))}
+              </tr>
+            </thead>
+          )}
+          <tbody>
+            {rows.map(([first = "", ...cells], line) => (
+              <tr key={line}>
+                <th scope="row" class={first.length > SHORT_MAX ? "long" : ""}>
+                  {first}
+                </th>
+                {cells.map((cell, place) => (
+                  <td key={place} class={cell.length > SHORT_MAX ? "long" : ""}>
+                    {cell}
+                  </td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      {notes.map((note) => (
+        <p key={note}>{note}</p>
+      ))}
+    </section>
+  );
+}
+
+/** Dates and names stay on one line, so that reasons get the rest of the width. */
+const SHORT_MAX = 16;

@@ -1,0 +1,234 @@
+import { useRef, useState } from "preact/hooks";
+import { CallFailure } from "../api/connection.js";
+import type { Definition } from "../api/types.js";
+import { Dialog } from "../components/dialog.js";
+import { Failure } from "../components/feedback.js";
+import { ChoiceField, Field } from "../components/field.js";
+import { useLoaded, useSettled, useShared } from "../state.js";
+import { canStartOnce, FirstNumber } from "./first-number.js";
+
+interface FormProps {
+  /** Absent: a new one. */
+  readonly definition?: Definition;
+  readonly onClose: () => void;
+  readonly onSaved: () => void;
+}
+
+interface Fields {
+  readonly prefix: string;
+  readonly format_template: string;
+  readonly reset_rule: string;
+  readonly scope: string;
+  readonly time_zone: string;
+  readonly gap_policy: string;
+  readonly description: string;
+  /** As they are typed; "" leaves them to the cluster. */
+  readonly start: string;
+  readonly maximum: string;
+  readonly is_active: boolean;
+}
+
+interface Planned {
+  readonly outcome: "created" | "changed" | "unchanged" | "refused";
+  readonly detail: string | null;
+  readonly next_full_numbers: readonly string[];
+}
+
+const RULES: readonly (readonly [string, string])[] = [
+  ["never", "never"],
+  ["daily", "every day"],
+  ["weekly", "every week"],
+  ["monthly", "every month"],
+  ["quarterly", "every quarter"],
+  ["yearly", "every year"],
+];
+const SCOPES: readonly (readonly [string, string])[] = [
+  ["global", "one counter for all"],
+  ["site", "a counter for each site"],
+  ["partition", "a counter for each partition"],
+  ["document_type", "a counter for each document type"],
+];
+const GAP_POLICIES: readonly (readonly [string, string])[] = [
+  ["keep", "stays a gap, with its reason"],
+  ["reuse", "goes to the next document"],
+];
+
+const CHOICES = [
+  ["reset_rule", "Restarts", RULES],
+  ["scope", "Counters", SCOPES],
+  ["gap_policy", "A released number", GAP_POLICIES],
+] as const;
+
+/** Out of reach, so it means no limit. */
+const MAXIMUM = Number.MAX_SAFE_INTEGER;
+
+/** What people put into a format, to click instead of to remember. */
+const TOKENS = ["{PREFIX}", "{YYYY}", "{YY}", "{MM}", "{DD}", "{SEQ:4}", "{SEQ:6}", "{SITE}"];
+
+function fieldsOf(definition: Definition | undefined): Fields {
+  return {
+    prefix: definition?.prefix ?? "",
+    format_template: definition?.format_template ?? "{PREFIX}{YYYY}-{SEQ:4}",
+    reset_rule: definition?.reset_rule ?? "yearly",
+    scope: definition?.scope ?? "global",
+    time_zone: definition?.time_zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
+    gap_policy: definition?.gap_policy ?? "keep",
+    description: definition?.description ?? "",
+    start: String(definition?.start ?? 1),
+    maximum: definition === undefined || definition.maximum === MAXIMUM ? "" : String(definition.maximum),
+    is_active: definition?.is_active ?? true,
+  };
+}
+
+/** As the API takes them. */
+function settingsOf({ start, maximum, ...fields }: Fields) {
+  return { ...fields, start: start === "" ? 1 : Number(start), maximum: maximum === "" ? MAXIMUM : Number(maximum) };
+}
+
+/** @returns what saves the fields; `startsOnce` moves the current counter instead of setting `start` */
+function useSending(definition: Definition | undefined) {
+  const { connection } = useShared();
+  // If the counter can't be moved, the next attempt changes the sequence that this one created.
+  const saved = useRef(definition);
+  return async (fields: Fields, startsOnce: boolean): Promise<void> => {
+    const { prefix, start, ...settings } = settingsOf(fields);
+    const headers =
+      saved.current?.prefix === prefix ? { "if-match": `"${saved.current.version}"` } : { "if-none-match": "*" };
+    const body = { ...settings, start: startsOnce ? 1 : start };
+    saved.current = await connection.post<Definition>(`api/v1/config/${encodeURIComponent(prefix)}`, { body, headers });
+    if (!startsOnce) return;
+    const reset = { prefix, new_value: start - 1, reason: `the sequence started at ${start}` };
+    await connection.post("api/v1/reset", { body: reset }).catch((failure: Error) => {
+      throw new Error(`${prefix} was created, but may still start at 1: ${failure.message}`);
+    });
+  };
+}
+
+/** Creates or changes a sequence; while one types, the cluster says what its next numbers would be. */
+export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
+  const { withKey, tell } = useShared();
+  const send = useSending(definition);
+  const [isOnce, setOnce] = useState(true);
+  const [fields, setFields] = useState(() => fieldsOf(definition));
+  const [error, setError] = useState<Error>();
+  const set = (change: Partial<Fields>) => setFields((before) => ({ ...before, ...change }));
+  const write = ({ currentTarget: { name, value } }: { readonly currentTarget: HTMLInputElement }) =>
+    set({ [name]: value });
+
+  const save = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const { prefix } = fields;
+    try {
+      await withKey(() => send(fields, definition === undefined && isOnce && canStartOnce(fields)));
+      tell(definition === undefined ? `${prefix} is ready` : `${prefix} was changed`);
+      onSaved();
+      onClose();
+    } catch (failure) {
+      setError(failure as Error);
+    }
+  };
+  return (
+    <Dialog title={definition === undefined ? "New sequence" : `Change ${definition.prefix}`} onClose={onClose}>
+      <form onSubmit={(event) => void save(event)}>
+        {definition === undefined && (
+          <Field
+            label="Prefix"
+            name="prefix"
+            value={fields.prefix}
+            required
+            placeholder="Letters, digits, . _ -"
+            onInput={write}
+          />
+        )}
+        <Field label="Format" name="format_template" value={fields.format_template} onInput={write} />
+        <p class="tokens">
+          {TOKENS.map((token) => (
+            <button key={token} type="button" onClick={() => set({ format_template: fields.format_template + token })}>
+              {token}
+            </button>
+          ))}
+        </p>
+        <Preview fields={fields} />
+        <div class="columns">
+          {CHOICES.map(([name, label, choices]) => (
+            <ChoiceField
+              key={name}
+              label={label}
+              name={name}
+              choices={choices}
+              chosen={fields[name]}
+              onChoice={(value) => set({ [name]: value })}
+            />
+          ))}
+          <Field
+            label="First number"
+            name="start"
+            type="number"
+            min={0}
+            value={fields.start}
+            onInput={write}
+            hint={definition && "For counters that don't exist yet, such as next year's."}
+          />
+          <Field
+            label="Last number"
+            name="maximum"
+            type="number"
+            min={1}
+            value={fields.maximum}
+            onInput={write}
+            placeholder="no limit"
+          />
+          <Field label="Time zone" name="time_zone" value={fields.time_zone} onInput={write} />
+        </div>
+        <FirstNumber fields={fields} isNew={definition === undefined} isOnce={isOnce} onChange={setOnce} />
+        <Field label="Description" name="description" value={fields.description} onInput={write} />
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={fields.is_active}
+            onChange={(event) => set({ is_active: event.currentTarget.checked })}
+          />
+          Numbers can be drawn
+        </label>
+        <Failure error={error} />
+        <div class="actions">
+          <button type="button" onClick={onClose}>
+            Cancel
+          </button>
+          <button type="submit" class="primary">
+            {definition === undefined ? "Create the sequence" : "Save"}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}
+
+/** The next numbers, as the cluster itself would write them. */
+function Preview({ fields }: { readonly fields: Fields }) {
+  const { connection } = useShared();
+  const settled = useSettled(fields);
+  const subject = JSON.stringify(settled);
+  const { value, error } = useLoaded<Planned | undefined>(async (signal) => {
+    if (settled.prefix === "") return undefined;
+    const body = { sequences: [settingsOf(settled)] };
+    return (await connection.post<{ sequences: Planned[] }>("api/v1/sequences/plan?preview=true", { body, signal }))
+      .sequences[0];
+  }, subject);
+  // Don't interrupt typing: saving asks for the key.
+  const isLocked = error instanceof CallFailure && error.isLocked;
+  const problem = error instanceof CallFailure ? error.message : value?.detail;
+  return (
+    <output class="preview" aria-live="polite">
+      {isLocked ? (
+        <span class="aside">Previews need a key here. You are asked for it when you save.</span>
+      ) : problem !== undefined && problem !== null ? (
+        <span class="bad-text">{problem}</span>
+      ) : value === undefined ? (
+        <span class="aside">The next numbers appear here.</span>
+      ) : (
+        value.next_full_numbers.map((number) => <span key={number}>{number}</span>)
+      )}
+    </output>
+  );
+}

@@ -1,0 +1,96 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import type { Definition, Status } from "../api/types.js";
+import { Failure } from "../components/feedback.js";
+import { count, instant, wordOf } from "../format.js";
+import { CompareList } from "../import/compare-list.js";
+import { ImportList } from "../import/import-list.js";
+import { linkTo } from "../router.js";
+import { useLoaded, useShared } from "../state.js";
+import { Closings } from "./closings.js";
+import { Draw } from "./draw.js";
+import { Export } from "./export.js";
+import { Gaps } from "./gaps.js";
+import { NextNumber } from "./next-number.js";
+import { NextNumbers } from "./next-numbers.js";
+import { Reserve } from "./reserve.js";
+import { SequenceForm } from "./sequence-form.js";
+import { Snippets } from "./snippets.js";
+
+const EVERY_MS = 1500;
+
+/** One sequence: where it stands, drawing from it, changing it. */
+export function SequencePage({ prefix }: { readonly prefix: string }) {
+  const { connection } = useShared();
+  const [isChanging, setChanging] = useState(false);
+  const [round, setRound] = useState(0);
+  const name = encodeURIComponent(prefix);
+  const {
+    value: definition,
+    error,
+    reload,
+  } = useLoaded<Definition>((signal) => connection.get(`api/v1/config/${name}`, { signal }), prefix);
+  const status = useLoaded<Status>((signal) => connection.get(`api/v1/status/${name}`, { signal }), prefix, EVERY_MS);
+  const scope = definition?.scope ?? "global";
+  const refresh = (): void => {
+    status.reload();
+    setRound((before) => before + 1);
+  };
+  return (
+    <>
+      <div class="title">
+        <h1>{prefix}</h1>
+        <span class="aside">{definition?.description}</span>
+        <a class="button" href={linkTo(["numbers"], { prefix })}>
+          Activity
+        </a>
+      </div>
+      <Failure error={error ?? status.error} onRetry={reload} />
+      {definition?.is_active === false && <p class="failure">This sequence is switched off: it gives no numbers.</p>}
+      {status.value !== undefined && <Standing status={status.value} scope={scope} />}
+      {definition !== undefined && (
+        <div class="tasks">
+          <NextNumber definition={definition} onDone={refresh} />
+          <Reserve definition={definition} onDone={refresh} />
+          <ImportList prefix={prefix} onDone={refresh} />
+          <CompareList prefix={prefix} />
+          <Export prefix={prefix} />
+          <button type="button" onClick={() => setChanging(true)}>
+            Settings
+          </button>
+        </div>
+      )}
+      <section class="card">
+        <h2>Draw a number</h2>
+        {definition !== undefined && <Draw definition={definition} onDrawn={refresh} />}
+      </section>
+      {scope !== "global" && <NextNumbers prefix={prefix} scope={scope} drawn={status.value?.total_generated ?? 0} />}
+      <Gaps prefix={prefix} round={round} onSettled={refresh} />
+      <Closings prefix={prefix} />
+      <Snippets prefix={prefix} scope={scope} />
+      {isChanging && definition !== undefined && (
+        <SequenceForm definition={definition} onClose={() => setChanging(false)} onSaved={reload} />
+      )}
+    </>
+  );
+}
+
+function Standing({ status, scope }: { readonly status: Status; readonly scope: string }) {
+  const next = <span class="full-number">{status.next_full_number ?? "none left"}</span>;
+  const figures: readonly (readonly [string, ComponentChildren])[] = [
+    ["Next number", scope === "global" ? next : `one for each ${wordOf(scope)}`],
+    ["Issued", count(status.total_generated)],
+    ["Period", status.period === "" ? "all time" : status.period],
+    ["Last drawn", status.last_generated === null ? "never" : instant(status.last_generated)],
+  ];
+  return (
+    <dl class="figures">
+      {figures.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}

@@ -1,0 +1,185 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import type { Definition, Status } from "../api/types.js";
+import { Dialog } from "../components/dialog.js";
+import { Empty, Failure } from "../components/feedback.js";
+import { Spark } from "../components/sparkline.js";
+import { type Column, Table } from "../components/table.js";
+import { count, wordOf } from "../format.js";
+import { linkTo } from "../router.js";
+import { useLoaded, useSettled, useShared } from "../state.js";
+import { Draw } from "./draw.js";
+import { SequenceForm } from "./sequence-form.js";
+
+const PAGE = 25;
+const EVERY_MS = 3000;
+const ACTIVITY_EVERY_MS = 5000;
+
+interface Listed extends Definition {
+  readonly status?: Pick<Status, "next_full_number" | "total_generated">;
+}
+
+interface SequencesAnswer {
+  readonly sequences: readonly Listed[];
+  readonly next: string | null;
+}
+
+interface Found extends SequencesAnswer {
+  /** Which ones they are, as the API is asked. */
+  readonly page: Readonly<Record<string, string | number>>;
+}
+
+/** All sequences, a page at a time: there may be very many. */
+export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
+  const { connection } = useShared();
+  const searched = query.get("starts") ?? "";
+  const [search, setSearch] = useState(searched);
+  const [isCreating, setCreating] = useState(false);
+  const wanted = useSettled(search.trim());
+  // Another search begins with its first page.
+  const after = wanted === searched ? (query.get("after") ?? "") : "";
+  const { value, error, reload } = useLoaded<Found>(
+    async (signal) => {
+      const find = async (start: string): Promise<Found> => {
+        const page = { after, starts_with: start, limit: PAGE };
+        const query = { ...page, with_status: "true" };
+        return { ...(await connection.get<SequencesAnswer>("api/v1/sequences", { query, signal })), page };
+      };
+      const found = await find(wanted);
+      // Most prefixes are in capitals, and few people type them so.
+      const capitals = wanted.toUpperCase();
+      return found.sequences.length > 0 || capitals === wanted ? found : find(capitals);
+    },
+    `${after} ${wanted}`,
+    EVERY_MS,
+  );
+  return (
+    <>
+      <div class="title">
+        <h1>Sequences</h1>
+        <input
+          type="search"
+          aria-label="Find a sequence by how its prefix begins"
+          placeholder="Prefix begins with …"
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+        <button type="button" class="primary" onClick={() => setCreating(true)}>
+          New sequence
+        </button>
+      </div>
+      <Failure error={error} onRetry={reload} />
+      {value !== undefined && (
+        <SequenceTable sequences={value.sequences} page={value.page} isSearched={wanted !== ""} onDrawn={reload} />
+      )}
+      {value !== undefined && (after !== "" || value.next !== null) && (
+        <nav class="pager" aria-label="More sequences">
+          {after !== "" && <a href={linkTo(["sequences"], { starts: wanted })}>First page</a>}
+          {value.next !== null && <a href={linkTo(["sequences"], { after: value.next, starts: wanted })}>Next page</a>}
+        </nav>
+      )}
+      {isCreating && <SequenceForm onClose={() => setCreating(false)} onSaved={reload} />}
+    </>
+  );
+}
+
+interface Activity {
+  readonly prefix: string;
+  readonly drawn_today: number;
+  readonly drawn_by_hour: readonly number[];
+}
+
+interface ActivityAnswer {
+  readonly sequences: readonly Activity[];
+}
+
+interface TableProps {
+  readonly sequences: readonly Listed[];
+  readonly page: Found["page"];
+  readonly isSearched: boolean;
+  readonly onDrawn: () => void;
+}
+
+function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
+  const { connection } = useShared();
+  // Only once the sequences are there: the first call may have a day of draws to count.
+  const { value: lately } = useLoaded<ActivityAnswer>(
+    (signal) => connection.get("api/v1/sequences/activity", { query: page, signal }),
+    JSON.stringify(page),
+    ACTIVITY_EVERY_MS,
+  );
+  const activity = new Map(lately?.sequences.map((one) => [one.prefix, one]));
+  if (sequences.length === 0) {
+    return (
+      <Empty>
+        {isSearched ? "No sequence begins with that." : "There are no sequences yet. Create the first one."}
+      </Empty>
+    );
+  }
+  const columns: readonly Column<Listed>[] = [
+    {
+      title: "Sequence",
+      cell: ({ prefix, description }) => (
+        <>
+          <a href={linkTo(["sequences", prefix])}>{prefix}</a>
+          <span class="aside">{description}</span>
+        </>
+      ),
+      by: ({ prefix }) => prefix,
+    },
+    { title: "Next number", cell: nextOf, class: "full-number" },
+    { title: "Today", cell: ({ prefix }) => <Today activity={activity.get(prefix)} />, class: "wide" },
+    {
+      title: "Issued",
+      cell: ({ status }) => (status === undefined ? "…" : count(status.total_generated)),
+      by: ({ status }) => status?.total_generated ?? 0,
+      class: "number wide",
+    },
+    { title: "Restarts", cell: ({ reset_rule: rule }) => rule, by: ({ reset_rule: rule }) => rule, class: "wide" },
+    { title: "Actions", cell: (one) => <DrawButton definition={one} onDrawn={onDrawn} />, class: "number" },
+  ];
+  return <Table label="Sequences" rows={sequences} columns={columns} keyOf={({ prefix }) => prefix} />;
+}
+
+function nextOf({ is_active: isActive, scope, status }: Listed): ComponentChildren {
+  if (!isActive) return <span class="aside">switched off</span>;
+  if (scope !== "global") return <span class="aside">one for each {wordOf(scope)}</span>;
+  return status?.next_full_number ?? "…";
+}
+
+function Today({ activity }: { readonly activity: Activity | undefined }) {
+  if (activity === undefined) return null;
+  return (
+    <span class="today">
+      {count(activity.drawn_today)} <Spark values={activity.drawn_by_hour} label="the last 24 hours" />
+    </span>
+  );
+}
+
+interface DrawButtonProps {
+  readonly definition: Listed;
+  readonly onDrawn: () => void;
+}
+
+/** Explains that the number is real before it draws one. */
+function DrawButton({ definition, onDrawn }: DrawButtonProps) {
+  const { prefix, is_active: isActive } = definition;
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <button type="button" disabled={!isActive} aria-label={`Draw from ${prefix}`} onClick={() => setOpen(true)}>
+        Draw
+      </button>
+      {isOpen && (
+        <Dialog title={`Draw from ${prefix}`} onClose={() => setOpen(false)}>
+          <Draw definition={definition} onDrawn={onDrawn} />
+          <div class="actions">
+            <button type="button" onClick={() => setOpen(false)}>
+              Close
+            </button>
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
+}

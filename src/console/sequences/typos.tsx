@@ -1,0 +1,62 @@
+import { typosOf } from "../cluster/findings.js";
+import { countOf } from "../format.js";
+import { linkTo } from "../router.js";
+import { useLoaded, useShared } from "../state.js";
+
+const EVERY_MS = 30_000;
+/** A sequence with more numbers is in real use: one click must not make it repeat them. */
+const DELETABLE_MAX = 100;
+
+export function useTypos() {
+  const { connection } = useShared();
+  return useLoaded(() => typosOf(connection), "typos", EVERY_MS);
+}
+
+/** Sequences that a draw created beside one with nearly the same prefix. */
+export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>) {
+  const { connection, withKey, tell } = useShared();
+  const act = (call: () => Promise<unknown>, done: string): void => {
+    void withKey(call)
+      .then(
+        () => tell(done),
+        (failure: Error) => tell(failure.message, "bad"),
+      )
+      .then(reload);
+  };
+  return (
+    <ul class="notes">
+      {typos.map(({ prefix, meant, issued, version }) => {
+        const name = encodeURIComponent(prefix);
+        const query = new URLSearchParams({
+          reason: `a typo for ${meant}`,
+          force: "true",
+          expected_version: String(version),
+        });
+        const remove = () => connection.delete(`api/v1/sequences/${name}?${query}`);
+        const keep = () => connection.post(`api/v1/config/${name}`, { body: {}, headers: { "if-match": "*" } });
+        return (
+          <li key={prefix} class="urgent">
+            <p>
+              <strong>
+                {prefix} looks like a typo for {meant}.
+              </strong>{" "}
+              A draw created it, and it has issued{" "}
+              <a href={linkTo(["numbers"], { prefix })}>{countOf(issued, "number")}</a>. If you delete it, its records
+              stay, and another draw from {prefix} starts at 1 again.
+            </p>
+            <div class="buttons">
+              {issued <= DELETABLE_MAX && (
+                <button type="button" onClick={() => act(remove, `${prefix} was deleted`)}>
+                  Delete {prefix}
+                </button>
+              )}
+              <button type="button" onClick={() => act(keep, `${prefix} stays`)}>
+                Keep {prefix}
+              </button>
+            </div>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

@@ -1,0 +1,46 @@
+import { useState } from "preact/hooks";
+import type { Drawn } from "../api/types.js";
+import { useShared } from "../state.js";
+
+export interface DrawRequest {
+  readonly prefix: string;
+  readonly document_ref?: string;
+  readonly document_date?: string;
+  readonly site?: string;
+  readonly partition?: string;
+  readonly document_type?: string;
+}
+
+export interface Drawing {
+  /** undefined: it came to nothing, and `error` says why. */
+  readonly draw: (request: DrawRequest) => Promise<Drawn | undefined>;
+  readonly isBusy: boolean;
+  readonly error: Error | undefined;
+}
+
+export function useDrawing(): Drawing {
+  const { connection, withKey } = useShared();
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<Error>();
+  const draw = async (body: DrawRequest): Promise<Drawn | undefined> => {
+    setBusy(true);
+    // One key for each press of a button: however often it is sent, to whichever node, it draws once.
+    const key = newKey();
+    try {
+      const drawn = await withKey(() => connection.post<Drawn>("api/v1/next", { body, key }));
+      setError(undefined);
+      return drawn;
+    } catch (failure) {
+      setError(failure as Error);
+      return undefined;
+    } finally {
+      setBusy(false);
+    }
+  };
+  return { draw, isBusy, error };
+}
+
+/** randomUUID is for pages that came over HTTPS or from this machine. */
+export function newKey(): string {
+  return [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("-");
+}

@@ -1,0 +1,21 @@
+import type { Server, Socket } from "node:net";
+import { SecurePort, type SecurePortOptions } from "./tls-acceptor.js";
+
+/** What the ports for callers have in common. */
+export type CallerSecurity = Pick<SecurePortOptions, "certificates" | "isPlainTaken">;
+
+/** From now on an HTTP server, plain by itself, has its connections when they are secure. */
+export function secureServer(server: Server, security: CallerSecurity): SecurePort {
+  const emit = server.emit.bind(server);
+  const options = { ...security, protocol: "http/1.1", minVersion: "TLSv1.2", plainAnswer: USE_HTTPS } as const;
+  const port = new SecurePort(options, (socket) => emit("connection", socket));
+  server.emit = (event: string, ...values: unknown[]) => {
+    if (event !== "connection") return emit(event, ...values);
+    port.take(values[0] as Socket);
+    return true;
+  };
+  return port;
+}
+
+const SENTENCE = "This port speaks TLS: write https:// instead of http://\n";
+const USE_HTTPS = `HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\ncontent-length: ${SENTENCE.length}\r\nconnection: close\r\n\r\n${SENTENCE}`;

@@ -1,0 +1,223 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Backend, ClusterView, Consistency, MemberView, ProposeOptions, Reading } from "../api/backend.js";
+import { OperatingFailure } from "../lib/errors.js";
+import type { Replica } from "../raft/replica/replica.js";
+import { STOPPING } from "../raft/replica/status/node-status.js";
+import type { MemberReport } from "../raft/replica/status/report.js";
+import { WireWriter } from "../raft/state-machine/protobuf-writer.js";
+import { type Command, levelOf, type SeedSettings } from "../sequence/command.js";
+import type { Pause } from "../sequence/machine/audit/reader.js";
+import { encodeCommand } from "../sequence/machine/codec/commands.js";
+import type { SequenceQueries } from "../sequence/machine/queries/queries.js";
+import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
+import { drawAtLevel } from "../sequence/principal-aliases.js";
+import type { Query } from "../sequence/query.js";
+import type { CommandResult } from "../sequence/result.js";
+import { caughtUp, proposed } from "./replica-calls.js";
+
+/** A node reads its journal for one caller at a time; more than this in line only wait in vain. */
+const AUDITS_WAITING_MAX = 64;
+/** Queries that read much of the journal, or many rows. */
+const LONG_READS: ReadonlySet<Query["kind"]> = new Set(["audit", "export", "gaps", "validation"]);
+const BEGINNING = "The sequences that this cluster begins with are not defined yet.";
+
+/** What the state holds of the cluster as a whole. */
+type Remembered = Pick<ClusterView, "timeZone" | "lastBackup">;
+
+/** The edges' view of a node: typed commands and queries of the domain, over the replica. */
+export class NodeBackend implements Backend {
+  readonly #nodeId: number;
+  readonly #replica: Replica;
+  readonly #queries: SequenceQueries;
+  readonly #requestDeadlineMs: number;
+  readonly #wall: () => number;
+  #writer = new WireWriter();
+  #auditsWaiting = 0;
+  readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
+  readonly #seedIsAwaited: boolean;
+  readonly #remembered: Remembered;
+
+  /** Commands of the node itself that have not been answered. */
+  #ownWaiting = 0;
+  #isStopAnnounced = false;
+
+  constructor(options: {
+    readonly nodeId: number;
+    readonly replica: Replica;
+    readonly queries: SequenceQueries;
+    readonly requestDeadlineMs: number;
+    /** Milliseconds since the epoch. */
+    readonly wall: () => number;
+    /** The environment's seed of the replicated settings: it goes before anything that reads them. */
+    readonly seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
+    /** Calls are refused until it is applied: sequences are defined before it (bootstrap/seeder.ts). */
+    readonly seedIsAwaited?: boolean;
+    readonly remembered?: Remembered;
+  }) {
+    this.#nodeId = options.nodeId;
+    this.#replica = options.replica;
+    this.#queries = options.queries;
+    this.#requestDeadlineMs = options.requestDeadlineMs;
+    this.#wall = options.wall;
+    this.#seed = options.seed;
+    this.#seedIsAwaited = options.seedIsAwaited ?? false;
+    this.#remembered = options.remembered ?? { timeZone: "", lastBackup: undefined };
+  }
+
+  /**
+   * Proposes the seed unless one was applied. A node's commands keep their order in the log, so
+   * whatever follows finds the settings; should this attempt be lost, the next command brings its own.
+   */
+  #seedFirst(): void {
+    if (this.#seed.isApplied()) return;
+    // The command behind it tells the caller whether this node can do anything now.
+    this.proposeOwn(this.#seed.command).catch(() => undefined);
+  }
+
+  /** For a draw that goes together with the command of another machine. @throws OperatingFailure */
+  prepareDraws(): void {
+    if (this.#isBeginning) throw new OperatingFailure("NOT_EXECUTED", BEGINNING, 1000);
+    this.#seedFirst();
+  }
+
+  /** What the node wants by itself: no caller waits for it, and it waits for no seed. */
+  proposeOwn(command: Command): Promise<CommandResult> {
+    return this.#own(this.#submit(command, this.#requestDeadlineMs));
+  }
+
+  /** For the node itself: resolves when its state is at least as new as everything committed before the call. */
+  caughtUp(): Promise<void> {
+    return this.#own(this.#caughtUp());
+  }
+
+  #own<Result>(work: Promise<Result>): Promise<Result> {
+    this.#ownWaiting++;
+    return work.finally(() => {
+      this.#ownWaiting--;
+    });
+  }
+
+  /** How many calls wait for an answer, without what the node wants by itself. */
+  get callsWaiting(): number {
+    return this.#replica.waitingCount - this.#ownWaiting;
+  }
+
+  /** Other nodes, or this one, are still defining the sequences that the cluster begins with. */
+  get #isBeginning(): boolean {
+    return this.#seedIsAwaited && !this.#seed.isApplied();
+  }
+
+  propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
+    if (this.#isBeginning) return Promise.reject(new OperatingFailure("NOT_EXECUTED", BEGINNING, 1000));
+    this.#seedFirst();
+    return this.#submit(command, options?.deadlineMs ?? this.#requestDeadlineMs);
+  }
+
+  #submit(command: Command, deadlineMs: number): Promise<CommandResult> {
+    try {
+      const payload = encodeCommand(
+        command.kind === "draw" ? drawAtLevel(command, this.#replica.level) : command,
+        this.#writer,
+      );
+      const limits = { level: levelOf(command), deadlineMs };
+      // What the sequence machine's apply returns is a CommandResult; the replica carries it unread.
+      return proposed(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, limits) as Promise<CommandResult>;
+    } catch (error) {
+      // A writer that was left in the middle of a command would prepend it to the next one.
+      this.#writer = new WireWriter();
+      return Promise.reject(error);
+    }
+  }
+
+  async query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<Reading> {
+    const isLong = LONG_READS.has(query.kind) || (query.kind === "number" && query.prefix === undefined);
+    if (!isLong) return this.#read(query, consistency, options);
+    if (this.#auditsWaiting >= AUDITS_WAITING_MAX) {
+      throw new OperatingFailure("NOT_EXECUTED", "Too many audit reads are waiting at this node.", 1000);
+    }
+    this.#auditsWaiting++;
+    try {
+      return await this.#read(query, consistency, options);
+    } finally {
+      this.#auditsWaiting--;
+    }
+  }
+
+  async #read(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<Reading> {
+    const deadlineMs = Math.min(options?.deadlineMs ?? this.#requestDeadlineMs, this.#requestDeadlineMs);
+    if (consistency === "linearizable") await this.#caughtUp(deadlineMs);
+    return this.#replica.reading(() => this.#readNow(query, options));
+  }
+
+  async #readNow(query: Query, options?: ProposeOptions): Promise<Reading> {
+    const { appliedIndex, appliedTime, level } = this.#replica;
+    // The state cannot be older than its newest entry, whatever this node's clock says.
+    const pause = pauseWhile(this.#queries.pause, options?.hasLeft);
+    const answer = await this.#queries.run(query, Math.max(this.#wall(), appliedTime), level, pause);
+    const { leader, commitIndex, healthy } = this.#replica.view();
+    const lag = Math.max(0, commitIndex - appliedIndex);
+    return { answer, servedBy: this.#nodeId, leaderId: leader, appliedIndex, lag, clusterHealthy: healthy };
+  }
+
+  #caughtUp(deadlineMs = this.#requestDeadlineMs): Promise<void> {
+    return caughtUp(this.#replica, deadlineMs);
+  }
+
+  get isLeader(): boolean {
+    return this.#replica.isLeader;
+  }
+
+  /** Reports that the node is not ready while it still serves. @param noticeMs how long load balancers take to notice */
+  async announceStop(noticeMs: number): Promise<void> {
+    this.#isStopAnnounced = true;
+    await sleep(noticeMs);
+  }
+
+  cluster(): ClusterView {
+    const own = this.#replica.view();
+    const view = this.#isStopAnnounced ? { ...own, ready: false, reason: STOPPING } : own;
+    const lastIndex = view.members.find(({ id }) => id === view.leader)?.lastIndex;
+    return {
+      clusterId: view.clusterId,
+      nodeId: this.#nodeId,
+      leaderId: view.leader,
+      term: view.term,
+      level: view.level,
+      commitIndex: view.commitIndex,
+      appliedIndex: view.appliedIndex,
+      logEntries: view.logEntries,
+      logBytes: view.logBytes,
+      nodes: view.members.map((member) => memberView(member, lastIndex)),
+      healthy: view.healthy,
+      ready: view.ready && !this.#isBeginning,
+      reason: view.ready && this.#isBeginning ? BEGINNING : view.reason,
+      timeAheadMs: view.timeAheadMs,
+      warning: view.warning,
+      timeZone: this.#remembered.timeZone,
+      lastBackup: this.#remembered.lastBackup,
+    };
+  }
+}
+
+/** Ends the reading of a caller who has left. */
+function pauseWhile(pause: Pause, hasLeft: (() => boolean) | undefined): Pause {
+  if (hasLeft === undefined) return pause;
+  return async () => {
+    await pause();
+    if (hasLeft()) throw new OperatingFailure("NOT_EXECUTED", "The caller has left.");
+  };
+}
+
+function memberView(member: MemberReport, leaderLastIndex: number | undefined): MemberView {
+  const { lastIndex } = member;
+  const lag =
+    leaderLastIndex === undefined || lastIndex === undefined ? undefined : Math.max(0, leaderLastIndex - lastIndex);
+  return { ...member, role: roleOf(member), lag };
+}
+
+function roleOf({ kind, role, reachable }: MemberReport): MemberView["role"] {
+  // An unreachable node's last report is stale.
+  if (!reachable) return "unknown";
+  if (kind === "learner") return "learner";
+  return role === "preCandidate" ? "candidate" : role;
+}

@@ -1,0 +1,69 @@
+import { restName } from "../../api/schema/field-names.js";
+import { Problem, problemOfRefusal } from "../../api/schema/problem.js";
+import { configureCommand } from "../../api/sequences/configure.js";
+import { sharedSentence } from "../../api/sequences/overlap-check.js";
+import { zoneExpander } from "../../api/sequences/zone-transitions.js";
+import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
+import { systemPause } from "../../raft/system-clock.js";
+import type { Configure } from "../../sequence/command.js";
+import { NumbersInUse } from "../../sequence/definition/overlap-index.js";
+import { NO_ROWS, rehearse } from "../../sequence/machine/dry-run.js";
+import type { NodeConfig } from "../config/config.js";
+import { ConfigError } from "../config/parsers.js";
+import { type FileSequence, readSequencesFile } from "./sequences-file.js";
+import { SequencesFileFault } from "./sequences-file-error.js";
+
+/** What a new cluster begins with. */
+export interface Beginning {
+  /** Each founds a sequence, and leaves one alone that is there. */
+  readonly definitions: readonly Configure[];
+  /** Equal for all founders, or they do not found; "": no sequences. */
+  readonly hash: string;
+}
+
+const NODE = { principal: "node", requestId: "" };
+
+export const NOTHING_DEFINED: Beginning = { definitions: [], hash: "" };
+
+/**
+ * Reads SEQUENCES_FILE, and tries its definitions out: what is refused now could not be mended once the cluster is founded.
+ * @throws ConfigError
+ */
+export async function readBeginning(
+  { sequencesFile: path, timeZone }: Pick<NodeConfig, "sequencesFile" | "timeZone">,
+  time: number,
+): Promise<Beginning> {
+  try {
+    const { sequences, hash } = await readSequencesFile(path);
+    const definitions = founding(sequences, timeZone);
+    const numbers = new NumbersInUse();
+    for (const [place, { prefix, result }] of rehearse(NO_ROWS, definitions, { time, level: NEWEST_LEVEL }).entries()) {
+      const { line, settings } = sequences[place] ?? {};
+      if (result.kind === "refused") {
+        throw new SequencesFileFault(`${prefix}: ${problemOfRefusal(result, restName).message}`, line);
+      }
+      const allowsOverlap = settings?.["allow_overlap"] === true;
+      const shared = allowsOverlap ? undefined : await numbers.sharedBy(result.definition, systemPause);
+      if (shared !== undefined) throw new SequencesFileFault(sharedSentence(prefix, shared), line);
+      numbers.add(result.definition);
+    }
+    return { definitions, hash };
+  } catch (error) {
+    if (!(error instanceof SequencesFileFault)) throw error;
+    throw new ConfigError("SEQUENCES_FILE", `SEQUENCES_FILE is ${path}: ${error.message}.`);
+  }
+}
+
+function founding(sequences: readonly FileSequence[], timeZone: string): readonly Configure[] {
+  const expand = zoneExpander();
+  const common = timeZone === "" ? {} : { timeZone };
+  return sequences.map(({ prefix, change: own, line }) => {
+    const change = { ...common, ...own };
+    try {
+      return configureCommand({ prefix, change, ifAbsent: true, clientId: "SEQUENCES_FILE" }, NODE, expand);
+    } catch (error) {
+      if (!(error instanceof Problem)) throw error;
+      throw new SequencesFileFault(`${prefix}: ${error.message}`, line);
+    }
+  });
+}

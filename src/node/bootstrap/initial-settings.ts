@@ -1,0 +1,49 @@
+import type { Logger } from "pino";
+import { Problem } from "../../api/schema/problem.js";
+import { type ExpandedZone, expandZone } from "../../api/sequences/zone-transitions.js";
+import type { SeedSettings } from "../../sequence/command.js";
+import { RETENTION_MS_MAX } from "../../sequence/state/settings.js";
+import type { NodeConfig } from "../config/config.js";
+import { ConfigError, quoted } from "../config/parsers.js";
+
+const HOUR_MS = 3_600_000;
+
+type Seeds = Pick<NodeConfig, "autoCreate" | "idempotencyRetentionHours" | "idempotencyKeysMax" | "timeZone">;
+
+/**
+ * The environment only seeds what apply reads; the first seed that is applied counts for ever.
+ * @param isSeeded by now nothing of it counts, and an unknown time zone doesn't keep the node from starting
+ * @throws ConfigError
+ */
+export function seedOf(config: Seeds, isSeeded: boolean): SeedSettings {
+  return {
+    kind: "seedSettings",
+    provenance: { principal: "node", clientId: "", generatedBy: "", correlationId: "", requestId: "" },
+    autoCreate: config.autoCreate,
+    // More would be refused, and the cluster would never have settings.
+    idempotencyRetentionMs: Math.min(config.idempotencyRetentionHours * HOUR_MS, RETENTION_MS_MAX),
+    idempotencyKeysMax: config.idempotencyKeysMax,
+    ...(config.timeZone === "" || isSeeded ? {} : zoneOf(config.timeZone)),
+  };
+}
+
+function zoneOf(name: string): ExpandedZone {
+  try {
+    return expandZone(name);
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    const expected = "expected the name of a time zone, such as Europe/Berlin";
+    throw new ConfigError("TIME_ZONE", `TIME_ZONE is ${quoted(name)}; ${expected}.`);
+  }
+}
+
+/**
+ * Which time zone rules where a sequence has none of its own: the one that the cluster was founded with.
+ * @param configured this node's TIME_ZONE, which counts only in a new cluster
+ */
+export function logZone(configured: string, cluster: { readonly timeZone: string }, logger: Logger): void {
+  const { timeZone } = cluster;
+  const sentence = `sequences without a time zone of their own go by ${timeZone === "" ? "UTC, the default" : timeZone}`;
+  if (configured === "" || configured.toLowerCase() === timeZone.toLowerCase()) logger.info(sentence);
+  else logger.warn(`${sentence}: TIME_ZONE is ${configured}, but only applies when a cluster is created`);
+}

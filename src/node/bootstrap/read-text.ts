@@ -1,0 +1,62 @@
+import { isUtf8 } from "node:buffer";
+import { createReadStream } from "node:fs";
+import { SequencesFileFault } from "./sequences-file-error.js";
+
+export const FILE_BYTES_MAX = 1_048_576;
+const NEWLINE = 0x0a;
+
+/** What a file begins with that was saved as UTF-16: by Notepad, or by `>` in older PowerShells. */
+const UTF16_MARKS = [
+  { encoding: "utf-16le", mark: [0xff, 0xfe] },
+  { encoding: "utf-16be", mark: [0xfe, 0xff] },
+] as const;
+
+/**
+ * The text of a file that people write, without its byte-order mark.
+ * @throws SequencesFileFault if it cannot be read, is too large, or is not text
+ */
+export async function textOfFile(path: string): Promise<string> {
+  const bytes = await bytesOf(path);
+  const utf16 = UTF16_MARKS.find(({ mark }) => mark.every((byte, place) => bytes[place] === byte));
+  if (utf16 === undefined && !isUtf8(bytes)) {
+    throw new SequencesFileFault("it must be text in UTF-8: save it so", brokenLine(bytes));
+  }
+  const text = new TextDecoder(utf16?.encoding ?? "utf-8").decode(bytes);
+  if (text.includes("\0")) throw new SequencesFileFault("it must be text in UTF-8: it holds zero bytes");
+  // YAML ends a line by a single carriage return, too; its library does not.
+  return text.replace(/\r\n?/g, "\n");
+}
+
+/** Never more than the limit, whatever the path leads to. */
+async function bytesOf(path: string): Promise<Uint8Array> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  try {
+    for await (const chunk of createReadStream(path, { end: FILE_BYTES_MAX })) {
+      chunks.push(chunk as Buffer);
+      length += (chunk as Buffer).length;
+    }
+  } catch (error) {
+    throw new SequencesFileFault(reasonOf(error as NodeJS.ErrnoException));
+  }
+  if (length > FILE_BYTES_MAX) throw new SequencesFileFault(`it must have at most ${FILE_BYTES_MAX} bytes`);
+  return Buffer.concat(chunks);
+}
+
+function reasonOf({ code, message }: NodeJS.ErrnoException): string {
+  if (code === "ENOENT") return "there is no such file";
+  if (code === "EISDIR") return "it is a folder, not a file";
+  return `it cannot be read: ${message}`;
+}
+
+/** No character of several bytes holds a newline. */
+function brokenLine(bytes: Uint8Array): number {
+  let line = 1;
+  let begin = 0;
+  for (let end = bytes.indexOf(NEWLINE); end >= 0; end = bytes.indexOf(NEWLINE, begin)) {
+    if (!isUtf8(bytes.subarray(begin, end))) return line;
+    begin = end + 1;
+    line += 1;
+  }
+  return line;
+}

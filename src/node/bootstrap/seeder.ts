@@ -1,0 +1,81 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Logger } from "pino";
+import { OperatingFailure } from "../../lib/errors.js";
+import type { SeedSettings } from "../../sequence/command.js";
+import type { CommandResult } from "../../sequence/result.js";
+import type { NodeBackend } from "../backend.js";
+import type { Beginning } from "./initial-sequences.js";
+
+/** How many definitions are on their way at a time. */
+const DEFINITIONS_AT_ONCE = 100;
+const RETRY_MS = 500;
+
+/**
+ * Seeds a new cluster: definitions first, then the settings, which mark the seeding as complete. Every founder does
+ * this, and repeats change nothing.
+ */
+export class Founding {
+  readonly #beginning: Beginning;
+  readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
+  readonly #backend: Pick<NodeBackend, "caughtUp" | "proposeOwn">;
+  readonly #logger: Logger;
+  readonly #stopping = new AbortController();
+  #reported = "";
+
+  constructor(options: {
+    readonly beginning: Beginning;
+    readonly seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
+    readonly backend: Pick<NodeBackend, "caughtUp" | "proposeOwn">;
+    readonly logger: Logger;
+  }) {
+    this.#beginning = options.beginning;
+    this.#seed = options.seed;
+    this.#backend = options.backend;
+    this.#logger = options.logger;
+  }
+
+  /** Resolves once the cluster has them, whichever node proposed them, or this was stopped. */
+  async run(): Promise<void> {
+    while (!this.#isOver) {
+      const obstacle = await this.#bring();
+      if (this.#isOver) return;
+      if (obstacle !== undefined && obstacle !== this.#reported) this.#logger.info(obstacle);
+      this.#reported = obstacle ?? this.#reported;
+      await pause(RETRY_MS, undefined, { ref: false, signal: this.#stopping.signal }).catch(() => undefined);
+    }
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  get #isOver(): boolean {
+    return this.#stopping.signal.aborted || this.#seed.isApplied();
+  }
+
+  /** @returns what keeps the cluster from having them, in a sentence; undefined: nothing does */
+  async #bring(): Promise<string | undefined> {
+    const { definitions } = this.#beginning;
+    try {
+      // A founder that was let into a cluster later must not take it for one that has nothing yet.
+      await this.#backend.caughtUp();
+      for (let place = 0; place < definitions.length && !this.#isOver; place += DEFINITIONS_AT_ONCE) {
+        const some = definitions.slice(place, place + DEFINITIONS_AT_ONCE);
+        const results = await Promise.all(some.map((definition) => this.#backend.proposeOwn(definition)));
+        const refusal = results.findIndex(({ kind }) => kind === "refused");
+        if (refusal >= 0) return refusedSentence(`the sequence ${some[refusal]?.prefix}`, results[refusal]);
+      }
+      if (this.#isOver) return undefined;
+      return refusedSentence("the settings", await this.#backend.proposeOwn(this.#seed.command));
+    } catch (error) {
+      // No leader, or an older version among the members: it is tried again, and what has happened already happens once.
+      if (error instanceof OperatingFailure) return `The cluster cannot begin yet: ${error.message}`;
+      throw error;
+    }
+  }
+}
+
+function refusedSentence(what: string, result: CommandResult | undefined): string | undefined {
+  if (result?.kind !== "refused") return undefined;
+  return `The cluster cannot begin: it refuses ${what} of this node's configuration: ${result.detail}`;
+}

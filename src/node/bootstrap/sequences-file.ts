@@ -1,0 +1,128 @@
+import { createHash } from "node:crypto";
+import { Type } from "typebox";
+import { flagField } from "../../api/schema/fields.js";
+import { changeOf, EDGE_NAMES } from "../../api/schema/setting-names.js";
+import { fieldCheck } from "../../api/schema/validator.js";
+import { settingProperties } from "../../api/sequences/definition-schema.js";
+import {
+  DEFINITION_SETTINGS,
+  SETTING_NAMES,
+  type SettingChange,
+  type SettingName,
+} from "../../sequence/definition/definition.js";
+import { prefixProblem } from "../../sequence/state/draw-request.js";
+import { textOfFile } from "./read-text.js";
+import { readYaml, type YamlText } from "./read-yaml.js";
+import { SequencesFileFault } from "./sequences-file-error.js";
+
+export interface FileSequence {
+  readonly prefix: string;
+  /** By REST's names, and only those that the file gives. */
+  readonly settings: Readonly<Record<string, unknown>>;
+  readonly change: SettingChange;
+  readonly line: number;
+}
+
+export interface SequencesFile {
+  /** In the order of the file. */
+  readonly sequences: readonly FileSequence[];
+  /** Equal for files that say the same, however they are written. */
+  readonly hash: string;
+}
+
+const SEQUENCES_MAX = 1000;
+const HASH_LENGTH = 12;
+
+type Kind = (typeof DEFINITION_SETTINGS)[SettingName]["kind"];
+
+/** What may stand below a prefix: all that POST /sequences/:prefix takes for it. */
+const kinds: ReadonlyMap<string, Kind> = new Map<string, Kind>([
+  ...SETTING_NAMES.map((name) => [EDGE_NAMES[name].rest, DEFINITION_SETTINGS[name].kind] as const),
+  ["allow_overlap", "flag"],
+]);
+const checkSettings = fieldCheck(Type.Object({ ...settingProperties, allow_overlap: Type.Optional(flagField) }));
+const WHOLE_NUMBER = /^-?\d{1,16}$/;
+/** As YAML has them. */
+const FLAG = /^(?:true|True|TRUE|false|False|FALSE)$/;
+
+/** @throws SequencesFileFault */
+export async function readSequencesFile(path: string): Promise<SequencesFile> {
+  return parseSequences(await textOfFile(path));
+}
+
+/**
+ * Reads `sequences:`, a map of prefixes to their settings, which are called as REST calls them.
+ * @throws SequencesFileFault for the first thing that is wrong: it names line, sequence, field and what was expected
+ */
+export function parseSequences(text: string): SequencesFile {
+  const yaml = readYaml(text);
+  const sequences = [...sequencesIn(yaml)].map(([prefix, given]) => sequenceOf(prefix, given, yaml));
+  return { sequences, hash: hashOf(sequences) };
+}
+
+function sequencesIn({ value, lineOf }: YamlText): ReadonlyMap<string, unknown> {
+  const expected = "expected sequences: and below it a line for each prefix, such as INV:";
+  if (!(value instanceof Map)) throw new SequencesFileFault(expected);
+  for (const name of value.keys()) {
+    if (name !== "sequences")
+      throw new SequencesFileFault(`${shown(name)} stands here; ${expected}`, lineOf(String(name)));
+  }
+  const sequences: unknown = value.get("sequences");
+  if (!(sequences instanceof Map) || sequences.size === 0) throw new SequencesFileFault(expected, lineOf("sequences"));
+  if (sequences.size > SEQUENCES_MAX) {
+    throw new SequencesFileFault(`it has ${sequences.size} sequences; expected at most ${SEQUENCES_MAX}`);
+  }
+  return sequences;
+}
+
+function sequenceOf(prefix: unknown, given: unknown, { lineOf }: YamlText): FileSequence {
+  const line = lineOf("sequences", String(prefix));
+  const problem = typeof prefix === "string" ? prefixProblem(prefix) : undefined;
+  if (typeof prefix !== "string" || problem !== undefined) {
+    throw new SequencesFileFault(`${shown(prefix)} is no prefix: ${problem?.detail ?? "it must be text"}`, line);
+  }
+  const fault = (name: string, what: string) =>
+    new SequencesFileFault(`${prefix}: ${what}`, lineOf("sequences", prefix, name));
+  if (given !== undefined && given !== null && !(given instanceof Map)) {
+    throw new SequencesFileFault(`${prefix}: expected settings below it, such as format_template: "%s%06d"`, line);
+  }
+  const settings: Record<string, unknown> = {};
+  for (const [name, value] of (given ?? new Map()) as ReadonlyMap<unknown, unknown>) {
+    const kind = typeof name === "string" ? kinds.get(name) : undefined;
+    if (typeof name !== "string" || kind === undefined) {
+      throw fault(String(name), `${shown(name)} is no setting; expected one of ${[...kinds.keys()].join(", ")}`);
+    }
+    if (value === undefined) throw fault(name, `${name} has no value; an empty text is written ""`);
+    if (value !== null) settings[name] = typed(kind, value);
+  }
+  const [error] = checkSettings(settings);
+  if (error !== undefined) throw fault(error.field, `${error.message}${hintFor(settings[error.field])}`);
+  return { prefix, settings, change: changeOf(settings), line };
+}
+
+/** What was written, as the setting's type has it; what does not fit stays as it is, and is refused with what is expected. */
+function typed(kind: Kind, value: unknown): unknown {
+  if (typeof value !== "string") return {};
+  if (kind === "integer" && WHOLE_NUMBER.test(value)) return Number(value);
+  if (kind === "flag" && FLAG.test(value)) return value.toLowerCase() === "true";
+  return value;
+}
+
+/** {PREFIX} without quotes is a map in YAML. */
+function hintFor(value: unknown): string {
+  return typeof value === "object" ? "; a text that begins with { or [ goes in quotes" : "";
+}
+
+function shown(name: unknown): string {
+  return JSON.stringify(typeof name === "string" ? name.slice(0, 100) : name) ?? "nothing";
+}
+
+function hashOf(sequences: readonly FileSequence[]): string {
+  const content = sequences.map(({ prefix, settings }) => [prefix, Object.entries(settings).sort(byName)] as const);
+  const text = JSON.stringify(content.sort(byName));
+  return createHash("sha256").update(text).digest("hex").slice(0, HASH_LENGTH);
+}
+
+function byName([one]: readonly [string, unknown], [other]: readonly [string, unknown]): number {
+  return one < other ? -1 : 1;
+}

@@ -1,0 +1,361 @@
+import { networkInterfaces } from "node:os";
+import { type Static, type TSchema, Type } from "typebox";
+import { Check } from "typebox/schema";
+import type { NamedKey } from "../../api/auth/caller-name.js";
+import type { TokenSettings } from "../../api/auth/jwt.js";
+import { type ShopConfig, shopSettings } from "../../shop/settings/settings.js";
+import { requireTogether, wildcards } from "./cross-checks.js";
+import { tokenConfig, tokenVariables } from "./jwt-variables.js";
+import { parseOrigins, parseProxies } from "./origins-and-proxies.js";
+import {
+  ConfigError,
+  type Founder,
+  hostOf,
+  type Interfaces,
+  nodeIdMax,
+  ownAddress,
+  parseJoin,
+  parseKeys,
+  parsePeers,
+  quoted,
+} from "./parsers.js";
+import { presetPeers, requireAlone } from "./single-node-check.js";
+import { type Misspelt, misspeltAmong } from "./unknown-variables.js";
+import { plainEnvironment } from "./unquote.js";
+import { type Described, described, flag, integer, optional, port } from "./variable-schemas.js";
+
+/** Configuration of one node, by environment variables (docs/configuration.md). */
+export interface Config extends ShopConfig {
+  /** "auto": the leader of the cluster that this node joins assigns it. */
+  readonly nodeId: number | "auto";
+  readonly host: string;
+  readonly advertiseAddress: string;
+  readonly port: number;
+  readonly grpcPort: number;
+  readonly peerPort: number;
+  /** The founding members; empty where the node joins. */
+  readonly peers: readonly Founder[];
+  /** Peer addresses of the cluster to join, host:port; empty where the node is a founder. */
+  readonly join: readonly string[];
+  /** A node that joins becomes a voter once it has caught up. */
+  readonly voter: boolean;
+  /** A learner leaves the cluster when it is stopped. */
+  readonly leave: boolean;
+  readonly dataDir: string;
+  /** Holds tls.crt, tls.key and ca.crt for the peer port; "": peers speak without TLS. */
+  readonly peerTlsDir: string;
+  /** The same for REST and gRPC. */
+  readonly tlsDir: string;
+  /** Ports with TLS take connections without it, too, as long as nodes and callers change over. */
+  readonly tlsOptional: boolean;
+  /** The sequences that a new cluster begins with; "": none. Read only while it is founded. */
+  readonly sequencesFile: string;
+  readonly logLevel: string;
+  /** A line for every call. */
+  readonly logRequests: boolean;
+  /** Of an OpenTelemetry collector; "": none. */
+  readonly tracesEndpoint: string;
+  /** Drawers may run demonstrations. */
+  readonly demoEnabled: boolean;
+  readonly apiKeys: readonly (string | NamedKey)[];
+  readonly adminApiKeys: readonly (string | NamedKey)[];
+  /** Keys for metrics and health; []: no key is needed. */
+  readonly monitoringKeys: readonly (string | NamedKey)[];
+  readonly rateLimitEnabled: boolean;
+  readonly rateLimitMax: number;
+  readonly rateLimitWindowMs: number;
+  /** Origins whose pages may call, or "*". */
+  readonly allowedOrigins: readonly string[];
+  /** Addresses and networks (10.0.0.0/8) whose X-Forwarded-For counts. */
+  readonly trustedProxies: readonly string[];
+  /** undefined: callers send keys only. */
+  readonly tokens: TokenSettings | undefined;
+  /** What tokens are signed with that stand for keys; "": there are none. */
+  readonly tokenSecret: string;
+  readonly keepAliveTimeoutMs: number;
+  /** How long a stopping node keeps serving while it reports that it is not ready. */
+  readonly shutdownDrainMs: number;
+  readonly requestDeadlineMs: number;
+  /** "auto": as many as suit the machine. */
+  readonly frontProcesses: number | "auto";
+  readonly electionTimeoutMs: number;
+  readonly heartbeatMs: number;
+  readonly maxClockSkewMs: number;
+  /** The log is cut when it holds more than that below the durable checkpoint, by entries or by bytes, */
+  readonly logEntriesMax: number;
+  readonly logBytesMax: number;
+  /** and this many entries are kept for slow followers. */
+  readonly logTailEntries: number;
+  readonly snapshotBytesPerSecond: number;
+  readonly holdLevel: boolean;
+  /** 0: never. */
+  readonly scrubIntervalHours: number;
+  readonly autoCreate: boolean;
+  /** The default for sequences without a time zone; "": none was chosen, so UTC. */
+  readonly timeZone: string;
+  readonly idempotencyRetentionHours: number;
+  readonly idempotencyKeysMax: number;
+}
+
+/** Of a node whose id is known: given, or assigned by the cluster that it joined. */
+export type NodeConfig = Config & { readonly nodeId: number };
+
+const millisecondsMax = 3_600_000;
+const mebibyte = 1_048_576;
+
+const logLevels = ["fatal", "error", "warn", "info", "debug", "trace", "silent"] as const;
+
+/** Every variable that a node reads; what is not here is not looked at. */
+const environmentSchema = Type.Object({
+  NODE_ID: described(
+    Type.String({ pattern: "^(auto|[1-9][0-9]{0,4})$", default: "1" }),
+    `a whole number from 1 to ${nodeIdMax}, or auto where JOIN is given`,
+  ),
+  HOST: described(Type.String({ default: "127.0.0.1" }), "a hostname or address without a port"),
+  ADVERTISE_ADDRESS: optional("\\S", "a hostname or address without a port, or auto"),
+  PORT: port(8080),
+  GRPC_PORT: port(9090),
+  PEER_PORT: port(7070),
+  PEERS: optional("\\S", "id=host:port, comma-separated"),
+  JOIN: described(Type.String({ default: "" }), "peer addresses as host:port, comma-separated"),
+  VOTER: flag(true),
+  LEAVE: flag(false),
+  DATA_DIR: optional("\\S", "a folder"),
+  PEER_TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt, tls.key and ca.crt"),
+  TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt, tls.key and ca.crt"),
+  TLS_OPTIONAL: flag(false),
+  SEQUENCES_FILE: described(Type.String({ default: "" }), "a file of sequences, YAML or JSON"),
+  LOG_LEVEL: described(Type.Enum(logLevels, { default: "info" }), `one of ${logLevels.join(", ")}`),
+  LOG_REQUESTS: flag(false),
+  OTEL_EXPORTER_OTLP_ENDPOINT: described(
+    Type.String({ default: "", pattern: "^(https?://\\S+)?$" }),
+    "a URL such as http://collector:4318",
+  ),
+  DEMO_ENABLED: flag(false),
+  API_KEYS: described(Type.String({ default: "" }), "comma-separated keys"),
+  ADMIN_API_KEYS: described(Type.String({ default: "" }), "comma-separated keys"),
+  MONITORING_KEYS: described(Type.String({ default: "" }), "comma-separated keys"),
+  RATE_LIMIT_ENABLED: flag(false),
+  RATE_LIMIT_MAX: integer(1, 1_000_000_000, 1000),
+  RATE_LIMIT_WINDOW_MS: integer(1, 24 * millisecondsMax, 1000),
+  ALLOWED_ORIGINS: described(Type.String({ default: "" }), "origins, comma-separated, or *"),
+  TRUSTED_PROXIES: described(Type.String({ default: "" }), "addresses and networks, comma-separated"),
+  // Longer than balancers keep a connection (Google's 600 s, others less), so that none is closed with a request on its way.
+  KEEP_ALIVE_TIMEOUT_MS: integer(1000, millisecondsMax, 620_000),
+  SHUTDOWN_DRAIN_MS: integer(0, millisecondsMax, 0),
+  REQUEST_DEADLINE_MS: integer(1, millisecondsMax, 10_000),
+  FRONT_PROCESSES: described(
+    Type.String({ default: "auto", pattern: "^(auto|[0-9]|[1-5][0-9]|6[0-4])$" }),
+    "a whole number from 0 to 64, or auto",
+  ),
+  ELECTION_TIMEOUT_MS: integer(3, millisecondsMax, 300),
+  HEARTBEAT_MS: integer(1, millisecondsMax, 50),
+  MAX_CLOCK_SKEW_MS: integer(1, millisecondsMax, 2000),
+  LOG_ENTRIES_MAX: integer(100, 1_000_000_000, 100_000),
+  LOG_BYTES_MAX: integer(mebibyte, 2 ** 40, 64 * mebibyte),
+  LOG_TAIL_ENTRIES: described(
+    Type.Optional(Type.Integer({ minimum: 0, maximum: 1_000_000_000 })),
+    "a whole number from 0 to 1000000000",
+  ),
+  // A chunk may be a single row of a mebibyte, and a receiver gives up after 15 seconds without one: at less than this,
+  // two snapshots and two backups at once would come too close to that.
+  SNAPSHOT_BYTES_PER_SECOND: integer(mebibyte, 2 ** 40, 32 * mebibyte),
+  SCRUB_INTERVAL_HOURS: integer(0, 500, 24),
+  HOLD_LEVEL: flag(false),
+  AUTO_CREATE: flag(true),
+  TIME_ZONE: described(
+    Type.String({ default: "", pattern: "^[A-Za-z0-9_+/-]{0,64}$" }),
+    "the name of a time zone, such as Europe/Berlin",
+  ),
+  IDEMPOTENCY_RETENTION_HOURS: integer(1, 100 * 366 * 24, 24),
+  IDEMPOTENCY_KEYS_MAX: integer(1, 1_000_000_000, 5_000_000),
+  ...shopSettings.variables,
+  ...tokenVariables,
+});
+
+type Environment = Static<typeof environmentSchema>;
+type VariableName = keyof Environment;
+
+/** The names of all variables that `loadConfig` reads. */
+export const variableNames = Object.keys(environmentSchema.properties) as readonly VariableName[];
+
+/** The environment with Folio's variables cleaned of quotes and spaces. Others are unchanged. */
+export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return plainEnvironment(env, variableNames);
+}
+
+/** Variables that are probably misspelt: what a node does not read is otherwise passed over in silence. */
+export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
+  return misspeltAmong(env, variableNames, shopSettings.formerNames);
+}
+
+/** The ports that guests open, by variable. */
+export const guestPorts = shopSettings.ports;
+
+function refused(name: VariableName, env: NodeJS.ProcessEnv): ConfigError {
+  const schema: Described = environmentSchema.properties[name];
+  return new ConfigError(name, `${name} is ${quoted(env[name] ?? "")}; expected ${schema.description}.`);
+}
+
+const wholeNumber = /^-?\d{1,15}$/;
+
+/** Plain decimal and literal form only: "Infinity", "1e3" and blanks stay text, and are refused. */
+function parsed(text: string, { type }: Described): unknown {
+  if (type === "integer" && wholeNumber.test(text)) return Number(text);
+  if (type === "boolean" && (text === "true" || text === "false")) return text === "true";
+  return text;
+}
+
+function parseVariables(env: NodeJS.ProcessEnv): Environment {
+  const values: Partial<Record<VariableName, unknown>> = {};
+  for (const name of variableNames) {
+    const schema: TSchema & Described = environmentSchema.properties[name];
+    const text = env[name];
+    // An empty variable means the default, as `FOO=${FOO:-}` in a compose file intends.
+    const value = text === undefined || text === "" ? schema.default : parsed(text, schema);
+    if (value === undefined) continue;
+    if (!Check(schema, value)) throw refused(name, env);
+    values[name] = value;
+  }
+  return values as Environment;
+}
+
+function parseNodeId(text: string, env: NodeJS.ProcessEnv): Config["nodeId"] {
+  if (text === "auto") return "auto";
+  if (Number(text) > nodeIdMax) throw refused("NODE_ID", env);
+  return Number(text);
+}
+
+/** A node either founds a cluster with the others in PEERS, or joins one that runs. */
+function checkFounder(config: Config, variables: Environment, env: NodeJS.ProcessEnv): void {
+  const fault = (variable: VariableName, message: string) => new ConfigError(variable, message);
+  if (config.nodeId === "auto") {
+    throw fault("NODE_ID", "NODE_ID is auto, but JOIN is empty; expected a number: no cluster could assign one.");
+  }
+  if (variables.PEERS === undefined) requireAlone(env, misspeltVariables(env));
+  if (!config.peers.some(({ id }) => id === config.nodeId)) {
+    const ids = config.peers.map((peer) => peer.id).join(", ");
+    throw fault("NODE_ID", `NODE_ID is ${config.nodeId}; expected one of the ids in PEERS (${ids}).`);
+  }
+  if (!variables.VOTER) {
+    throw fault("VOTER", "VOTER is false, but JOIN is empty; expected true: nodes that create a cluster are voters.");
+  }
+  if (config.leave) {
+    throw fault("LEAVE", "LEAVE is true, but JOIN is empty; expected false: only nodes started with JOIN can rejoin.");
+  }
+}
+
+function checkJoiner(config: Config, variables: Environment): void {
+  const fault = (variable: VariableName, message: string) => new ConfigError(variable, message);
+  if (variables.PEERS !== undefined) {
+    throw fault(
+      "PEERS",
+      `PEERS is ${quoted(variables.PEERS)} although JOIN is set; expected only one of them: ` +
+        "PEERS creates a cluster, JOIN joins an existing one.",
+    );
+  }
+  if (config.nodeId === "auto" && variables.DATA_DIR === undefined) {
+    throw fault(
+      "DATA_DIR",
+      "DATA_DIR is empty, but NODE_ID is auto; expected a folder: the default would contain the id.",
+    );
+  }
+  if (config.leave && config.voter) {
+    throw fault(
+      "LEAVE",
+      "LEAVE is true, but so is VOTER; expected VOTER=false: only learners can leave by themselves.",
+    );
+  }
+  if (config.peerPort === 0) {
+    throw fault("PEER_PORT", "PEER_PORT is 0, but JOIN is set; expected a fixed port that other nodes can reach.");
+  }
+}
+
+/** The default tail shrinks with the log, so that it never conflicts with a small LOG_ENTRIES_MAX. */
+function presetTail(logEntriesMax: number): number {
+  return Math.min(10_000, Math.floor(logEntriesMax / 10));
+}
+
+function parseHost(name: "HOST" | "ADVERTISE_ADDRESS", text: string, env: NodeJS.ProcessEnv): string {
+  const host = hostOf(text);
+  if (host === undefined) throw refused(name, env);
+  return host;
+}
+
+type Place = Pick<Config, "nodeId" | "host" | "advertiseAddress" | "peers" | "join">;
+
+/** Who the node is, where, and beside whom. */
+function placeOf(variables: Environment, env: NodeJS.ProcessEnv, interfaces: () => Interfaces): Place {
+  const nodeId = parseNodeId(variables.NODE_ID, env);
+  const join = parseJoin(variables.JOIN);
+  const peers = join.length > 0 ? [] : parsePeers(variables.PEERS ?? presetPeers(variables.PEER_PORT));
+  const host = parseHost("HOST", variables.HOST, env);
+  const { ADVERTISE_ADDRESS } = variables;
+  if (ADVERTISE_ADDRESS === "auto") return { nodeId, host, advertiseAddress: ownAddress(interfaces()), peers, join };
+  if (ADVERTISE_ADDRESS !== undefined) {
+    const advertiseAddress = parseHost("ADVERTISE_ADDRESS", ADVERTISE_ADDRESS, env);
+    return { nodeId, host, advertiseAddress, peers, join };
+  }
+  const own = peers.find(({ id }) => id === nodeId)?.address;
+  const named = own === undefined ? undefined : hostOf(own.slice(0, own.lastIndexOf(":")));
+  return { nodeId, host, advertiseAddress: wildcards.includes(host) ? (named ?? host) : host, peers, join };
+}
+
+/**
+ * Reads a node's configuration from environment variables; all others are ignored.
+ *
+ * @param interfaces what ADVERTISE_ADDRESS=auto chooses from; those of this machine unless a test says otherwise
+ * @throws ConfigError for the first variable that cannot be parsed or contradicts another.
+ */
+export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfaces = networkInterfaces): Config {
+  const env = nodeEnvironment(written);
+  const variables = parseVariables(env);
+  const config: Config = {
+    ...placeOf(variables, env, interfaces),
+    port: variables.PORT,
+    grpcPort: variables.GRPC_PORT,
+    peerPort: variables.PEER_PORT,
+    voter: variables.VOTER,
+    leave: variables.LEAVE,
+    dataDir: variables.DATA_DIR ?? `./data/node-${variables.NODE_ID}`,
+    peerTlsDir: variables.PEER_TLS_DIR,
+    tlsDir: variables.TLS_DIR,
+    tlsOptional: variables.TLS_OPTIONAL,
+    sequencesFile: variables.SEQUENCES_FILE,
+    logLevel: variables.LOG_LEVEL,
+    logRequests: variables.LOG_REQUESTS,
+    tracesEndpoint: variables.OTEL_EXPORTER_OTLP_ENDPOINT,
+    demoEnabled: variables.DEMO_ENABLED,
+    apiKeys: parseKeys("API_KEYS", variables.API_KEYS),
+    adminApiKeys: parseKeys("ADMIN_API_KEYS", variables.ADMIN_API_KEYS),
+    monitoringKeys: parseKeys("MONITORING_KEYS", variables.MONITORING_KEYS),
+    rateLimitEnabled: variables.RATE_LIMIT_ENABLED,
+    rateLimitMax: variables.RATE_LIMIT_MAX,
+    rateLimitWindowMs: variables.RATE_LIMIT_WINDOW_MS,
+    allowedOrigins: parseOrigins(variables.ALLOWED_ORIGINS),
+    trustedProxies: parseProxies(variables.TRUSTED_PROXIES),
+    keepAliveTimeoutMs: variables.KEEP_ALIVE_TIMEOUT_MS,
+    shutdownDrainMs: variables.SHUTDOWN_DRAIN_MS,
+    requestDeadlineMs: variables.REQUEST_DEADLINE_MS,
+    frontProcesses: variables.FRONT_PROCESSES === "auto" ? "auto" : Number(variables.FRONT_PROCESSES),
+    electionTimeoutMs: variables.ELECTION_TIMEOUT_MS,
+    heartbeatMs: variables.HEARTBEAT_MS,
+    maxClockSkewMs: variables.MAX_CLOCK_SKEW_MS,
+    logEntriesMax: variables.LOG_ENTRIES_MAX,
+    logBytesMax: variables.LOG_BYTES_MAX,
+    logTailEntries: variables.LOG_TAIL_ENTRIES ?? presetTail(variables.LOG_ENTRIES_MAX),
+    snapshotBytesPerSecond: variables.SNAPSHOT_BYTES_PER_SECOND,
+    holdLevel: variables.HOLD_LEVEL,
+    scrubIntervalHours: variables.SCRUB_INTERVAL_HOURS,
+    autoCreate: variables.AUTO_CREATE,
+    timeZone: variables.TIME_ZONE,
+    idempotencyRetentionHours: variables.IDEMPOTENCY_RETENTION_HOURS,
+    idempotencyKeysMax: variables.IDEMPOTENCY_KEYS_MAX,
+    ...shopSettings.read(variables),
+    ...{ tokens: tokenConfig(variables), tokenSecret: variables.TOKEN_SECRET },
+  };
+  if (config.join.length > 0) checkJoiner(config, variables);
+  else checkFounder(config, variables, env);
+  requireTogether(config, guestPorts(config));
+  return config;
+}

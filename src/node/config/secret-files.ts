@@ -1,0 +1,50 @@
+import { readFileSync, statSync } from "node:fs";
+import { variableNames } from "./config.js";
+import { ConfigError, quoted } from "./parsers.js";
+import { plainText } from "./unquote.js";
+
+/** Variables that hold secrets. Selected by name, so that new ones are covered too. */
+export const secretVariables: readonly string[] = variableNames.filter((name) => /(KEYS?|SECRET|PASSWORD)$/.test(name));
+
+const BYTES_MAX = 65_536;
+
+/**
+ * Secrets may stand in files, as containers are given them: `API_KEYS_FILE` names the one with API_KEYS, several of them a line
+ * each.
+ *
+ * @returns the environment with what stands in the files
+ * @throws ConfigError that shows nothing of their content
+ */
+export function withSecretFiles(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const read = secretVariables.flatMap((name) => {
+    const variable = `${name}_FILE`;
+    const path = plainText(env[variable] ?? "");
+    if (path === "") return [];
+    if ((env[name] ?? "") !== "") {
+      throw new ConfigError(
+        variable,
+        `${variable} is ${quoted(path)}, but ${name} is set too; expected only one of them.`,
+      );
+    }
+    return [[name, textIn(variable, path)] as const];
+  });
+  return { ...env, ...Object.fromEntries(read) };
+}
+
+function textIn(variable: string, path: string): string {
+  let text: string;
+  try {
+    if (statSync(path).size > BYTES_MAX) throw new Error(`it has more than ${BYTES_MAX} bytes`);
+    text = readFileSync(path, "utf8");
+  } catch (error) {
+    throw new ConfigError(
+      variable,
+      `${variable} is ${quoted(path)}, which cannot be read: ${(error as Error).message}.`,
+    );
+  }
+  const lines = text.split("\n").map((line) => line.trim());
+  const filled = lines.filter((line) => line !== "");
+  // An empty file would silently turn authentication off.
+  if (filled.length === 0) throw new ConfigError(variable, `${variable} is ${quoted(path)}, which is empty.`);
+  return filled.join(",");
+}

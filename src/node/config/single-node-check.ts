@@ -1,0 +1,61 @@
+import { isIPv4 } from "node:net";
+import { ConfigError, portOf, quoted } from "./parsers.js";
+import type { Misspelt } from "./unknown-variables.js";
+
+const loopback = "127.0.0.1";
+const presetPeerPort = 7070;
+
+/** The founders where neither PEERS nor JOIN is given: a node to try, at its own peer port. */
+export function presetPeers(peerPort: number): string {
+  return `1=${loopback}:${peerPort === 0 ? presetPeerPort : peerPort}`;
+}
+
+function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || host === "[::1]" || (isIPv4(host) && host.startsWith("127."));
+}
+
+/** Why a node without PEERS and JOIN is one of several. */
+function signOfOthers(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt[]): string | undefined {
+  const nearly = misspelt.find(({ meant }) => meant === "PEERS" || meant === "JOIN");
+  if (nearly !== undefined) return `${nearly.given} is set`;
+  const { NODE_ID = "", ADVERTISE_ADDRESS = "" } = env;
+  if (NODE_ID !== "" && NODE_ID !== "1") return `NODE_ID is ${quoted(NODE_ID)}`;
+  if (ADVERTISE_ADDRESS === "" || isLoopback(ADVERTISE_ADDRESS)) return undefined;
+  return `ADVERTISE_ADDRESS is ${quoted(ADVERTISE_ADDRESS)}`;
+}
+
+/**
+ * Of a node with neither PEERS nor JOIN: a slip in their name would let it found a cluster of its own, which hands out
+ * once more what the others do. HOST and PEER_PORT are no signs: a single node may be reached from elsewhere, too.
+ * @throws ConfigError if anything says that there are others
+ */
+export function requireAlone(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt[]): void {
+  const sign = signOfOthers(env, misspelt);
+  if (sign === undefined) return;
+  throw new ConfigError(
+    "PEERS",
+    `PEERS and JOIN are empty, but ${sign}; expected all nodes of a new cluster in PEERS, or members of an existing cluster in JOIN. ` +
+      "To run a single node, list only the node itself: PEERS=1=127.0.0.1:7070, with its own NODE_ID, address and PEER_PORT.",
+  );
+}
+
+/** Warnings about a founder's settings that are valid but may be a mistake. */
+export function founderDoubts(
+  config: {
+    readonly nodeId: number | "auto";
+    readonly peerPort: number;
+    readonly peers: readonly { readonly id: number; readonly address: string }[];
+  },
+  env: NodeJS.ProcessEnv,
+): readonly string[] {
+  const { nodeId, peerPort, peers } = config;
+  const own = peers.find(({ id }) => id === nodeId);
+  if (own === undefined) return [];
+  if ((env["PEERS"] ?? "") === "") {
+    return ["PEERS and JOIN are empty: unless its folder belongs to a member, this node creates its own cluster"];
+  }
+  if (portOf(own.address) === peerPort) return [];
+  return [
+    `PEERS names this node at ${own.address}, but it listens at PEER_PORT ${peerPort}: that address must be forwarded to this port`,
+  ];
+}

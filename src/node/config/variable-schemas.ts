@@ -1,0 +1,47 @@
+import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
+
+export interface Described {
+  /** What a reader should have written; ends the sentence of a ConfigError. */
+  readonly description: string;
+  /** JSON Schema's. */
+  readonly type?: string;
+  readonly default?: unknown;
+}
+
+export function described<Schema extends TSchema>(schema: Schema, description: string): Schema & Described {
+  return Object.assign(schema, { description });
+}
+
+export function integer(minimum: number, maximum: number, preset: number) {
+  return described(Type.Integer({ minimum, maximum, default: preset }), `a whole number from ${minimum} to ${maximum}`);
+}
+
+export function port(preset: number) {
+  return described(
+    Type.Integer({ minimum: 0, maximum: 65_535, default: preset }),
+    "a port from 1 to 65535 (or 0 for any free one)",
+  );
+}
+
+export function flag(preset: boolean) {
+  return described(Type.Boolean({ default: preset }), "true or false");
+}
+
+export function optional(pattern: string, description: string) {
+  return described(Type.Optional(Type.String({ pattern })), description);
+}
+
+export function optionalPort() {
+  return described(Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })), port(0).description);
+}
+
+/** A guest's environment variables (node/plugins/plugin.ts). They are checked like the node's own. */
+export interface GuestSettings<Variables extends TProperties, Settings> {
+  readonly variables: Variables;
+  /** What replaces the variables of older services: a variable, optionally followed by further advice. */
+  readonly formerNames: Readonly<Record<string, string>>;
+  /** @throws ConfigError */
+  read(values: Static<TObject<Variables>>): Settings;
+  /** By variable; undefined: that port stays closed. */
+  ports(settings: Settings): Readonly<Record<string, number | undefined>>;
+}

@@ -1,0 +1,135 @@
+import { readdir, rm, rmdir } from "node:fs/promises";
+import { join } from "node:path";
+import { makeDirectory, syncDirectory } from "../../raft/storage/durable-directory.js";
+import { namesIn } from "../../raft/storage/leveldb/disk.js";
+import { type LevelLock, takeLevelLock } from "../../raft/storage/leveldb/lock.js";
+import { isClaim } from "../../raft/storage/leveldb/process-lock.js";
+import { RecoveryRefused } from "../recovery/stores.js";
+import { storesIn } from "./identity.js";
+import { ownNames } from "./known-files.js";
+import { isBeingFilled, markFilling, unmarkFilling } from "./markers.js";
+import { LOG, openOrMake, runOn, type Stores, type StoresPlace } from "./stores.js";
+
+/** LevelDB's own; a process that makes, opens or removes the stores of a directory holds that of the log. */
+const LOCK = "LOCK";
+
+/**
+ * Makes the stores of a directory that has nothing of a node's in it, and fills them: they count when `fill` has ended
+ * well. When it fails, the directory is as it was before; when the process dies, a mark keeps every start from what is
+ * there, and the next run replaces it.
+ *
+ * Only the holder of the log's lock makes the mark or removes files beside it, and a process that opens the log checks
+ * for the mark again once it holds the lock. So a marked, unlocked directory is abandoned, and only one of several
+ * concurrent runs continues.
+ *
+ * @throws RecoveryRefused if the directory is not empty, or in use; then nothing was changed
+ * @throws StorageFailure, and what `fill` throws
+ */
+export async function fillStores<Result>(
+  place: StoresPlace,
+  fill: (stores: Stores) => Promise<Result>,
+): Promise<Result> {
+  const { dataDir } = place;
+  const made = await makeDirectory(dataDir);
+  await begin(place, made);
+  try {
+    return await runOn(await openOrMake(place, requireFilling), async (stores) => {
+      const result = await fill(stores);
+      // Before releasing the lock, or another run would mistake the stores for leftovers.
+      await unmarkFilling(dataDir);
+      return result;
+    });
+  } catch (error) {
+    // What cannot be removed keeps the mark.
+    await unmake(dataDir, made).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Whether nothing of a node's is there but what a run leaves that is interrupted before it has made its mark. */
+export async function isBare(dataDir: string): Promise<boolean> {
+  const names = [...ownNames(await namesIn(dataDir)), ...(await namesIn(join(dataDir, LOG)))];
+  return names.every((name) => name === LOG || isLock(name));
+}
+
+/** Keeps other processes out, or other threads of this one. */
+function isLock(name: string): boolean {
+  return name === LOCK || isClaim(name);
+}
+
+async function begin({ dataDir, notice }: StoresPlace, made: readonly string[]): Promise<void> {
+  // Check first, so that no lock file is created in a directory that is in use.
+  await requireFillable(dataDir);
+  const lock = await lockLog(dataDir);
+  if (lock === undefined) throw inUse(dataDir);
+  try {
+    await requireFillable(dataDir);
+    if (await isBeingFilled(dataDir)) {
+      notice(`what an interrupted run of \`folio restore\` left in ${dataDir} is replaced`);
+      await removeAllButLock(dataDir);
+    } else {
+      await markFilling(dataDir).catch(async (error: unknown) => {
+        await removeAll(dataDir, made);
+        throw error;
+      });
+    }
+  } finally {
+    await lock.release();
+  }
+}
+
+async function requireFillable(dataDir: string): Promise<void> {
+  if ((await isBeingFilled(dataDir)) || (await isBare(dataDir))) return;
+  throw new RecoveryRefused(`${dataDir} is not empty: choose a folder that is, or does not exist yet.`);
+}
+
+/** Another run may have come in between, and have ended. */
+async function requireFilling(dataDir: string): Promise<void> {
+  if (!(await isBeingFilled(dataDir))) throw inUse(dataDir);
+}
+
+function inUse(dataDir: string): RecoveryRefused {
+  return new RecoveryRefused(
+    `${dataDir} is in use: another \`folio restore\` or a node has its stores open, or had them just now.`,
+  );
+}
+
+async function lockLog(dataDir: string): Promise<LevelLock | undefined> {
+  const directory = join(dataDir, LOG);
+  await makeDirectory(directory);
+  return takeLevelLock(directory);
+}
+
+/** Removes what this run created, unless another run has taken it over. */
+async function unmake(dataDir: string, made: readonly string[]): Promise<void> {
+  if (!(await isBeingFilled(dataDir))) return;
+  const lock = await lockLog(dataDir);
+  if (lock === undefined) return;
+  try {
+    // While this process holds the lock, no other uses the marked files.
+    if (await isBeingFilled(dataDir)) await removeAll(dataDir, made);
+  } finally {
+    await lock.release();
+  }
+}
+
+async function removeAll(dataDir: string, made: readonly string[]): Promise<void> {
+  await removeAllButLock(dataDir);
+  await unmarkFilling(dataDir);
+  // Last, because it holds the lock: the next run starts from scratch.
+  await rm(join(dataDir, LOG), { recursive: true });
+  for (const folder of made.toReversed()) await rmdir(folder);
+}
+
+/** Whatever interrupts it, it can be repeated; the lock stays the one that is held. */
+async function removeAllButLock(dataDir: string): Promise<void> {
+  for (const name of await storesIn(dataDir)) {
+    if (name !== LOG) await rm(join(dataDir, name), { recursive: true, force: true });
+  }
+  const log = join(dataDir, LOG);
+  for (const name of await readdir(log)) {
+    if (!isLock(name)) await rm(join(log, name), { recursive: true, force: true });
+  }
+  await syncDirectory(log);
+  await syncDirectory(dataDir);
+}

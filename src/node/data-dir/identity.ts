@@ -1,0 +1,102 @@
+import { open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { damaged } from "../../raft/storage/corruption.js";
+import { makeDirectory, syncDirectory } from "../../raft/storage/durable-directory.js";
+
+/**
+ * The node's identity, saved before its stores exist. They need a node id, which a node with NODE_ID=auto requests under the
+ * store id saved here.
+ */
+export interface IdentityClaim {
+  /** 32 hexadecimal digits. */
+  readonly storeId: string;
+  /** undefined until the leader has assigned one. */
+  readonly nodeId: number | undefined;
+  readonly stage: ClaimStage;
+}
+
+/** The store that a node's claim names. */
+export interface ClaimedStore {
+  readonly id: string;
+  /** It was made before: if it is missing, it is lost. */
+  readonly exists: boolean;
+}
+
+export type ClaimStage =
+  /** The stores are still to be made, with that id. */
+  | "claimed"
+  /** The stores were created. If they are missing, they are lost, and empty ones must not take their identity. */
+  | "opened"
+  /** The node left the cluster, or was about to: what is in the directory counts no more. */
+  | "leaving";
+
+export const CLAIM = "claim";
+/** Longer than any valid claim. */
+const SHOWN_MAX = 100;
+const CLAIM_TEXT =
+  /^folio claim format=1 node=(auto|[1-9]\d{0,4}) store=([0-9a-f]{32}) stage=(claimed|opened|leaving)\n$/;
+const STORE_NAME = /^(log|state(-\d+)?)$/;
+
+/** Whether it is the name of a node's store, whatever its generation. */
+export function isStoreName(name: string): boolean {
+  return STORE_NAME.test(name);
+}
+
+/**
+ * @returns undefined where there is none
+ * @throws StorageFailure DAMAGED if the file is there and cannot be understood
+ */
+export async function readClaim(dataDir: string): Promise<IdentityClaim | undefined> {
+  const path = join(dataDir, CLAIM);
+  let text: string;
+  try {
+    text = await readFile(path, "latin1");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw error;
+  }
+  const [, nodeId, storeId, stage] = CLAIM_TEXT.exec(text) ?? [];
+  if (storeId === undefined || stage === undefined) {
+    // Show the content: the node id that a repair needs may still be readable.
+    const found = JSON.stringify(text.slice(0, SHOWN_MAX));
+    throw damaged(
+      path,
+      `The note of who this node is in the cluster is damaged: ${found}; \`folio members\` shows which node is not reachable`,
+    );
+  }
+  return { storeId, nodeId: nodeId === "auto" ? undefined : Number(nodeId), stage: stage as ClaimStage };
+}
+
+/** Writes atomically and durably. */
+export async function writeClaim(dataDir: string, { storeId, nodeId, stage }: IdentityClaim): Promise<void> {
+  await makeDirectory(dataDir);
+  const path = join(dataDir, CLAIM);
+  const partial = `${path}.partial`;
+  const file = await open(partial, "w", 0o600);
+  try {
+    await file.writeFile(`folio claim format=1 node=${nodeId ?? "auto"} store=${storeId} stage=${stage}\n`);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await rename(partial, path);
+  await syncDirectory(dataDir);
+}
+
+/** @returns the names of the stores in a data directory */
+export async function storesIn(dataDir: string): Promise<readonly string[]> {
+  return (await readdir(dataDir)).filter(isStoreName);
+}
+
+/** Whatever interrupts it, it can be repeated. */
+export async function removeStores(dataDir: string): Promise<void> {
+  for (const name of await storesIn(dataDir)) await rm(join(dataDir, name), { recursive: true, force: true });
+  await syncDirectory(dataDir);
+}
+
+/** After the node has left the cluster: removes its stores, and then the note of it. It can be interrupted and repeated. */
+export async function clearDirectory(dataDir: string): Promise<void> {
+  await removeStores(dataDir);
+  await rm(join(dataDir, CLAIM), { force: true });
+  await syncDirectory(dataDir);
+}

@@ -1,0 +1,134 @@
+import { basename, join } from "node:path";
+import { makeDirectory } from "../../raft/storage/durable-directory.js";
+import { wasOpened } from "../../raft/storage/leveldb/disk.js";
+import { generationsAt, stateDirectory } from "../../raft/storage/leveldb/generations.js";
+import { openLevelLogStore } from "../../raft/storage/leveldb/log-store.js";
+import {
+  checkLevelState,
+  type LevelStateStoreOptions,
+  openLevelStateStore,
+} from "../../raft/storage/leveldb/state-store.js";
+import { type LogStore, StorageFailure } from "../../raft/storage/log-store.js";
+import type { StateStore } from "../../raft/storage/state-store.js";
+import { systemRandomness } from "../../raft/system-clock.js";
+import type { ClaimedStore } from "./identity.js";
+import { refuseFilling, refuseMarked } from "./markers.js";
+import { keepPrivate } from "./permissions.js";
+
+export const LOG = "log";
+const STATE = "state";
+
+export interface Stores {
+  readonly log: LogStore;
+  readonly state: StateStore;
+}
+
+export interface StoresPlace {
+  readonly dataDir: string;
+  readonly nodeId: number;
+  /** The store that must be there, or be made; undefined: any, or a new one. */
+  readonly store?: ClaimedStore | undefined;
+  /** Something an operator should read, in a sentence. */
+  readonly notice: (message: string) => void;
+}
+
+/**
+ * Opens the log of a data directory, or makes one where nothing was before, and the state that the log goes by.
+ * @throws StorageFailure when either cannot be opened or trusted, or they are not whole yet; then neither is left open
+ */
+export async function openStores(place: StoresPlace): Promise<Stores> {
+  await refuseMarked(place.dataDir);
+  return openOrMake(place, refuseMarked);
+}
+
+/**
+ * Reads the stores as `openStores` does, and leaves what that would renew and remove.
+ * LevelDB itself writes whenever it opens, so this is for a mirror (`onMirror`).
+ * @throws StorageFailure as `openStores`
+ */
+export async function checkStores(place: StoresPlace): Promise<void> {
+  await refuseMarked(place.dataDir);
+  const log = await openLog(place, refuseMarked);
+  try {
+    await checkLevelState(stateOf(place, log));
+  } finally {
+    await log.close();
+  }
+}
+
+/** For `folio recover`, which goes on with what an interrupted run of itself left. @throws StorageFailure as `openStores` */
+export async function openToRecover(place: StoresPlace): Promise<Stores> {
+  await refuseFilling(place.dataDir);
+  return openOrMake(place, refuseFilling);
+}
+
+/** @param judge throws unless the directory may be opened; called once the log is locked, so no other process can mark it */
+export async function openOrMake(place: StoresPlace, judge: (dataDir: string) => Promise<void>): Promise<Stores> {
+  await makeDirectory(place.dataDir);
+  await keepPrivate(place.dataDir);
+  const log = await openLog(place, judge);
+  try {
+    return { log, state: await openLevelStateStore(stateOf(place, log)) };
+  } catch (error) {
+    await log.close();
+    throw error;
+  }
+}
+
+function stateOf({ dataDir, nodeId, notice }: StoresPlace, log: LogStore): LevelStateStoreOptions {
+  const { storeId, recovery } = log;
+  return { directory: join(dataDir, STATE), generation: recovery.stateGeneration, nodeId, storeId, notice };
+}
+
+async function openLog(
+  { dataDir, nodeId, store }: StoresPlace,
+  judge: (dataDir: string) => Promise<void>,
+): Promise<LogStore> {
+  const directory = join(dataDir, LOG);
+  const randomId = () => store?.id ?? systemRandomness.id();
+  const ifMissing = await traceOfLog(dataDir, store);
+  const log = await openLevelLogStore({ directory, nodeId, randomId, ifMissing });
+  try {
+    await judge(dataDir);
+    if (store !== undefined && log.storeId !== store.id) {
+      const found = `${directory} holds store ${log.storeId}, but the claim beside it is of store ${store.id}`;
+      throw new StorageFailure("FOREIGN", `${found}. A directory is never shared, copied or taken over.`);
+    }
+    return log;
+  } catch (error) {
+    await log.close();
+    throw error;
+  }
+}
+
+/** What shows that there was a log before; undefined where there is nothing, as before the very first start. */
+async function traceOfLog(dataDir: string, store: ClaimedStore | undefined): Promise<string | undefined> {
+  if (store?.exists === true) return `The log of store ${store.id} is missing, though it was made before`;
+  // The log is created before the state. A new log must never find and delete an earlier log's state.
+  const state = join(dataDir, STATE);
+  for (const generation of await generationsAt(state)) {
+    const directory = stateDirectory(state, generation);
+    if (!(await wasOpened(directory))) continue;
+    return `The log is missing, though ${basename(directory)} beside it was made for one: put the log back if it was moved`;
+  }
+  return undefined;
+}
+
+/** Closes the stores, whatever comes of it. */
+export async function runOn<Result>(stores: Stores, run: (stores: Stores) => Promise<Result>): Promise<Result> {
+  try {
+    return await run(stores);
+  } finally {
+    await closeStores(stores);
+  }
+}
+
+/** Where LevelDB keeps them now: a snapshot that was installed has put another state in force. */
+export function directoriesOf({ state }: Stores, dataDir: string): readonly string[] {
+  return [join(dataDir, LOG), stateDirectory(join(dataDir, STATE), state.generation)];
+}
+
+export async function closeStores({ log, state }: Stores): Promise<void> {
+  await state.close();
+  await log.close();
+}

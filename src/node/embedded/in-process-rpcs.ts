@@ -1,0 +1,79 @@
+import type { Backend, CheckpointSigner } from "../../api/backend.js";
+import { DrawAnswers } from "../../api/endpoint/number-formatter.js";
+import type { Rpc, StreamingRpc } from "../../api/endpoint/rpc.js";
+import { EventFeed } from "../../api/events/feed.js";
+import { sequenceRpcs } from "../../api/grpc-service.js";
+import { problemOf } from "../../api/schema/problem.js";
+import type { FolioErrorCode } from "../../client/error.js";
+
+/** Whom the audit trail names for calls of the program that the node runs in. */
+export const PROGRAM = "program";
+
+/** Why a call failed, as plain data: it may have to cross from one thread to another. */
+export interface Failure {
+  readonly code: FolioErrorCode;
+  readonly message: string;
+  readonly field: string;
+  readonly retryAfterMs: number | undefined;
+}
+
+/** Of one attempt at a call. */
+export interface Attempt {
+  readonly requestId: string;
+  readonly timeoutMs: number;
+}
+
+export interface OwnRpcsOptions {
+  readonly backend: Backend;
+  readonly signer: CheckpointSigner;
+  /** Of this software. */
+  readonly version: string;
+}
+
+/** By the names of the generated code; each runs, or streams. */
+type Rpcs = Readonly<Record<string, Partial<Rpc<unknown, unknown> & StreamingRpc<unknown, unknown>>>>;
+
+/** What callers over gRPC get, for the program that the node runs in: the same checks and the same answers, without a port. */
+export class OwnRpcs {
+  readonly #rpcs: Rpcs;
+  readonly #feed: EventFeed;
+  readonly #closing = new AbortController();
+
+  constructor({ backend, signer, version }: OwnRpcsOptions) {
+    this.#feed = new EventFeed(backend);
+    const { signal: closing } = this.#closing;
+    const sources = { feed: this.#feed, signer, version, leaving: closing, closing };
+    this.#rpcs = { ...sequenceRpcs({ backend, answers: new DrawAnswers() }, sources) } as unknown as Rpcs;
+  }
+
+  /** Rejects with a Failure. */
+  async run(rpc: string, request: unknown, { requestId, timeoutMs }: Attempt): Promise<unknown> {
+    const caller = { principal: PROGRAM, requestId, isAdministrator: true };
+    try {
+      const context = { caller, proposeOptions: { deadlineMs: Math.max(1, Math.floor(timeoutMs)) } };
+      return await this.#rpcs[rpc]?.run?.(request, context);
+    } catch (error) {
+      throw failureOf(error);
+    }
+  }
+
+  /** Throws a Failure. */
+  async *stream(rpc: string, request: unknown, signal: AbortSignal): AsyncGenerator<unknown, void, undefined> {
+    try {
+      yield* this.#rpcs[rpc]?.stream?.(request, signal) ?? [];
+    } catch (error) {
+      throw failureOf(error);
+    }
+  }
+
+  stop(): void {
+    this.#feed.stop();
+    this.#closing.abort();
+  }
+}
+
+function failureOf(error: unknown): Failure {
+  const { code, message, errors, retryAfterSeconds } = problemOf(error);
+  const retryAfterMs = retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000;
+  return { code, message, field: errors[0]?.field ?? "", retryAfterMs };
+}

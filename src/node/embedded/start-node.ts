@@ -1,0 +1,190 @@
+import { createRequire } from "node:module";
+import { isAbsolute, resolve } from "node:path";
+import { Worker } from "node:worker_threads";
+import { FolioError } from "../../client/error.js";
+import { FolioCalls } from "../../client/folio-calls.js";
+import type { Attempt } from "./in-process-rpcs.js";
+import { OwnCaller, type Way } from "./in-process-transport.js";
+import type { FromNode, NodeStart, ToNode } from "./messages.js";
+
+// What `import … from "folio-numbers/node"` gives.
+
+export interface NodeStartOptions {
+  /** Where the numbers are kept. An absolute path: another working directory must not begin to count at 1 again. */
+  readonly dataDir: string;
+  /**
+   * As docs/configuration.md names them, such as `{ NODE_ID: 2, PEERS: "1=10.0.0.1:7070,2=…", HOST: "10.0.0.2" }`. Without PEERS and JOIN the
+   * node is alone. REST and gRPC are open only where PORT and GRPC_PORT are given.
+   */
+  readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  /** Takes each line of the node's log, as JSON; without it nothing is logged. */
+  readonly log?: ((line: string) => void) | undefined;
+  /** Called when the node can no longer be trusted and has ended: its calls fail from then on, and the program goes on. */
+  readonly onFailure?: ((error: Error) => void) | undefined;
+}
+
+/**
+ * Runs a Folio node in this program, in its own thread. It has every call of `FolioClient`.
+ * @throws FolioError VALIDATION_ERROR for what is wrong with the options, NOT_EXECUTED where the node cannot start
+ */
+export function startNode(options: NodeStartOptions): Promise<FolioNode> {
+  return FolioNode.start(options);
+}
+
+function requireAbsolute(dataDir: unknown): void {
+  if (typeof dataDir === "string" && isAbsolute(dataDir)) return;
+  const here = typeof dataDir === "string" && dataDir !== "" ? `, such as ${resolve(dataDir)}` : "";
+  const message = `dataDir must be an absolute path${here}: a relative one depends on where the program is started, and a new folder counts from 1`;
+  throw new FolioError("VALIDATION_ERROR", message, { field: "dataDir" });
+}
+
+/** A node that runs in this program. */
+export class FolioNode extends FolioCalls {
+  readonly #thread: NodeThread;
+
+  private constructor(thread: NodeThread) {
+    super(new OwnCaller(thread));
+    this.#thread = thread;
+  }
+
+  /** As `startNode`. */
+  static async start({ dataDir, settings = {}, log, onFailure }: NodeStartOptions): Promise<FolioNode> {
+    requireAbsolute(dataDir);
+    const given = Object.entries(settings).map(([name, value]) => [name, String(value)] as const);
+    const start = { settings: { ...Object.fromEntries(given), DATA_DIR: dataDir }, hasLog: log !== undefined };
+    // LevelDB has a thread that outlives the node. Were its code unloaded with ours, each node would leave one behind, without code.
+    createRequire(threadFile())("level");
+    const thread = new NodeThread(start, { log, onFailure });
+    await thread.started.catch(async (error: unknown) => {
+      // The folder and the ports are free for another attempt only then.
+      await thread.ended;
+      throw error;
+    });
+    return new FolioNode(thread);
+  }
+
+  /** Answers what is under way, and stops the node. A program that ends without it loses nothing either. */
+  override async close(): Promise<void> {
+    super.close();
+    await this.#thread.ended;
+  }
+}
+
+interface Waiting {
+  readonly resolve: (response: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const ENDED = Symbol("a stream's end");
+
+/** The program's end of the thread (node-thread.ts). It keeps the program alive only while a call is under way. */
+class NodeThread implements Way {
+  readonly started: Promise<void>;
+  readonly ended: Promise<void>;
+  readonly #worker: Worker;
+  readonly #waiting = new Map<number, Waiting>();
+  #calls = 0;
+  /** Why it answers no more. */
+  #end: FolioError | undefined;
+
+  constructor(start: NodeStart, { log, onFailure }: Pick<NodeStartOptions, "log" | "onFailure">) {
+    // Don't inherit the host program's loaders and debugger flags.
+    this.#worker = new Worker(threadFile(), { workerData: start, execArgv: [], name: "folio" });
+    const begun = settledElsewhere();
+    this.started = begun.promise;
+    const gone = settledElsewhere();
+    this.ended = gone.promise;
+    const fail = (error: FolioError) => {
+      if (this.#end !== undefined) return;
+      this.#end = error;
+      begun.reject(error);
+      onFailure?.(error);
+    };
+    this.#worker.on("message", (message: FromNode) => {
+      if (message.kind === "log") log?.(message.line);
+      else if (message.kind === "started") begun.resolve();
+      else if (message.kind === "broken") fail(brokenBy(message));
+      else this.#settle(message);
+    });
+    this.#worker.on("error", (error) => fail(new FolioError("NOT_EXECUTED", error.message, { cause: error })));
+    this.#worker.on("exit", () => {
+      this.#end ??= new FolioError("NOT_EXECUTED", "this node was closed");
+      const message = `the node ended before it answered: ${this.#end.message}`;
+      for (const { reject } of this.#waiting.values()) reject(new FolioError("OUTCOME_UNKNOWN", message));
+      this.#waiting.clear();
+      gone.resolve();
+    });
+  }
+
+  run(rpc: string, request: unknown, attempt: Attempt): Promise<unknown> {
+    const id = ++this.#calls;
+    return this.#ask(id, { kind: "run", id, rpc, request, attempt });
+  }
+
+  async *stream(rpc: string, request: unknown, signal: AbortSignal): AsyncGenerator<unknown, void, undefined> {
+    const id = ++this.#calls;
+    const leave = () => {
+      this.#waiting.get(id)?.resolve(ENDED);
+      this.#waiting.delete(id);
+      if (this.#end === undefined) this.#worker.postMessage({ kind: "leave", id } satisfies ToNode);
+    };
+    signal.addEventListener("abort", leave, { once: true });
+    for (
+      let response = await this.#ask(id, { kind: "open", id, rpc, request });
+      response !== ENDED;
+      response = await this.#ask(id, { kind: "more", id })
+    ) {
+      yield response;
+    }
+  }
+
+  close(): void {
+    // Also after a failure: the program must not end while it waits for the thread to end.
+    this.#worker.ref();
+    if (this.#end !== undefined) return;
+    this.#end = new FolioError("NOT_EXECUTED", "this node was closed");
+    this.#worker.postMessage({ kind: "stop" } satisfies ToNode);
+  }
+
+  #ask(id: number, message: ToNode): Promise<unknown> {
+    const end = this.#end;
+    if (end !== undefined) return Promise.reject(new FolioError("NOT_EXECUTED", end.message, { isUnreached: true }));
+    return new Promise((resolve, reject) => {
+      this.#waiting.set(id, { resolve, reject });
+      this.#worker.ref();
+      this.#worker.postMessage(message);
+    });
+  }
+
+  #settle(message: Extract<FromNode, { readonly id: number }>): void {
+    const waiting = this.#waiting.get(message.id);
+    this.#waiting.delete(message.id);
+    if (this.#waiting.size === 0 && this.#end === undefined) this.#worker.unref();
+    if (message.kind === "failed") waiting?.reject(message.failure);
+    else waiting?.resolve(message.kind === "ended" ? ENDED : message.response);
+  }
+}
+
+function settledElsewhere() {
+  let resolve = (): void => undefined;
+  let reject = (_error: Error): void => undefined;
+  const promise = new Promise<void>((...settle) => {
+    [resolve, reject] = settle;
+  });
+  return { promise, resolve, reject };
+}
+
+function brokenBy({ message, field }: Extract<FromNode, { readonly kind: "broken" }>): FolioError {
+  if (field !== "") return new FolioError("VALIDATION_ERROR", message, { field });
+  return new FolioError("NOT_EXECUTED", message);
+}
+
+/** A bundler takes neither this file along nor LevelDB's compiled code. */
+function threadFile(): string {
+  try {
+    return createRequire(import.meta.url).resolve("#node-thread");
+  } catch (cause) {
+    const message = "the node's own files were not found: if you use a bundler, keep folio-numbers external";
+    throw new FolioError("NOT_EXECUTED", message, { cause });
+  }
+}

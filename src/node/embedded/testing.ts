@@ -1,0 +1,67 @@
+import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
+import type { CheckpointSigner } from "../../api/backend.js";
+import { FolioCalls } from "../../client/folio-calls.js";
+import { OwnRpcs } from "./in-process-rpcs.js";
+import { OwnCaller } from "./in-process-transport.js";
+import { MemoryNode } from "./memory-node.js";
+
+// What `import … from "folio-numbers/testing"` gives.
+
+export interface TestFolioOptions {
+  /** What time it is for the numbers, until the test says otherwise; default: when it was made. */
+  readonly now?: Date | string | undefined;
+}
+
+/**
+ * Folio in memory, for tests: every call of `FolioClient`, answered at once by the rules that a cluster goes by. Nothing is stored, no port is
+ * open, and nothing has to be closed. Its time stands still until the test sets it.
+ */
+export class TestFolio extends FolioCalls {
+  readonly #clock: { now: number };
+
+  constructor({ now = new Date() }: TestFolioOptions = {}) {
+    const clock = { now: timeOf(now) };
+    const rpcs = new OwnRpcs({ backend: new MemoryNode(() => clock.now), signer: new OwnKey(), version: "testing" });
+    super(
+      new OwnCaller({
+        run: (...call) => rpcs.run(...call),
+        stream: (...call) => rpcs.stream(...call),
+        close: () => rpcs.stop(),
+      }),
+    );
+    this.#clock = clock;
+  }
+
+  get now(): Date {
+    return new Date(this.#clock.now);
+  }
+
+  /** Sets the clock. @throws RangeError where it would go back: numbers that were drawn have a date */
+  set now(time: Date | string) {
+    const next = timeOf(time);
+    if (next < this.#clock.now) {
+      const [from, to] = [this.now.toISOString(), new Date(next).toISOString()];
+      throw new RangeError(`now must not go back from ${from} to ${to}: make another TestFolio`);
+    }
+    this.#clock.now = next;
+  }
+}
+
+function timeOf(time: Date | string): number {
+  const ms = new Date(time).getTime();
+  if (!Number.isNaN(ms)) return ms;
+  throw new RangeError(`now must be a Date, or a text such as 2026-12-31T23:59:59Z, not ${JSON.stringify(time)}`);
+}
+
+class OwnKey implements CheckpointSigner {
+  #pair: { readonly publicKey: KeyObject; readonly privateKey: KeyObject } | undefined;
+
+  async sign(text: string) {
+    this.#pair ??= generateKeyPairSync("ed25519");
+    const { publicKey, privateKey } = this.#pair;
+    return {
+      publicKey: publicKey.export({ type: "spki", format: "der" }).toString("base64"),
+      signature: sign(null, Buffer.from(text), privateKey).toString("base64"),
+    };
+  }
+}

@@ -1,0 +1,211 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Configuration } from "../../raft/core/types.js";
+import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
+import type { ChangeMembersReply, ChangeMembersRequest } from "../../raft/transport/transport.js";
+import { type ClaimedStore, clearDirectory, type IdentityClaim, readClaim, writeClaim } from "../data-dir/identity.js";
+import { type AskNode, askLeader } from "./leader-client.js";
+
+/** A joiner has all the time in the world: each search for the leader ends after this and begins anew. */
+const SEARCH_MS = 10_000;
+const RETRY_PAUSE_MS = 500;
+/** A learner that has caught up should not wait long for its vote. */
+const PROMOTION_PAUSE_MS = 200;
+
+export interface Joining {
+  readonly ask: AskNode;
+  /** JOIN: peer addresses of the cluster. */
+  readonly addresses: readonly string[];
+  /** host:port by which the others will reach this node. */
+  readonly address: string;
+  readonly dataDir: string;
+  /** 32 random hexadecimal digits. */
+  readonly randomId: () => string;
+  /** The cluster may assign any id from here on; absent: from 1 on. */
+  readonly leastId?: number;
+  /** Why it takes time, in a sentence, whenever that changes. */
+  readonly notice: (message: string) => void;
+  /** Aborted when the node is asked to stop. */
+  readonly stopping?: AbortSignal | undefined;
+}
+
+/** The node was stopped before the cluster let it in. The next start resumes from what it has saved. */
+export class Interrupted extends Error {
+  override readonly name = "Interrupted";
+}
+
+/** Which id and store a node is to open its directory with. */
+export interface ClaimedIdentity {
+  readonly nodeId: number;
+  /** undefined: whatever the directory holds, or a new one. */
+  readonly store: ClaimedStore | undefined;
+}
+
+/**
+ * Before the stores are opened: clears away what is left of a member that left the cluster, and with "auto" has the leader
+ * assign an id. The store id is noted durably before it asks, and the leader knows a store that it has let in: whatever
+ * is interrupted goes on where it was, with the same id.
+ *
+ * @throws Error if the note of the node's identity is damaged, or cannot be written; Interrupted
+ */
+export async function claimIdentity(joining: Joining, wanted: number | "auto"): Promise<ClaimedIdentity> {
+  await finishLeaving(joining);
+  if (wanted !== "auto") return { nodeId: wanted, store: undefined };
+  const { dataDir, randomId, leastId } = joining;
+  const noted = await readClaim(dataDir);
+  const claim: IdentityClaim = noted ?? { storeId: randomId(), nodeId: undefined, stage: "claimed" };
+  if (noted === undefined) await writeClaim(dataDir, claim);
+  const { storeId, stage } = claim;
+  const store = { id: storeId, exists: stage === "opened" };
+  if (claim.nodeId !== undefined) return { nodeId: claim.nodeId, store };
+  const { nodeId } = await askUntilDone(joining, {
+    kind: "add",
+    nodeId: 0,
+    storeId,
+    address: joining.address,
+    level: NEWEST_LEVEL,
+    ...(leastId === undefined ? {} : { leastId }),
+  });
+  if (nodeId < (leastId ?? 1)) await refuseId(joining, { nodeId, storeId });
+  await writeClaim(dataDir, { ...claim, nodeId });
+  joining.notice(`The cluster has assigned the id ${nodeId} to this node.`);
+  return { nodeId, store };
+}
+
+/** Whether `claimIdentity` has nothing to ask the cluster. @throws Error if the note of the node's identity is damaged */
+export async function isIdentityKnown(dataDir: string, wanted: number | "auto"): Promise<boolean> {
+  const claim = await readClaim(dataDir);
+  return claim?.stage !== "leaving" && (wanted !== "auto" || claim?.nodeId !== undefined);
+}
+
+/** An older leader ignores the lower limit for ids, and may assign one that the certificate doesn't cover. */
+async function refuseId(joining: Joining, store: OwnStore): Promise<never> {
+  await askUntilDone(joining, removalOf(store), "Still giving an id back");
+  throw new Error(
+    `the cluster has assigned the id ${store.nodeId}, which this node's certificate is not for: upgrade the other nodes first`,
+  );
+}
+
+/**
+ * Once the store is open and knows no membership: asks until the cluster has let it in as a learner.
+ * @returns the configuration in force then: whom to keep streams with
+ * @throws Interrupted
+ */
+export async function join(joining: Joining, store: OwnStore): Promise<Configuration> {
+  const { configuration } = await askUntilDone(joining, {
+    kind: "add",
+    ...store,
+    address: joining.address,
+    level: NEWEST_LEVEL,
+  });
+  if (configuration === undefined) throw new Error("the leader let this node in, but sent no membership");
+  requireGoingOn(joining.stopping);
+  return configuration;
+}
+
+/** A store, and the id of the node that it belongs to. */
+interface OwnStore {
+  readonly nodeId: number;
+  readonly storeId: string;
+}
+
+/** The outcome of leaving was not known, or a crash came before the directory was cleared. */
+async function finishLeaving(joining: Joining): Promise<void> {
+  const claim = await readClaim(joining.dataDir);
+  if (claim?.stage !== "leaving") return;
+  const { nodeId, storeId } = claim;
+  if (nodeId !== undefined) await askUntilDone(joining, removalOf({ nodeId, storeId }), "Still leaving the cluster");
+  await clearDirectory(joining.dataDir);
+  joining.notice(`Node ${nodeId ?? ""} has left the cluster before; this directory starts empty.`);
+}
+
+/** Names the store, so that no other node is removed. It also succeeds if an operator has already removed this one. */
+function removalOf(store: OwnStore): ChangeMembersRequest {
+  return { kind: "remove", ...store };
+}
+
+/**
+ * Leaves the cluster, by one call. That it is attempted is noted first: where the outcome stays open, the next start
+ * finishes it.
+ * @returns undefined once it is certain that this store is no member; else why it is not, in a sentence
+ */
+export async function leave(
+  { ask, addresses, dataDir }: Pick<Joining, "ask" | "addresses" | "dataDir">,
+  store: OwnStore,
+  deadlineMs: number,
+): Promise<string | undefined> {
+  await writeClaim(dataDir, { ...store, stage: "leaving" });
+  const answer = await askLeader(removalOf(store), { ask, addresses, deadlineMs });
+  if (answer.kind === "done") return undefined;
+  return answer.kind === "refused" ? answer.reply.reason : answer.why;
+}
+
+/**
+ * Refusals are temporary: another change is under way, a leader stops, an operator is to remove the former store first.
+ *
+ * @throws Interrupted
+ */
+async function askUntilDone(
+  { ask, addresses, notice, stopping }: Joining,
+  request: ChangeMembersRequest,
+  waiting = "Not let in yet",
+): Promise<ChangeMembersReply> {
+  let reported = "";
+  for (;;) {
+    requireGoingOn(stopping);
+    const answer = await askLeader(request, { ask, addresses, deadlineMs: SEARCH_MS, signal: stopping });
+    if (answer.kind === "done") return answer.reply;
+    const why = answer.kind === "refused" ? `the cluster refuses: ${answer.reply.reason}` : answer.why;
+    if (why !== reported) notice(`${waiting}, asking on: ${why}`);
+    reported = why;
+    await pause(RETRY_PAUSE_MS);
+  }
+}
+
+function requireGoingOn(stopping: AbortSignal | undefined): void {
+  if (stopping?.aborted === true) throw new Interrupted("asked to stop before the cluster let this node in");
+}
+
+export interface Promotion {
+  /** Nothing new is asked from now on. */
+  stop(): void;
+}
+
+/** What a running node needs to ask the leader. It uses the current members' addresses, because those in JOIN may be gone. */
+type Asking = Pick<Joining, "ask" | "notice"> & { readonly addresses: () => readonly string[] };
+
+/** Asks for a vote until this node has one; `kind` says what it is. One that is no member asks for nothing. */
+export function becomeVoter(asking: Asking, nodeId: number, kind: () => "voter" | "learner" | undefined): Promotion {
+  const stopped = new AbortController();
+  askForVote(asking, { nodeId, kind, signal: stopped.signal }).catch((error: unknown) => {
+    asking.notice(`No vote is asked for any more: ${error instanceof Error ? error.message : String(error)}`);
+  });
+  return { stop: () => stopped.abort() };
+}
+
+async function askForVote(
+  { ask, addresses, notice }: Asking,
+  {
+    nodeId,
+    kind,
+    signal,
+  }: {
+    readonly nodeId: number;
+    readonly kind: () => "voter" | "learner" | undefined;
+    readonly signal: AbortSignal;
+  },
+): Promise<void> {
+  let reported = "";
+  while (!signal.aborted && kind() !== "voter") {
+    if (kind() === "learner") {
+      const answer = await askLeader(
+        { kind: "promote", nodeId },
+        { ask, addresses: addresses(), deadlineMs: SEARCH_MS },
+      );
+      if (answer.kind === "done") return;
+      const why = answer.kind === "refused" ? answer.reply.reason : answer.why;
+      if (why !== reported) notice(`Not a voter yet: ${why}`);
+      reported = why;
+    }
+    await pause(PROMOTION_PAUSE_MS, undefined, { ref: false });
+  }
+}

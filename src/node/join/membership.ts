@@ -1,0 +1,182 @@
+import type { Logger } from "pino";
+import { FIRST_JOINER_ID } from "../../lib/tls/node-names.js";
+import { systemRandomness } from "../../raft/system-clock.js";
+import { PeerClient } from "../../raft/transport/grpc/client.js";
+import type { PeerAddress } from "../../raft/transport/transport.js";
+import type { Config, NodeConfig } from "../config/config.js";
+import {
+  becomeVoter,
+  type ClaimedIdentity,
+  claimIdentity,
+  Interrupted,
+  isIdentityKnown,
+  type Joining,
+  join,
+  leave,
+  type Promotion,
+} from "./join.js";
+import { ownPeerAddress } from "./peers.js";
+import { requirePorts } from "./port-check.js";
+import { reminding } from "./progress-log.js";
+import { WaitingRoom } from "./startup-server.js";
+import { type NodeSecurity, openSecurity } from "./tls.js";
+
+/** A stopping node has little time. The next start finishes what is left. */
+const LEAVE_MS = 5000;
+
+/** Under which id and store the node starts: as configured, or as the cluster that it joins assigns it. */
+export async function claimNodeIdentity(
+  config: Config,
+  logger: Logger,
+  stopping?: AbortSignal,
+): Promise<ClaimedIdentity> {
+  if (config.join.length > 0) {
+    await requirePorts(config);
+    const security = await openSecurity(config, logger);
+    try {
+      const claim = (joining: Joining) => claimIdentity(joining, config.nodeId);
+      // A port that answered for a moment and was closed again would look like a node that has died.
+      if (await isIdentityKnown(config.dataDir, config.nodeId)) return await claim(joiningOf(config, logger, security));
+      return await asking({ config, logger, security, stopping }, claim);
+    } finally {
+      security.close();
+    }
+  }
+  if (config.nodeId === "auto") throw new Error("the configuration lets only a node that joins have its id assigned");
+  return { nodeId: config.nodeId, store: undefined };
+}
+
+/**
+ * Asks the cluster to let this empty node in.
+ * @returns its members: whom to keep streams with until it is a member
+ * @throws Interrupted, having given up what it may have been given, if it is one that leaves
+ */
+export async function joinCluster(
+  { config, logger, security, stopping }: Asking & { readonly config: NodeConfig },
+  storeId: string,
+): Promise<readonly PeerAddress[]> {
+  const store = { nodeId: config.nodeId, storeId };
+  try {
+    const { members } = await asking({ config, logger, security, stopping }, (joining) => join(joining, store));
+    return members.filter(({ id }) => id !== config.nodeId).map(({ id, address }) => ({ id, address }));
+  } catch (error) {
+    // It may have been let in just then. Its directory is cleared by the next start, which finds the note of it.
+    if (error instanceof Interrupted && config.leave)
+      logLeaving(await leave(joiningOf(config, logger, security), store, LEAVE_MS), logger);
+    throw error;
+  }
+}
+
+/** @returns whether this node is no member any more */
+function logLeaving(reason: string | undefined, logger: Logger): boolean {
+  if (reason === undefined) logger.info("this learner has left the cluster");
+  else logger.warn({ reason }, "this learner could not leave the cluster in time; its next start does");
+  return reason === undefined;
+}
+
+interface Asking {
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly security: NodeSecurity;
+  /** Aborted when the node is asked to stop. */
+  readonly stopping?: AbortSignal | undefined;
+}
+
+/** Meanwhile, the REST port answers probes with the reason why the node isn't ready. */
+async function asking<Result>(
+  { config, logger, security, stopping }: Asking,
+  work: (joining: Joining) => Promise<Result>,
+): Promise<Result> {
+  // No probe could find a random port.
+  const room = config.port === 0 ? undefined : await WaitingRoom.open(config, security.callers);
+  const joining = joiningOf(config, logger, security);
+  const notice = (message: string): void => {
+    room?.setReason(message);
+    joining.notice(message);
+  };
+  try {
+    return await reminding({ ...joining, notice, stopping }, { warn: (message) => logger.warn(message) }, work);
+  } finally {
+    await room?.close();
+  }
+}
+
+export function joiningOf(config: Config, logger: Logger, security: NodeSecurity): Joining {
+  const calls = new PeerClient(security.peers);
+  return {
+    ask: (address, request, deadlineMs) => calls.changeMembers(address, request, deadlineMs),
+    addresses: config.join,
+    address: ownPeerAddress(config),
+    dataDir: config.dataDir,
+    randomId: systemRandomness.id,
+    notice: (message) => logger.info(message),
+    ...(config.peerTlsDir === "" ? {} : { leastId: FIRST_JOINER_ID }),
+  };
+}
+
+/** The membership as this node knows it. */
+export interface KnownMember {
+  readonly id: number;
+  readonly kind: "voter" | "learner";
+  readonly address: string;
+}
+
+type MembershipConfig = Pick<NodeConfig, "nodeId" | "voter" | "leave">;
+
+/** What a node that joined does about its membership while it runs. */
+export class NodeMembership {
+  readonly #config: MembershipConfig;
+  readonly #storeId: string;
+  readonly #joining: Joining;
+  readonly #logger: Logger;
+  readonly #members: () => readonly KnownMember[];
+  #promotion: Promotion | undefined;
+
+  constructor(options: {
+    readonly config: MembershipConfig;
+    readonly storeId: string;
+    readonly joining: Joining;
+    readonly logger: Logger;
+    /** Empty while this node is no member. */
+    readonly members: () => readonly KnownMember[];
+  }) {
+    this.#config = options.config;
+    this.#storeId = options.storeId;
+    this.#joining = options.joining;
+    this.#logger = options.logger;
+    this.#members = options.members;
+  }
+
+  /** Asks for a vote, if this node is to have one. */
+  start(): void {
+    const { voter, nodeId } = this.#config;
+    if (this.#joining.addresses.length === 0 || !voter) return;
+    this.#promotion = becomeVoter({ ...this.#joining, addresses: () => this.#addresses() }, nodeId, () => this.#kind());
+  }
+
+  stop(): void {
+    this.#promotion?.stop();
+  }
+
+  #kind(): KnownMember["kind"] | undefined {
+    return this.#members().find(({ id }) => id === this.#config.nodeId)?.kind;
+  }
+
+  /** The members first: of those in JOIN none may be left. */
+  #addresses(): readonly string[] {
+    const others = this.#members().filter(({ id }) => id !== this.#config.nodeId);
+    return [...new Set([...others.map(({ address }) => address), ...this.#joining.addresses])];
+  }
+
+  /**
+   * Leaves the cluster, if that is what this node does when it stops; also where it was removed, since what it knows
+   * of that may be old. One that was made a voter stays.
+   * @returns whether the directory counts no more
+   */
+  async giveUp(): Promise<boolean> {
+    const { nodeId, leave: leaves } = this.#config;
+    if (!leaves || this.#kind() === "voter") return false;
+    const asking = { ...this.#joining, addresses: this.#addresses() };
+    return logLeaving(await leave(asking, { nodeId, storeId: this.#storeId }, LEAVE_MS), this.#logger);
+  }
+}

@@ -1,0 +1,62 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Replica } from "../../raft/replica/replica.js";
+import { PeerCallFailure, type PeerCalls } from "../../raft/transport/transport.js";
+import type { Config, NodeConfig } from "../config/config.js";
+import { addressAt, portOf } from "../config/parsers.js";
+
+const DESCRIBE_MS = 1000;
+/** Often enough that all who run have answered while a lone voter listens (`loneFounderMs`); then seldom. */
+const FIRST_PAUSE_MS = 250;
+const PAUSE_MS_MAX = 5000;
+
+export interface Asking {
+  readonly calls: Pick<PeerCalls, "describe">;
+  readonly replica: Pick<Replica, "noteCluster" | "isHeard">;
+}
+
+type Place = Pick<Config, "nodeId" | "peers" | "advertiseAddress" | "peerPort">;
+
+/**
+ * host:port by which the others reach this node's peer port. Where PEERS names its host, the port is that of PEERS, too: something
+ * may lead from there to PEER_PORT (a mapped port, a proxy).
+ */
+export function ownPeerAddress({ nodeId, peers, advertiseAddress, peerPort }: Place): string {
+  const named = peers.find(({ id }) => id === nodeId)?.address;
+  const isItsHost = named !== undefined && named === addressAt(advertiseAddress, portOf(named));
+  return isItsHost ? named : addressAt(advertiseAddress, peerPort);
+}
+
+/** host:port of the other nodes in PEERS or JOIN. */
+export function namedPeers(config: NodeConfig): string[] {
+  const { nodeId, peers, join } = config;
+  const others = peers.filter(({ id }) => id !== nodeId).map(({ address }) => address);
+  return [...others, ...join].filter((address) => address !== ownPeerAddress(config));
+}
+
+/** Asks each of them for its cluster, again and again: one that is down now may come up, or come back under another name. */
+export function askNamedPeers(addresses: readonly string[], asking: Asking): { stop(): void } {
+  const stopped = new AbortController();
+  for (const address of addresses) void askAgainAndAgain(address, asking, stopped.signal);
+  return { stop: () => stopped.abort() };
+}
+
+async function askAgainAndAgain(address: string, asking: Asking, signal: AbortSignal): Promise<void> {
+  const { calls, replica } = asking;
+  for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    // A connected peer reports its cluster unasked.
+    const clusterId = replica.isHeard(address) ? undefined : await clusterAt(address, calls);
+    if (signal.aborted) return;
+    if (clusterId !== undefined) replica.noteCluster(address, clusterId);
+    await pause(pauseMs, undefined, { signal }).catch(() => undefined);
+  }
+}
+
+/** Undefined: no node answers. */
+async function clusterAt(address: string, calls: Pick<PeerCalls, "describe">): Promise<string | undefined> {
+  try {
+    return (await calls.describe(address, DESCRIBE_MS)).clusterId;
+  } catch (error) {
+    if (error instanceof PeerCallFailure) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,80 @@
+import type { Logger } from "pino";
+import { CertificateWatch, type WatchOptions } from "../../lib/tls/certificate-watcher.js";
+import { CertificateFault } from "../../lib/tls/certificates.js";
+import type { CallerSecurity } from "../../lib/tls/tls-server.js";
+import { type PeerSecurity, PLAIN_PEERS, SecurePeers } from "../../raft/transport/grpc/tls.js";
+import type { Config } from "../config/config.js";
+import { ConfigError } from "../config/parsers.js";
+
+/** How a node speaks to its peers and its callers. */
+export interface NodeSecurity {
+  readonly peers: PeerSecurity;
+  /** undefined: they speak without TLS. */
+  readonly callers: CallerSecurity | undefined;
+  /** The certificates in use. */
+  certificates(): readonly { readonly to: "peers" | "callers"; readonly expiresAt: number }[];
+  /** Stops watching the certificate files. */
+  close(): void;
+}
+
+type SecurityConfig = Pick<Config, "nodeId" | "peerTlsDir" | "tlsDir" | "tlsOptional">;
+
+/** @throws ConfigError for files that cannot serve */
+export async function openSecurity(config: SecurityConfig, logger: Logger): Promise<NodeSecurity> {
+  const { peerTlsDir, tlsDir, tlsOptional } = config;
+  const notice = (level: "info" | "warn", message: string) => logger[level](message);
+  const ofPeers = await watch("PEER_TLS_DIR", { folder: peerTlsDir, notice, nodeId: config.nodeId });
+  const ofCallers = tlsDir === peerTlsDir ? ofPeers : await watch("TLS_DIR", { folder: tlsDir, notice });
+  return {
+    peers:
+      ofPeers === undefined ? PLAIN_PEERS : new SecurePeers({ certificates: ofPeers, isChangingOver: tlsOptional }),
+    callers: ofCallers === undefined ? undefined : { certificates: ofCallers, isPlainTaken: tlsOptional },
+    certificates: () => [
+      ...(ofPeers === undefined ? [] : [{ to: "peers" as const, expiresAt: ofPeers.current.expiresAt }]),
+      ...(ofCallers === undefined ? [] : [{ to: "callers" as const, expiresAt: ofCallers.current.expiresAt }]),
+    ],
+    close: () => {
+      ofPeers?.close();
+      ofCallers?.close();
+    },
+  };
+}
+
+async function watch(variable: string, options: WatchOptions): Promise<CertificateWatch | undefined> {
+  const { folder } = options;
+  if (folder === "") return undefined;
+  try {
+    return await CertificateWatch.open(options);
+  } catch (error) {
+    if (!(error instanceof CertificateFault)) throw error;
+    throw new ConfigError(variable, `${variable} is ${folder}, which cannot serve: ${error.message}.`);
+  }
+}
+
+const LOOPBACK = /^(localhost|127\.[\d.]+|::1)$/;
+
+/** Whether only this machine can reach the host. */
+export function isLoopback(host: string): boolean {
+  return LOOPBACK.test(host);
+}
+
+/** The warning for peer traffic that leaves this machine without TLS; undefined if none does. */
+export function plainPeersDoubt({
+  host,
+  peerTlsDir,
+  peerPort,
+  tlsOptional,
+}: Config): { readonly problem: string; readonly remedy: string } | undefined {
+  if (isLoopback(host)) return undefined;
+  if (peerTlsDir === "") {
+    return {
+      problem: `the peer port ${peerPort} speaks without TLS on ${host}: anyone who can reach it can read and change everything`,
+      remedy: "run folio certs and set PEER_TLS_DIR, or keep the port on a network that only the nodes share",
+    };
+  }
+  if (!tlsOptional) return undefined;
+  return {
+    problem: `the peer port ${peerPort} still takes nodes without TLS`,
+    remedy: "remove TLS_OPTIONAL once all nodes have PEER_TLS_DIR",
+  };
+}

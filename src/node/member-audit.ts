@@ -1,0 +1,20 @@
+import type { Logger } from "pino";
+import type { BegunMemberChange } from "../raft/replica/ports.js";
+import type { NodeBackend } from "./backend.js";
+
+/** The journal's name for changes that a node makes without a caller. */
+const NODE = "node";
+
+/** Puts into the audit trail who changes the membership: at the leader, through which every change goes. */
+export function noteMemberChange(
+  { action, nodeId, address, by }: BegunMemberChange,
+  backend: Pick<NodeBackend, "proposeOwn">,
+  logger: Logger,
+): void {
+  const { principal = NODE, requestId = "" } = by ?? {};
+  const provenance = { principal, clientId: "", generatedBy: "", correlationId: "", requestId };
+  backend.proposeOwn({ kind: "noteMember", provenance, action, nodeId, address }).catch((error: unknown) => {
+    const reason = error instanceof Error ? error.message : String(error);
+    logger.warn({ action, nodeId, principal, reason }, "the audit trail has no record of this change of members");
+  });
+}

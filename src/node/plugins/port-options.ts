@@ -1,0 +1,43 @@
+import type { Logger } from "pino";
+import type { ApiKeys } from "../../api/auth/api-keys.js";
+import { TrustedProxies } from "../../api/auth/trusted-proxies.js";
+import { RefusalLog } from "../../api/observability/denial-log.js";
+import { RequestLog } from "../../api/observability/request-log.js";
+import { ClusterCallers } from "../../api/rest/hooks/cluster-auth.js";
+import { ConnectionCap } from "../../lib/net/connection-limit.js";
+import type { Config } from "../config/config.js";
+import { connectionsMax } from "../config/connection-limits.js";
+import type { NodeSecurity } from "../join/tls.js";
+import { monitorsOf } from "../monitoring-keys.js";
+
+/** Of the connections that REST may have. */
+const CONNECTIONS_SHARE = 1 / 3;
+
+interface NodeFacts {
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly security: NodeSecurity;
+  readonly version: string;
+  readonly fatal: (failure: Error) => void;
+}
+
+export type PortOptions = ReturnType<typeof portOptions>;
+
+/** What a guest's port shares with the node's own: TLS, limits, logs and callers. @param edge the port's name in the log */
+export function portOptions({ config, logger, security, version, fatal }: NodeFacts, access: ApiKeys, edge: string) {
+  const { trustedProxies, logRequests } = config;
+  const most = Math.max(1, Math.floor(connectionsMax().rest * CONNECTIONS_SHARE));
+  return {
+    connections: new ConnectionCap({ edge, connectionsMax: most, logger }),
+    tls: security.callers,
+    proxies: trustedProxies.length === 0 ? undefined : new TrustedProxies(trustedProxies),
+    requests: { log: new RequestLog({ logger, logRequests }), edge },
+    refusals: new RefusalLog(logger),
+    callers: new ClusterCallers(access),
+    monitors: monitorsOf(config),
+    allowedOrigins: config.allowedOrigins,
+    version,
+    logger,
+    crash: fatal,
+  };
+}

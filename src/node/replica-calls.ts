@@ -1,0 +1,38 @@
+import { OperatingFailure } from "../lib/errors.js";
+import type { Replica } from "../raft/replica/replica.js";
+import type { ProposedCommand } from "../raft/replica/requests/proposals.js";
+import { LEVEL_NEEDED } from "../sequence/command.js";
+
+type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
+
+/** For a command that needs a higher level than the node has reached. */
+function levelFailure({ isStarting }: Levelled): OperatingFailure {
+  return isStarting === true
+    ? new OperatingFailure("NOT_EXECUTED", "The node is still starting.", 1000)
+    : new OperatingFailure("NOT_EXECUTED", LEVEL_NEEDED, 10_000);
+}
+
+/** What the machines made of the command; the replica carries it unread. Rejects with OperatingFailure only. */
+export function proposed(
+  replica: Pick<Replica, "propose"> & Levelled,
+  command: ProposedCommand,
+  { level, deadlineMs }: { /** That it came with. */ readonly level: number; readonly deadlineMs: number },
+): Promise<unknown> {
+  if (replica.level < level) return Promise.reject(levelFailure(replica));
+  return new Promise((resolve, reject) => {
+    replica.propose(command, deadlineMs, {
+      settle: resolve,
+      fail: (code, message, retryAfterMs) => reject(new OperatingFailure(code, message, retryAfterMs)),
+    });
+  });
+}
+
+/** Resolves when this node's state is at least as new as everything committed before the call. Rejects with OperatingFailure only. */
+export function caughtUp(replica: Pick<Replica, "read">, deadlineMs: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    replica.read(deadlineMs, {
+      ready: resolve,
+      fail: (message) => reject(new OperatingFailure("NOT_EXECUTED", message, 1000)),
+    });
+  });
+}

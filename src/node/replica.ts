@@ -1,0 +1,113 @@
+import type { Logger } from "pino";
+import type { BegunMemberChange } from "../raft/replica/ports.js";
+import { Replica } from "../raft/replica/replica.js";
+import type { Machine } from "../raft/state-machine/state-machine.js";
+import { systemClock, systemRandomness, systemTimers } from "../raft/system-clock.js";
+import type { PeerSecurity } from "../raft/transport/grpc/tls.js";
+import { GrpcTransport } from "../raft/transport/grpc/transport.js";
+import type { PeerAddress } from "../raft/transport/transport.js";
+import type { NodeConfig } from "./config/config.js";
+import { addressAt } from "./config/parsers.js";
+import type { ClaimedStore } from "./data-dir/identity.js";
+import type { Stores } from "./data-dir/stores.js";
+import { namedPeers, ownPeerAddress } from "./join/peers.js";
+import type { NodeSecurity } from "./join/tls.js";
+import type { Guest } from "./plugins/plugin.js";
+import type { LineCounts } from "./telemetry/metrics/logs.js";
+import type { NodeMetrics } from "./telemetry/metrics/registry.js";
+import { ReplicaTelemetry } from "./telemetry/metrics/replica-observer.js";
+import type { FrontDesk, FrontProcesses } from "./workers/pool.js";
+
+const UINT32_RANGE = 0x1_0000_0000;
+
+export interface NodeOptions {
+  readonly config: NodeConfig;
+  /** The store that the data directory must hold, or is made with; undefined: any. */
+  readonly store?: ClaimedStore | undefined;
+  readonly version: string;
+  readonly logger: Logger;
+  /** What becomes of the logger's lines, for the metrics. */
+  readonly logLines?: LineCounts;
+  /** Which of its ports it opens; default: all. A node without ports runs alone, embedded in a program. */
+  readonly opens?: { readonly rest: boolean; readonly grpc: boolean; readonly peers: boolean };
+  /** Default: those of plugins/registry.ts. */
+  readonly guests?: readonly Guest[];
+  /** Its front processes, which run the program that this process runs. Default: none. */
+  readonly fronts?: ((desk: FrontDesk) => FrontProcesses) | undefined;
+  /** How long a founder that is alone listens before it founds, and a lone voter before it serves, ms; for tests. */
+  readonly loneFounderMs?: number;
+  /** Aborted if the node is stopped during startup, which ends its attempts to join. */
+  readonly stopping?: AbortSignal;
+  /** The process must end now: this node can no longer be trusted. Called at most once. */
+  readonly fatal: (failure: Error) => void;
+}
+
+export type SecuredOptions = NodeOptions & { readonly security: NodeSecurity };
+
+export function buildTransport(
+  { config, logger, opens }: Pick<NodeOptions, "config" | "logger" | "opens">,
+  security: PeerSecurity,
+): GrpcTransport {
+  return new GrpcTransport({
+    nodeId: config.nodeId,
+    host: config.host,
+    port: opens?.peers === false ? undefined : config.peerPort,
+    security,
+    wall: systemClock.wall,
+    random: () => systemRandomness.uint32() / UINT32_RANGE,
+    notice: (level, message, details) => logger[level](details === undefined ? {} : { details }, message),
+  });
+}
+
+/** @throws StorageFailure DAMAGED when log and state contradict each other */
+export function buildReplica(
+  { config, version, logger, loneFounderMs, fatal }: NodeOptions,
+  parts: {
+    readonly stores: Stores;
+    readonly machines: readonly Machine[];
+    readonly transport: GrpcTransport;
+    readonly metrics: NodeMetrics;
+    /** Whom a node that joins keeps streams with until it is a member. */
+    readonly contacts: readonly PeerAddress[];
+    /** Says which sequences this founder begins with. */
+    readonly sequencesHash: string;
+    readonly memberChangeBegun: (change: BegunMemberChange) => void;
+  },
+): Replica {
+  const { stores, machines, transport, metrics, contacts, sequencesHash, memberChangeBegun } = parts;
+  const reach = (port: number) => addressAt(config.advertiseAddress, port);
+  return new Replica(
+    {
+      nodeId: config.nodeId,
+      address: ownPeerAddress(config),
+      restAddress: reach(config.port),
+      grpcAddress: reach(config.grpcPort),
+      version,
+      holdsLevel: config.holdLevel,
+      founders: config.peers,
+      sequencesHash,
+      contacts,
+      named: namedPeers(config),
+      ...(loneFounderMs === undefined ? {} : { loneFounderMs }),
+      electionTimeoutMs: config.electionTimeoutMs,
+      heartbeatMs: config.heartbeatMs,
+      maxClockSkewMs: config.maxClockSkewMs,
+      requestDeadlineMs: config.requestDeadlineMs,
+      logEntriesMax: config.logEntriesMax,
+      logBytesMax: config.logBytesMax,
+      logTailEntries: config.logTailEntries,
+      snapshotBytesPerSecond: config.snapshotBytesPerSecond,
+    },
+    {
+      ...stores,
+      machines,
+      transport,
+      clock: systemClock,
+      timers: systemTimers,
+      randomness: systemRandomness,
+      observer: new ReplicaTelemetry(metrics.replica, logger),
+      memberChangeBegun,
+      fatal,
+    },
+  );
+}

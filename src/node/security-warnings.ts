@@ -1,0 +1,70 @@
+import type { Logger } from "pino";
+import type { ApiKeys } from "../api/auth/api-keys.js";
+import type { ClusterView, SafetyNote } from "../api/backend.js";
+import type { Config } from "./config/config.js";
+import { isLoopback, plainPeersDoubt } from "./join/tls.js";
+import type { Exposure, Guest, Risk } from "./plugins/plugin.js";
+
+/** Local clusters and the documentation use it. */
+const KNOWN_ADMIN_KEY = "admin-demo";
+
+interface Facts {
+  readonly config: Config;
+  readonly access: Pick<ApiKeys, "authorise">;
+  readonly guests: readonly Guest[];
+  readonly lastBackup: ClusterView["lastBackup"];
+}
+
+/**
+ * Who may do what at this node without a secret of their own, and what else is missing before others rely on it. `folio doctor`, the
+ * console and the log at the start all show this list.
+ */
+export function safetyNotes({ config, access, guests, lastBackup }: Facts): readonly SafetyNote[] {
+  const { host } = config;
+  const isLocal = isLoopback(host);
+  const anyone = isLocal ? "anyone on this machine" : "anyone who can reach this node over the network";
+  const plainPeers = plainPeersDoubt(config);
+  const exposure = { anyone, isOpen: access.authorise(undefined, "drawer").ok };
+  const risks: readonly (Risk | undefined)[] = [
+    ...withoutKey(config, exposure),
+    ...guests.flatMap((guest) => guest.risks(config, exposure)),
+    config.demoEnabled
+      ? ["demonstrations", "demo mode is on: callers can reset the demo sequence", "set DEMO_ENABLED=false"]
+      : undefined,
+    isLocal || config.tlsDir !== ""
+      ? undefined
+      : ["callers", "keys and numbers cross the network unencrypted", "run folio certs and set TLS_DIR"],
+    plainPeers && ["peers", plainPeers.problem, plainPeers.remedy],
+    lastBackup === undefined
+      ? ["backups", "no backup was ever made", "run folio backup FOLDER --every 24h --keep 7"]
+      : undefined,
+  ];
+  return risks.flatMap((one) => {
+    if (one === undefined) return [];
+    const [about, problem, remedy] = one;
+    return [{ about, problem, remedy, isExposed: !isLocal && about !== "backups" }];
+  });
+}
+
+function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): readonly (Risk | undefined)[] {
+  const isAdminKnown = adminApiKeys.some((one) => (typeof one === "string" ? one : one.key) === KNOWN_ADMIN_KEY);
+  const knownKey = `${anyone} can change everything with the well-known key ${KNOWN_ADMIN_KEY}`;
+  return [
+    isOpen
+      ? [
+          "draws",
+          `${anyone} can draw numbers and read everything without a key`,
+          "set API_KEYS, or run folio keys make",
+        ]
+      : undefined,
+    isAdminKnown ? ["administration", knownKey, "set ADMIN_API_KEYS to a key of your own"] : undefined,
+  ];
+}
+
+/** Risks limited to this machine aren't warnings. */
+export function logSafety(notes: readonly SafetyNote[], { host }: Pick<Config, "host">, logger: Logger): void {
+  if (isLoopback(host)) logger.info("only this machine can reach this node (HOST)");
+  for (const { problem, remedy, isExposed } of notes) {
+    logger[isExposed ? "warn" : "info"](`${problem}. To change that: ${remedy}`);
+  }
+}

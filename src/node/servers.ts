@@ -1,0 +1,118 @@
+import { ApiKeys, type ClusterKeys } from "../api/auth/api-keys.js";
+import { EventTickets } from "../api/auth/event-tickets.js";
+import type { KnownTokens } from "../api/auth/jwt.js";
+import { FixedWindowLimiter } from "../api/auth/rate-limit.js";
+import type { KeyTokens } from "../api/auth/token-issuer.js";
+import { BY_FILE, TrustedProxies } from "../api/auth/trusted-proxies.js";
+import type { Administration, Backend, SafetyNote } from "../api/backend.js";
+import type { GrpcServer } from "../api/grpc/server.js";
+import { buildGrpcServer } from "../api/grpc-server.js";
+import type { Tracing } from "../api/observability/spans.js";
+import type { RestApp } from "../api/rest/types.js";
+import { buildRestApp } from "../api/rest-app.js";
+import { systemClock } from "../raft/system-clock.js";
+import type { NodeConfig } from "./config/config.js";
+import { connectionsMax } from "./config/connection-limits.js";
+import { monitorsOf } from "./monitoring-keys.js";
+import { OpenGuests } from "./plugins/lifecycle.js";
+import type { Host, MountedGuest } from "./plugins/plugin.js";
+import { portOptions } from "./plugins/port-options.js";
+import { GUESTS } from "./plugins/registry.js";
+import type { SecuredOptions } from "./replica.js";
+import { safetyNotes } from "./security-warnings.js";
+import { CheckpointKey } from "./signing-key.js";
+import type { NodeMetrics } from "./telemetry/metrics/registry.js";
+import { registerSafetyGauge } from "./telemetry/metrics/security.js";
+import { Admission } from "./workers/admission.js";
+import type { FrontProcesses } from "./workers/pool.js";
+
+interface EdgeParts extends Pick<Host, "stores" | "replica" | "numbers"> {
+  readonly backend: Backend;
+  readonly administration: Administration;
+  readonly metrics: NodeMetrics;
+  readonly tracing: Tracing | undefined;
+  readonly keys: ClusterKeys;
+  readonly mounted: readonly MountedGuest[];
+}
+
+/** Everything that callers reach. */
+export interface Edges {
+  readonly rest: RestApp;
+  readonly grpc: GrpcServer;
+  /** Undefined: callers reach the two above by themselves. */
+  readonly fronts: FrontProcesses | undefined;
+  readonly guests: OpenGuests;
+  readonly access: ApiKeys;
+  readonly safety: () => readonly SafetyNote[];
+}
+
+/** Binds no port. */
+export async function buildEdges(options: SecuredOptions, parts: EdgeParts): Promise<Edges> {
+  const { config, version, logger, security, fronts, guests = GUESTS, fatal } = options;
+  // Few have an identity provider, and each start would load what only they need.
+  const ofProvider = config.tokens && new (await import("../api/auth/jwt.js")).Tokens(config.tokens);
+  const keyTokens = await keyTokensOf(config, ofProvider);
+  const keys = { clients: config.apiKeys, admins: config.adminApiKeys };
+  const access = new ApiKeys(keys, parts.keys, keyTokens ?? ofProvider);
+  const window = { limit: config.rateLimitMax, windowMs: config.rateLimitWindowMs, now: systemClock.monotonic };
+  const limiter = config.rateLimitEnabled ? new FixedWindowLimiter(window) : undefined;
+  const { requestDeadlineMs } = config;
+  const { backend, administration, metrics, tracing } = parts;
+  const isBehindFronts = fronts !== undefined;
+  const trusted = isBehindFronts ? [...config.trustedProxies, BY_FILE] : config.trustedProxies;
+  const proxies = trusted.length === 0 ? undefined : new TrustedProxies(trusted);
+  const measured = { logger, logRequests: config.logRequests, requestMetrics: metrics.requests, tracing };
+  const signer = new CheckpointKey(config.dataDir);
+  const edge = { ...measured, backend, signer, access, limiter, proxies, version, tls: security.callers, crash: fatal };
+  const safety = () => safetyNotes({ config, access, guests, lastBackup: backend.cluster().lastBackup });
+  registerSafetyGauge(metrics.registry, safety);
+  const host: Host = {
+    ...parts,
+    config,
+    logger,
+    access,
+    metrics: metrics.registry,
+    portOptions: (name) => portOptions(options, access, name),
+  };
+  const opened = await Promise.all(parts.mounted.map((guest) => guest.open(host)));
+  const most = connectionsMax();
+  const rest = await buildRestApp({
+    ...edge,
+    administration,
+    keyTokens,
+    safety,
+    tickets: new EventTickets(config.tokenSecret),
+    metrics: metrics.registry,
+    monitors: monitorsOf(config),
+    requestDeadlineMs,
+    isBehindFronts,
+    keepAliveTimeoutMs: config.keepAliveTimeoutMs,
+    allowedOrigins: config.allowedOrigins,
+    demo: config.demoEnabled ? { kill: () => process.kill(process.pid, "SIGKILL") } : undefined,
+    connectionsMax: most.rest,
+    guests: opened.flatMap(({ routes }) => routes),
+  });
+  const tls = isBehindFronts ? undefined : security.callers;
+  const services = opened.flatMap((guest) => guest.services);
+  const grpc = buildGrpcServer({ ...edge, tls, isBehindFronts, guests: services, connectionsMax: most.grpc });
+  const { nodeId } = config;
+  const { requests: requestMetrics } = metrics;
+  const admission = new Admission({ access, backend, logger, crash: fatal });
+  return {
+    rest,
+    grpc,
+    access,
+    safety,
+    guests: new OpenGuests(opened, config),
+    fronts: fronts?.({ nodeId, logger, admission, requestMetrics }),
+  };
+}
+
+async function keyTokensOf(
+  { tokenSecret }: NodeConfig,
+  others: KnownTokens | undefined,
+): Promise<KeyTokens | undefined> {
+  if (tokenSecret === "") return undefined;
+  const { KeyTokens: Tokens } = await import("../api/auth/token-issuer.js");
+  return new Tokens(tokenSecret, systemClock.wall, others);
+}

@@ -1,0 +1,80 @@
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
+import { link, open, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { CheckpointSigner } from "../api/backend.js";
+import { OperatingFailure } from "../lib/errors.js";
+import { syncDirectory } from "../raft/storage/durable-directory.js";
+import { systemRandomness } from "../raft/system-clock.js";
+
+const FILE = "checkpoint-key.pem";
+
+function keyIn(pem: string): KeyObject | undefined {
+  try {
+    return createPrivateKey(pem);
+  } catch {
+    // OpenSSL's reasons say nothing to an operator.
+    return undefined;
+  }
+}
+
+export function signedWith(key: KeyObject, text: string): { readonly publicKey: string; readonly signature: string } {
+  const publicKey = createPublicKey(key).export({ type: "spki", format: "der" }).toString("base64");
+  return { publicKey, signature: sign(null, Buffer.from(text), key).toString("base64") };
+}
+
+/**
+ * The Ed25519 key that this node signs checkpoints with: a file in its data directory, made when it is needed first. An operator may put
+ * the same one there for all nodes.
+ */
+export class CheckpointKey implements CheckpointSigner {
+  readonly #dataDir: string;
+  #key: Promise<KeyObject> | undefined;
+
+  constructor(dataDir: string) {
+    this.#dataDir = dataDir;
+  }
+
+  async sign(text: string): Promise<{ readonly publicKey: string; readonly signature: string }> {
+    const reading = this.#key ?? this.#readOrMake();
+    this.#key = reading;
+    // What an operator has repaired is read anew.
+    const key = await reading.catch((error: unknown) => {
+      this.#key = undefined;
+      throw error;
+    });
+    return signedWith(key, text);
+  }
+
+  async #readOrMake(): Promise<KeyObject> {
+    const path = join(this.#dataDir, FILE);
+    const pem = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
+      if (error.code === "ENOENT") return undefined;
+      throw error;
+    });
+    if (pem === undefined) {
+      await this.#make(path);
+      return this.#readOrMake();
+    }
+    const key = keyIn(pem);
+    if (key?.asymmetricKeyType === "ed25519") return key;
+    throw new OperatingFailure("NOT_EXECUTED", `This node cannot sign: its ${FILE} holds no Ed25519 key in PEM.`);
+  }
+
+  /** The file gets its name only once it is complete. In a race, the first key wins. */
+  async #make(path: string): Promise<void> {
+    const { privateKey } = generateKeyPairSync("ed25519");
+    const partial = `${path}.${systemRandomness.id()}.partial`;
+    const file = await open(partial, "wx", 0o600);
+    try {
+      await file.writeFile(privateKey.export({ type: "pkcs8", format: "pem" }));
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await link(partial, path).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== "EEXIST") throw error;
+    });
+    await rm(partial, { force: true });
+    await syncDirectory(this.#dataDir);
+  }
+}

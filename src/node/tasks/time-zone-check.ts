@@ -1,0 +1,57 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Logger } from "pino";
+import type { Backend } from "../../api/backend.js";
+import { type ExpandedZone, expandZone } from "../../api/sequences/zone-transitions.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+
+const PAGE_LIMIT = 100;
+/** A log line is to be read. */
+const NAMED_MAX = 20;
+
+/**
+ * Definitions carry the table of their time zone as it was known where they were configured. When governments change their
+ * clocks, a newer Node.js knows it, and they do not: that is logged once per start, since no process gets other tables.
+ * @param pause lets the node do whatever else is due: to expand a zone takes some 30 ms
+ * @returns the sequences whose table is not this node's
+ */
+export async function compareZones(
+  backend: Pick<Backend, "query">,
+  options: { readonly logger: Logger; readonly pause: () => Promise<void>; readonly signal: AbortSignal },
+): Promise<readonly string[]> {
+  const { logger, pause, signal } = options;
+  const zones = new Map<string, ExpandedZone["zoneTransitions"]>();
+  const differing: string[] = [];
+  for await (const { prefix, timeZone, zoneTransitions } of definitionsOf(backend)) {
+    if (!zones.has(timeZone)) {
+      await pause();
+      if (signal.aborted) return [];
+      zones.set(timeZone, tableOf(timeZone) ?? zoneTransitions);
+    }
+    if (!isDeepStrictEqual(zones.get(timeZone), zoneTransitions)) differing.push(prefix);
+  }
+  if (differing.length > 0) {
+    logger.warn(
+      { sequences: differing.slice(0, NAMED_MAX), count: differing.length, timeZoneData: process.versions["tz"] },
+      "sequences go by other time-zone data than this node has: once all nodes run the newest Node.js, renew them with `folio config refresh-zones`",
+    );
+  }
+  return differing;
+}
+
+export async function* definitionsOf(backend: Pick<Backend, "query">): AsyncGenerator<Definition> {
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const { answer } = await backend.query({ kind: "definitions", after, limit: PAGE_LIMIT }, "local");
+    if (answer.kind !== "definitions") return;
+    yield* answer.definitions;
+    after = answer.next;
+  }
+}
+
+/** undefined: another node knows the zone, and this one does not. */
+function tableOf(timeZone: string): ExpandedZone["zoneTransitions"] | undefined {
+  try {
+    return expandZone(timeZone).zoneTransitions;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,38 @@
+import { collectDefaultMetrics, Registry } from "prom-client";
+import { DrawMetrics } from "../../../api/observability/draw-metrics.js";
+import { DrawOrigins } from "../../../api/observability/draw-origins.js";
+import { RequestMetrics } from "../../../api/observability/request-metrics.js";
+import { measureEventLoopLag } from "./event-loop-lag.js";
+import { RangeMetrics } from "./ranges.js";
+import { ReplicaMetrics } from "./replica.js";
+import { StorageMetrics } from "./storage.js";
+
+/** All metrics of one node, in a registry of its own: two nodes in one process do not mix. */
+export interface NodeMetrics {
+  readonly registry: Registry;
+  readonly draws: DrawMetrics;
+  readonly origins: DrawOrigins;
+  readonly ranges: RangeMetrics;
+  readonly requests: RequestMetrics;
+  readonly replica: ReplicaMetrics;
+  readonly storage: StorageMetrics;
+}
+
+/** As seldom as a timer can be asked for: prom-client's own gauges of the event loop are replaced. */
+const NEVER_MS = 2 ** 31 - 1;
+
+/** Register the view of the cluster by registerClusterGauges once there is one. */
+export function createMetrics(): NodeMetrics {
+  const registry = new Registry();
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: NEVER_MS });
+  measureEventLoopLag(registry);
+  return {
+    registry,
+    draws: new DrawMetrics(registry),
+    origins: new DrawOrigins(registry),
+    ranges: new RangeMetrics(registry),
+    requests: new RequestMetrics(registry),
+    replica: new ReplicaMetrics(registry),
+    storage: new StorageMetrics(registry),
+  };
+}

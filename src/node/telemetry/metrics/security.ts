@@ -1,0 +1,19 @@
+import { Gauge, type Registry } from "prom-client";
+import type { SafetyNote } from "../../../api/backend.js";
+
+/** What a network must not reach without protection. */
+const WATCHED: readonly SafetyNote["about"][] = ["draws", "peers"];
+
+/** @param notes read when metrics are */
+export function registerSafetyGauge(registry: Registry, notes: () => readonly SafetyNote[]): void {
+  const gauge = new Gauge({
+    name: "unprotected_access",
+    help: "1 where others than this machine can draw without a key (draws), or speak as a node without a certificate (peers).",
+    labelNames: ["to"],
+    registers: [registry],
+    collect: () => {
+      const exposed = new Set(notes().flatMap(({ about, isExposed }) => (isExposed ? [about] : [])));
+      for (const to of WATCHED) gauge.set({ to }, exposed.has(to) ? 1 : 0);
+    },
+  });
+}

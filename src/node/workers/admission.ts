@@ -1,0 +1,72 @@
+import type { Logger } from "pino";
+import { ANONYMOUS, type Authorisation, type CallerAccess } from "../../api/auth/api-keys.js";
+import type { DrawBackend } from "../../api/backend.js";
+import { requireAdmitted } from "../../api/grpc/call-context.js";
+import { type Caller, provenance } from "../../api/schema/caller.js";
+import { ownBudgetSpent, type Problem, problemOf } from "../../api/schema/problem.js";
+import { InvariantViolation } from "../../lib/assert.js";
+import type { Draw } from "../../sequence/command.js";
+import type { Credentials } from "./credentials.js";
+import type { CarriedAnswer, CarriedDraw, CarriedProblem } from "./messages.js";
+
+export interface AdmissionOptions {
+  readonly access: CallerAccess;
+  readonly backend: DrawBackend;
+  readonly logger: Logger;
+  /** Ends the process: an invariant did not hold. */
+  readonly crash: (violation: InvariantViolation) => void;
+}
+
+/** The node's side of draws that its front processes have read: finds out whose they are, and proposes them. */
+export class Admission {
+  readonly #options: AdmissionOptions;
+
+  constructor(options: AdmissionOptions) {
+    this.#options = options;
+  }
+
+  async draw({ id, command, credentials, deadlineMs }: CarriedDraw): Promise<CarriedAnswer> {
+    const { backend, logger, crash } = this.#options;
+    try {
+      const authorisation = this.#authorise(credentials);
+      const admitted = this.#admit(authorisation instanceof Promise ? await authorisation : authorisation);
+      const options = deadlineMs === undefined ? undefined : { deadlineMs };
+      const result = await backend.propose(signed(command, admitted), options);
+      return { id, result, atLeader: backend.isLeader === true };
+    } catch (error) {
+      if (error instanceof InvariantViolation) crash(error);
+      const problem = problemOf(error);
+      if (problem.code === "INTERNAL_ERROR") logger.error({ err: error }, "a draw failed");
+      return { id, problem: carried(problem) };
+    }
+  }
+
+  #authorise({ kind, text }: Credentials): Authorisation | Promise<Authorisation> {
+    const { access } = this.#options;
+    if (kind !== "token" || access.tokens === undefined) return access.authorise(text, "drawer");
+    return access.tokens.bearer(text).then((bearer) => access.authorise(undefined, "drawer", bearer));
+  }
+
+  /** @throws Problem */
+  #admit(authorisation: Authorisation): Authorisation & { readonly ok: true } {
+    const admitted = requireAdmitted(authorisation);
+    const waitsMs = this.#options.access.waits(admitted);
+    if (waitsMs !== undefined) throw ownBudgetSpent(admitted, waitsMs);
+    return admitted;
+  }
+}
+
+/** The draw in the name of its caller. */
+function signed(command: Draw, { earlierPrincipals, ...known }: Omit<Caller, "requestId">): Draw {
+  const { requestId, traceparent } = command.provenance;
+  const isRemembered = command.idempotencyKey !== "" && earlierPrincipals !== undefined;
+  return {
+    ...command,
+    provenance: provenance(command.provenance, { ...known, requestId, traceparent }),
+    ...(isRemembered ? { earlierPrincipals } : {}),
+  };
+}
+
+function carried({ code, message, errors, principal = ANONYMOUS, retryAfterMs }: Problem): CarriedProblem {
+  return { code, message, errors, principal, retryAfterMs };
+}

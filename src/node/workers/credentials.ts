@@ -1,0 +1,56 @@
+import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
+import type { Authorisation, CallerAccess } from "../../api/auth/api-keys.js";
+import type { Bearer, KnownTokens } from "../../api/auth/jwt.js";
+import type { Role } from "../../api/auth/roles.js";
+
+/** What a caller sent to be known by. */
+export interface Credentials {
+  readonly kind: "none" | "key" | "token";
+  readonly text: string;
+}
+
+const CIPHER = "aes-256-ctr";
+const COUNTER_BYTES = 16;
+
+/**
+ * Access as a front process has it: it knows no keys, and lets every call in. What its caller sent goes in the place of the
+ * caller's name until the node is asked (`open`), sealed: names stand in logs, and keys must not.
+ */
+export class CarriedCredentials implements CallerAccess {
+  readonly tokens: KnownTokens | undefined;
+  readonly #secret = randomBytes(32);
+  #sealed = 0n;
+
+  /** @param takesTokens whether the node looks at Authorization at all */
+  constructor(takesTokens: boolean) {
+    const bearer = async (token: string): Promise<Bearer> => ({ principal: token, role: "drawer" });
+    this.tokens = takesTokens ? { areNeeded: true, bearer } : undefined;
+  }
+
+  authorise(key: string | undefined, _needed: Role, bearer?: Bearer): Authorisation {
+    if (bearer !== undefined && "principal" in bearer) return this.#seal({ kind: "token", text: bearer.principal });
+    return this.#seal(key === undefined || key === "" ? { kind: "none", text: "" } : { kind: "key", text: key });
+  }
+
+  waits(): undefined {
+    return undefined;
+  }
+
+  /** @param principal as `authorise` gave it */
+  open(principal: string): Credentials {
+    const [kind = "none", counter = "", sealed = ""] = principal.split(":");
+    if (kind !== "key" && kind !== "token") return { kind: "none", text: "" };
+    const cipher = createDecipheriv(CIPHER, this.#secret, Buffer.from(counter, "base64"));
+    return { kind, text: cipher.update(Buffer.from(sealed, "base64")).toString() };
+  }
+
+  #seal({ kind, text }: Credentials): Authorisation & { readonly ok: true } {
+    if (kind === "none") return { ok: true, principal: kind };
+    // A fresh nonce each time, or an observer of two sealed texts could work out their difference.
+    this.#sealed += 1n;
+    const counter = Buffer.alloc(COUNTER_BYTES);
+    counter.writeBigUInt64BE(this.#sealed);
+    const sealed = createCipheriv(CIPHER, this.#secret, counter).update(text, "utf8").toString("base64");
+    return { ok: true, principal: `${kind}:${counter.toString("base64")}:${sealed}` };
+  }
+}

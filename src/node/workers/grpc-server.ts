@@ -1,0 +1,48 @@
+import { Server, type UntypedHandleCall } from "@grpc/grpc-js";
+import { service as healthService } from "grpc-health-check";
+import type { CallerAccess } from "../../api/auth/api-keys.js";
+import type { DrawBackend } from "../../api/backend.js";
+import { DrawAnswers } from "../../api/endpoint/number-formatter.js";
+import { addReflection } from "../../api/grpc/reflection.js";
+import { RequestIds } from "../../api/grpc/request-id.js";
+import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "../../api/grpc/server.js";
+import { serverOptions } from "../../api/grpc/server-options.js";
+import { type GuestProtocol, olderDefinition, sequentialIdDefinition } from "../../api/grpc/service-definitions.js";
+import { type UnaryEdge, unary } from "../../api/grpc/unary.js";
+import { DRAW } from "../../api/numbers/draw.js";
+import { drawStream } from "../../api/numbers/draw-stream.js";
+import { RequestLog, type RequestLogOptions } from "../../api/observability/request-log.js";
+import { GrpcRelay } from "./grpc-proxy.js";
+
+export interface GrpcFrontOptions
+  extends Omit<UnaryEdge, "requestIds" | "requestLog" | "limiter">,
+    RequestLogOptions,
+    Omit<GrpcPortOptions, "begins" | "leaves" | "ends"> {
+  readonly access: CallerAccess;
+  readonly draws: DrawBackend;
+  readonly guests: readonly GuestProtocol[];
+  /** Of the socket at which the node answers all that is no draw. */
+  readonly innerPath: string;
+}
+
+/** gRPC as a front process serves it: draws are read and answered here, by the very code of the node; the rest goes there. */
+export function buildGrpcFront(options: GrpcFrontOptions): GrpcServer {
+  const server = new Server(serverOptions);
+  const requestIds = new RequestIds();
+  const edge: UnaryEdge = { ...options, limiter: undefined, requestIds, requestLog: new RequestLog(options) };
+  const [leaving, closing] = [new AbortController(), new AbortController()];
+  const relay = new GrpcRelay(options.innerPath);
+  const { getNext, getNextBatch } = DRAW.rpcs({ backend: options.draws, answers: new DrawAnswers() });
+  relay.addService(server, sequentialIdDefinition, {
+    getNext: unary("getNext", getNext, edge) as UntypedHandleCall,
+    getNextBatch: unary("getNextBatch", getNextBatch, edge) as UntypedHandleCall,
+    streamNext: drawStream(
+      { access: "drawer", runEach: getNext.run, leaving: leaving.signal, closing: closing.signal },
+      edge,
+    ) as UntypedHandleCall,
+  });
+  const ofGuests = options.guests.map(({ definition }) => definition);
+  for (const definition of [olderDefinition, ...ofGuests, healthService]) relay.addService(server, definition);
+  addReflection(server, options.guests);
+  return openGrpcPort(server, { ...options, leaves: () => leaving.abort(), ends: () => closing.abort() });
+}

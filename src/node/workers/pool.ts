@@ -1,0 +1,186 @@
+import cluster, { type Worker } from "node:cluster";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Logger } from "pino";
+import type { RequestMetrics } from "../../api/observability/request-metrics.js";
+import { ListenFailure } from "../../lib/errors.js";
+import { Interrupted } from "../join/join.js";
+import type { Admission } from "./admission.js";
+import { Outbox } from "./ipc-batcher.js";
+import { type CarriedAnswer, FRONT_MARK, type InnerPorts, type ToFront, type ToNode } from "./messages.js";
+
+/** One that ended is started again after that long. */
+const RESTART_MS = 500;
+/** Longer than the edges of one give their callers when they close. */
+const CLOSE_MS = 8000;
+
+/** What front processes need of the node that has them. */
+export interface FrontDesk {
+  readonly nodeId: number;
+  readonly logger: Logger;
+  readonly admission: Admission;
+  readonly requestMetrics: Pick<RequestMetrics, "answered">;
+}
+
+interface FrontProcessesOptions extends FrontDesk {
+  readonly count: number;
+  /** Where the logger's lines go, for those of the front processes. */
+  readonly writeLine: (line: string) => void;
+  /** The folder of the sockets between them and the node, accessible only to this user. */
+  readonly folder: string;
+}
+
+/** @returns undefined where this process can have none */
+export function frontsFor({
+  logger,
+  ...options
+}: Pick<FrontProcessesOptions, "count" | "logger" | "writeLine">): ((desk: FrontDesk) => FrontProcesses) | undefined {
+  // A worker of the host program's node:cluster can't fork its own workers.
+  if (cluster.isWorker) return undefined;
+  try {
+    const folder = mkdtempSync(join(tmpdir(), "folio-fronts-"));
+    process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+    return (desk) => new FrontProcesses({ ...options, ...desk, folder });
+  } catch (error) {
+    // As in a container that may write nowhere but to its data.
+    const why = (error as Error).message;
+    logger.warn(`this node has no front processes, since there is no folder for temporary files: ${why}`);
+    return undefined;
+  }
+}
+
+/** How one came to its end. */
+interface Ending {
+  readonly code: number | null;
+  readonly signal: string | null;
+}
+
+/**
+ * Processes that listen at a node's public ports, read calls and write answers, so that the node itself is left with the draws,
+ * many in a message. They are this very program again, and end with the node.
+ */
+export class FrontProcesses {
+  readonly #options: FrontProcessesOptions;
+  readonly #listening = new Set<Worker>();
+  readonly #starting = new Set<Worker>();
+  #isClosing = false;
+
+  constructor(options: FrontProcessesOptions) {
+    this.#options = options;
+  }
+
+  /** Where the node has to listen before they start. */
+  get inner(): InnerPorts {
+    const { folder } = this.#options;
+    return { rest: join(folder, "rest"), grpc: join(folder, "grpc") };
+  }
+
+  /** Resolves once all of them listen. @throws ListenFailure, Interrupted */
+  async start(): Promise<void> {
+    // Structured clones: what answers of one message share is sent once.
+    cluster.setupPrimary({ serialization: "advanced" });
+    await Promise.all(Array.from({ length: this.#options.count }, () => this.#begin()));
+  }
+
+  /** Callers go elsewhere from now on. @returns when those who are in the middle of calls know it */
+  async sendAway(): Promise<void> {
+    this.#isClosing = true;
+    const sent = [...this.#listening].map(
+      (worker) =>
+        new Promise<void>((resolve) => {
+          worker.on("message", ({ kind }: ToNode) => kind === "sentAway" && resolve());
+          worker.once("exit", () => resolve());
+        }),
+    );
+    for (const worker of this.#listening) post(worker, { kind: "sendAway" });
+    await Promise.all(sent);
+  }
+
+  /** Resolves when they have answered what was under way, and ended. */
+  async close(): Promise<void> {
+    this.#isClosing = true;
+    const all = [...this.#listening, ...this.#starting];
+    const ended = all.map((worker) => new Promise((resolve) => worker.once("exit", resolve)));
+    for (const worker of this.#starting) worker.process.kill("SIGKILL");
+    for (const worker of this.#listening) post(worker, { kind: "close" });
+    const late = setTimeout(() => {
+      for (const worker of this.#listening) worker.process.kill("SIGKILL");
+    }, CLOSE_MS);
+    await Promise.all(ended);
+    clearTimeout(late);
+  }
+
+  async #begin(): Promise<void> {
+    const worker = cluster.fork({ [FRONT_MARK]: "1" });
+    this.#starting.add(worker);
+    const answers = new Outbox<CarriedAnswer>((items) => post(worker, { kind: "answers", answers: items }));
+    await new Promise<void>((resolve, reject) => {
+      const end = (ending: Ending): void => {
+        const isEarly = this.#starting.delete(worker);
+        this.#listening.delete(worker);
+        if (isEarly) reject(earlyEnd(ending));
+        else this.#replace(ending);
+      };
+      worker.on("message", (message: ToNode) => {
+        if (message.kind === "listens") {
+          this.#starting.delete(worker);
+          this.#listening.add(worker);
+          resolve();
+        } else if (message.kind === "fails") {
+          reject(new ListenFailure(message.sentence));
+        } else {
+          this.#take(message, worker, answers);
+        }
+      });
+      worker.once("exit", (code, signal) => end({ code, signal }));
+      worker.on("error", (error) => {
+        this.#options.logger.warn({ err: error }, "a front process cannot be reached");
+        // A process that never started emits no exit event.
+        if (worker.process.pid === undefined) end({ code: null, signal: null });
+        else worker.process.kill("SIGKILL");
+      });
+    });
+  }
+
+  #take(
+    message: Exclude<ToNode, { readonly kind: "listens" | "fails" }>,
+    worker: Worker,
+    answers: Outbox<CarriedAnswer>,
+  ): void {
+    const { nodeId, admission, requestMetrics, writeLine } = this.#options;
+    switch (message.kind) {
+      case "starts":
+        post(worker, { kind: "begin", nodeId, inner: this.inner });
+        break;
+      case "line":
+        writeLine(message.line);
+        break;
+      case "sentAway":
+        break;
+      case "calls":
+        for (const draw of message.draws) void admission.draw(draw).then((answer) => answers.push(answer));
+        for (const call of message.answered) requestMetrics.answered(call);
+    }
+  }
+
+  /** As long as it fails, it is tried again. */
+  #replace(ending: Partial<Ending>, why = "a front process ended"): void {
+    if (this.#isClosing) return;
+    this.#options.logger.warn(ending, `${why}: another one takes its place`);
+    setTimeout(() => {
+      if (!this.#isClosing) this.#begin().catch((error: Error) => this.#replace({}, error.message));
+    }, RESTART_MS).unref();
+  }
+}
+
+/** Ctrl-C and service managers signal the whole process group, and a process that is just starting doesn't ignore that yet. */
+function earlyEnd({ code, signal }: Ending): Error {
+  if (signal === "SIGINT" || signal === "SIGTERM") return new Interrupted();
+  return new ListenFailure(`a front process ended before it listened (${signal ?? `code ${code}`})`);
+}
+
+function post(worker: Worker, message: ToFront): void {
+  // A worker can exit at any moment. Its exit event reports that, so send errors are ignored.
+  if (worker.isConnected()) worker.send(message, () => undefined);
+}

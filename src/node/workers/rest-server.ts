@@ -1,0 +1,60 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
+import type { CallerAccess } from "../../api/auth/api-keys.js";
+import type { Backend } from "../../api/backend.js";
+import { DrawAnswers } from "../../api/endpoint/number-formatter.js";
+import { DRAW } from "../../api/numbers/draw.js";
+import { controlAccess } from "../../api/rest/hooks/auth.js";
+import { SENT_FOR_PAGES } from "../../api/rest/hooks/cors.js";
+import { answerInOrder, openServer, type ServerOptions } from "../../api/rest/server.js";
+import type { RestApp } from "../../api/rest/types.js";
+import { refuseUnknownQueries } from "../../api/rest/validator.js";
+import { httpRelay } from "./http-proxy.js";
+
+export interface RestFrontOptions extends ServerOptions {
+  readonly access: CallerAccess;
+  readonly draws: Pick<Backend, "propose">;
+  /** Of the socket at which the node answers all that is no draw. */
+  readonly innerPath: string;
+}
+
+/** Exact paths only. Anything else goes to the node, which can suggest the right path. */
+const DRAWS: Readonly<Record<string, RegExp>> = {
+  GET: /^\/api\/v1\/next\/[^/?]+(\?|$)/,
+  POST: /^\/api\/v1\/(next|batch|batch\/[^/?]+)(\?|$)/,
+};
+
+/** REST as a front process serves it: draws are read and answered here, by the very code of the node; the rest goes there. */
+export async function buildRestFront(options: RestFrontOptions): Promise<RestApp> {
+  const app = openServer(options);
+  answerInOrder(app, options);
+  await app.register(draws, { prefix: "/api/v1", options });
+  const relay = httpRelay(options.innerPath, options.proxies);
+  divert(app, (request, response) => {
+    if (isDraw(request) || app.isLate(request)) return false;
+    relay(request, response);
+    return true;
+  });
+  return app;
+}
+
+const draws: FastifyPluginAsyncTypebox<{ options: RestFrontOptions }> = async (api, { options }) => {
+  await controlAccess(api, { access: options.access, limiter: undefined });
+  refuseUnknownQueries(api);
+  DRAW.routes(api, { backend: options.draws, answers: new DrawAnswers() });
+};
+
+/** Calls from web pages go to the node, which knows the allowed origins. */
+function isDraw({ method = "", url = "", headers }: IncomingMessage): boolean {
+  return DRAWS[method]?.test(url) === true && !SENT_FOR_PAGES.some((name) => name in headers);
+}
+
+/** @param takes answers some requests itself; the others go to the app */
+function divert({ server }: RestApp, takes: (request: IncomingMessage, response: ServerResponse) => boolean): void {
+  // The last one is the framework's; those before it watch over the connections.
+  const answer = server.listeners("request").at(-1) as (request: IncomingMessage, response: ServerResponse) => void;
+  server.off("request", answer);
+  server.on("request", (request, response) => {
+    if (!takes(request, response)) answer(request, response);
+  });
+}

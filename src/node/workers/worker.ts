@@ -1,0 +1,73 @@
+import { once } from "node:events";
+import { TrustedProxies } from "../../api/auth/trusted-proxies.js";
+import { listenFailure } from "../../lib/errors.js";
+import type { Config } from "../config/config.js";
+import { connectionsMax } from "../config/connection-limits.js";
+import { addressAt } from "../config/parsers.js";
+import { openSecurity } from "../join/tls.js";
+import { GUESTS } from "../plugins/registry.js";
+import { createLogger } from "../telemetry/logger.js";
+import { CarriedCredentials } from "./credentials.js";
+import { CarriedDraws } from "./draw-forwarder.js";
+import { buildGrpcFront } from "./grpc-server.js";
+import type { ToFront, ToNode } from "./messages.js";
+import { buildRestFront } from "./rest-server.js";
+
+/** One of a node's front processes (pool.ts), from its first message until the node closes it. */
+export async function runFrontProcess(config: Config): Promise<void> {
+  const post = (message: ToNode): void => {
+    // The node may have ended, and this process ends with it.
+    if (process.connected) process.send?.(message, undefined, undefined, () => undefined);
+  };
+  const firstMessage = once(process, "message") as Promise<[ToFront]>;
+  post({ kind: "starts" });
+  const [begin] = await firstMessage;
+  if (begin.kind !== "begin") return;
+  const { nodeId } = begin;
+  const logger = createLogger({ level: config.logLevel, nodeId }, { write: (line) => post({ kind: "line", line }) });
+  process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));
+  // Only the node speaks with its peers.
+  const security = await openSecurity({ ...config, nodeId, peerTlsDir: "" }, logger);
+  const access = new CarriedCredentials(config.tokens !== undefined || config.tokenSecret !== "");
+  const draws = new CarriedDraws(access, post);
+  const shared = {
+    logger,
+    logRequests: config.logRequests,
+    requestMetrics: draws,
+    access,
+    draws,
+    proxies: config.trustedProxies.length === 0 ? undefined : new TrustedProxies(config.trustedProxies),
+    tls: security.callers,
+    isHandedOver: true,
+    crash: (violation: Error) => {
+      logger.fatal({ err: violation }, "this front process can no longer be trusted and ends");
+      process.exitCode = 1;
+      // Once the line is on its way.
+      process.disconnect();
+    },
+  };
+  const most = connectionsMax();
+  const { requestDeadlineMs, keepAliveTimeoutMs, host, port, grpcPort } = config;
+  const times = { requestDeadlineMs, keepAliveTimeoutMs };
+  const rest = await buildRestFront({ ...shared, ...times, connectionsMax: most.rest, innerPath: begin.inner.rest });
+  const guests = GUESTS.flatMap(({ protocols }) => protocols);
+  const grpc = buildGrpcFront({ ...shared, guests, connectionsMax: most.grpc, innerPath: begin.inner.grpc });
+  process.on("message", (message: ToFront) => {
+    if (message.kind === "answers") draws.take(message.answers);
+    if (message.kind === "sendAway") {
+      grpc.sendAway();
+      void rest.endKeepAlive().then(() => post({ kind: "sentAway" }));
+    }
+    if (message.kind === "close") void Promise.all([rest.close(), grpc.drain()]).then(() => process.exit());
+  });
+  try {
+    await rest.listenAt(host, port).catch((error: Error) => {
+      throw listenFailure("REST", addressAt(host, port), error);
+    });
+    await grpc.listen(host, grpcPort);
+    post({ kind: "listens" });
+  } catch (error) {
+    post({ kind: "fails", sentence: (error as Error).message });
+    process.disconnect();
+  }
+}

@@ -1,0 +1,257 @@
+import { invariant } from "../../lib/assert.js";
+import type { Configuration, LogIndex, Position } from "../core/types.js";
+import type { OwnOutcomes, ReplicatedState } from "../state-machine/replicated-state.js";
+import type { StateStore } from "../storage/state-store.js";
+import type { EntryCache } from "./entry-cache.js";
+import { LIMITS } from "./options.js";
+import type { Clock, ReplicaObserver } from "./ports.js";
+
+/** What the state store holds durably. */
+export interface Checkpointed {
+  readonly position: Position;
+  /** The newest that was applied; undefined before the first. */
+  readonly configuration: Configuration | undefined;
+  /** What apply went by then (raft/state-machine/feature-levels.ts). */
+  readonly level: number;
+}
+
+export interface AppliedEntry {
+  readonly index: LogIndex;
+  /** Effective time before the entry, ms since the epoch. */
+  readonly previousTime: number;
+}
+
+/** Observes the state at certain entries. */
+export interface ApplyObserver {
+  /**
+   * The entry was applied; called after each.
+   * @returns whether a checkpoint is wanted that holds exactly what is applied now
+   */
+  applied(entry: AppliedEntry): boolean;
+  /** The state store holds exactly the state at `index`, with no checkpoint in flight. */
+  checkpointedAt(index: LogIndex): void;
+}
+
+type Observer = Pick<ReplicaObserver, "entryApplied" | "checkpointWritten">;
+
+/** An entry of which a part is applied. */
+interface EntryUnderWay extends AppliedEntry {
+  readonly steps: Generator<void, number, void>;
+}
+
+/** Applies what has committed and is durable, and writes checkpoints of the result. */
+export class Applier {
+  readonly #replicated: ReplicatedState;
+  readonly #state: StateStore;
+  readonly #clock: Clock;
+  readonly #observer: Observer;
+  readonly #applyObserver: ApplyObserver;
+  readonly #failed: (failure: Error) => void;
+  readonly #resumed: () => void;
+  readonly #msPerTurnMax: number;
+  #underWay: EntryUnderWay | undefined;
+  /** Set after an exception in the middle of an entry. Apply never resumes then. */
+  #isBroken = false;
+  /** How many queries in progress need fully applied entries. */
+  #readers = 0;
+  #checkpointAt: number;
+  #checkpointed: Checkpointed;
+  /** Called in order when no checkpoint is in flight; each may begin one. */
+  readonly #whenQuiet: (() => void)[] = [];
+  /** A checkpoint is about to be taken right here: nothing is applied before it has begun. */
+  #atBoundary = false;
+  /** The state is about to be replaced: nothing is applied, and no checkpoint begins. */
+  #isHeld = false;
+
+  constructor(options: {
+    readonly replicated: ReplicatedState;
+    readonly state: StateStore;
+    readonly clock: Clock;
+    readonly observer: Observer;
+    readonly applyObserver: ApplyObserver;
+    readonly failed: (failure: Error) => void;
+    /** There may be something to apply again. */
+    readonly resumed: () => void;
+    readonly msPerTurnMax?: number | undefined;
+  }) {
+    this.#replicated = options.replicated;
+    this.#state = options.state;
+    this.#clock = options.clock;
+    this.#observer = options.observer;
+    this.#applyObserver = options.applyObserver;
+    this.#failed = options.failed;
+    this.#resumed = options.resumed;
+    this.#msPerTurnMax = options.msPerTurnMax ?? LIMITS.applyMsPerTurnMax;
+    this.#checkpointAt = options.clock.monotonic();
+    this.#checkpointed = this.#whatIsApplied();
+  }
+
+  get appliedIndex(): LogIndex {
+    return this.#replicated.applied.index;
+  }
+
+  get checkpointed(): Checkpointed {
+    return this.#checkpointed;
+  }
+
+  /** As the newest applied configuration names it; "" before. */
+  get clusterId(): string {
+    return this.#replicated.configuration?.clusterId ?? "";
+  }
+
+  #whatIsApplied(): Checkpointed {
+    const { applied: position, configuration, level } = this.#replicated;
+    return { position, configuration, level };
+  }
+
+  /**
+   * Applies up to `index`, as far as the turn has time for it: a long entry takes several. Every entry is durable here: apply
+   * never passes the node's own log. Returns whether more is left for the next turn.
+   */
+  applyUpTo(index: LogIndex, entries: EntryCache, own: OwnOutcomes): boolean {
+    const until = this.#clock.monotonic() + this.#msPerTurnMax;
+    if (this.#underWay !== undefined) {
+      if (!this.#goThrough(until)) return true;
+      // This turn may end in the middle of the next one, too.
+      this.checkpointIfDue();
+    }
+    while (this.appliedIndex < index && !this.#atBoundary && !this.#isHeld) {
+      const first = this.appliedIndex + 1;
+      for (const entry of entries.range(first, Math.min(index, first + LIMITS.applyEntriesPerReadMax - 1))) {
+        const { time: previousTime } = this.#replicated;
+        this.#underWay = { index: entry.index, previousTime, steps: this.#replicated.applying(entry, own) };
+        if (!this.#goThrough(until)) return true;
+        if (this.#atBoundary) break;
+        if (this.#clock.monotonic() >= until) return this.appliedIndex < index;
+      }
+    }
+    return false;
+  }
+
+  /** Goes on with the entry under way, if there is one. Returns whether the state is whole. */
+  #goThrough(until: number): boolean {
+    if (this.#underWay === undefined) return true;
+    const { steps, ...entry } = this.#underWay;
+    this.#isBroken = true;
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) {
+      if (this.#readers > 0 || this.#clock.monotonic() < until) continue;
+      this.#isBroken = false;
+      return false;
+    }
+    this.#isBroken = false;
+    this.#underWay = undefined;
+    this.#observer.entryApplied({ index: entry.index, commands: step.value });
+    if (this.#applyObserver.applied(entry)) this.#checkpointHere();
+    return true;
+  }
+
+  /** Applies the rest of the current entry now, instead of over the next turns. Returns whether the state is complete. */
+  #finish(): boolean {
+    if (this.#isBroken) return false;
+    try {
+      return this.#goThrough(Number.POSITIVE_INFINITY);
+    } catch (error) {
+      this.#failed(error instanceof Error ? error : new Error(String(error)));
+      return false;
+    }
+  }
+
+  /** While `read` runs, no turn ends with an entry that is only partly applied. */
+  async reading<Answer>(read: () => Promise<Answer>): Promise<Answer> {
+    this.#finish();
+    this.#readers++;
+    try {
+      return await read();
+    } finally {
+      this.#readers--;
+    }
+  }
+
+  /** With a checkpoint in flight, everything waits for it: that is rare, and takes as long as one write. */
+  #checkpointHere(): void {
+    const { appliedIndex } = this;
+    this.#atBoundary = true;
+    this.#onceQuiet(() => {
+      this.#atBoundary = false;
+      this.#begin(() => {
+        if (this.#checkpointed.position.index === appliedIndex) this.#applyObserver.checkpointedAt(appliedIndex);
+      });
+      this.#resumed();
+    });
+  }
+
+  /** Writes a checkpoint if one is due: everything that apply depends on, in one synced batch. */
+  checkpointIfDue(): void {
+    const due =
+      this.#state.overlayBytes >= LIMITS.checkpointBytes ||
+      this.#clock.monotonic() - this.#checkpointAt >= LIMITS.checkpointIntervalMs;
+    const isFree = this.#underWay === undefined && !this.#isHeld && !this.#state.checkpointing;
+    if (due && isFree) this.#begin(() => {});
+  }
+
+  /**
+   * `done` is called when everything applied so far is durable in the state store, and then no
+   * checkpoint is in flight.
+   */
+  checkpoint(done: () => void): void {
+    this.#onceQuiet(() => this.#begin(done));
+  }
+
+  /** Nothing is applied and no checkpoint begins from now on; `ready` once none is in flight. */
+  hold(ready: () => void): void {
+    invariant(!this.#isHeld, "the state is replaced by one snapshot at a time");
+    if (!this.#finish()) return;
+    this.#isHeld = true;
+    if (this.#state.checkpointing) this.#whenQuiet.unshift(ready);
+    else ready();
+  }
+
+  /** The state store's content was replaced: what it holds is applied, and durable. */
+  replaced(): void {
+    invariant(this.#isHeld, "nothing was applied while the state was replaced");
+    this.#checkpointed = this.#whatIsApplied();
+    this.#checkpointAt = this.#clock.monotonic();
+  }
+
+  /** Goes on after `hold`. */
+  release(): void {
+    this.#isHeld = false;
+    this.#goOn();
+    this.#resumed();
+  }
+
+  #onceQuiet(begin: () => void): void {
+    this.#whenQuiet.push(begin);
+    this.#goOn();
+  }
+
+  #goOn(): void {
+    while (this.#whenQuiet.length > 0 && this.#finish() && !this.#isHeld && !this.#state.checkpointing) {
+      this.#whenQuiet.shift()?.();
+    }
+  }
+
+  #begin(done: () => void): void {
+    const taken = this.#whatIsApplied();
+    if (taken.position.index === this.#checkpointed.position.index) {
+      done();
+      return;
+    }
+    this.#replicated.flush();
+    const bytes = this.#state.overlayBytes;
+    const startedAt = this.#clock.monotonic();
+    this.#state.checkpoint((failure) => {
+      if (failure !== undefined) {
+        this.#failed(failure);
+        return;
+      }
+      this.#checkpointed = taken;
+      this.#checkpointAt = this.#clock.monotonic();
+      this.#observer.checkpointWritten({ bytes, durationMs: this.#checkpointAt - startedAt });
+      done();
+      if (this.#isHeld) this.#whenQuiet.shift()?.();
+      else this.#goOn();
+    });
+  }
+}

@@ -1,0 +1,80 @@
+import type { RaftCore } from "../core/raft.js";
+import type { TimeAhead } from "./leadership/clock-ahead.js";
+import type { DiskGuard } from "./leadership/disk-guard.js";
+import type { SkewGuard } from "./leadership/skew-guard.js";
+import type { MemberChanges } from "./membership/member-changes.js";
+import type { Membership } from "./membership/membership.js";
+import type { Clock } from "./ports.js";
+import type { RepeatingTimer } from "./repeating-timer.js";
+import type { Proposals } from "./requests/proposals.js";
+import type { Reads } from "./requests/reads.js";
+import type { SnapshotFetching } from "./snapshots/fetcher.js";
+import type { SnapshotServing } from "./snapshots/server.js";
+import type { DiskStall } from "./status/disk-stall.js";
+import type { StatusExchange } from "./status/exchange.js";
+import type { NodeStatus } from "./status/node-status.js";
+
+/** What has to be looked at now and then: deadlines, retries, clocks, reports. */
+export class Upkeep {
+  readonly #parts: UpkeepParts;
+
+  constructor(parts: UpkeepParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    this.#parts.timer.start();
+  }
+
+  run(): void {
+    const { clock, membership, proposals, reads, skew, disk, statuses, nodeStatus, wake } = this.#parts;
+    const { serving, fetching, changes, time, timer, stall } = this.#parts;
+    const now = clock.monotonic();
+    const { core } = membership;
+    proposals.housekeep(now, { repeatUnanswered: core !== undefined && core.roleName !== "leader" });
+    reads.housekeep(now);
+    membership.housekeep(now);
+    serving.housekeep(now);
+    fetching.housekeep(now);
+    stall.watch(now);
+    if (core === undefined) return;
+    changes.readdress(core, now);
+    skew.watch(core, { now, wall: clock.wall() });
+    disk.watch(core, now);
+    time.watch();
+    statuses.sendAllIfDue(now, core, () => nodeStatus.selfReport());
+    if (this.#isIdle(core)) timer.idle();
+    wake();
+  }
+
+  /** No call, write or snapshot is pending, so clock checks and reports can wait. */
+  #isIdle(core: RaftCore): boolean {
+    const { proposals, reads, fetching, membership } = this.#parts;
+    if (proposals.waitingCount > 0 || reads.count > 0 || fetching.isUnderway) return false;
+    const isSteady = membership.service === "open" && core.leader !== undefined;
+    return isSteady && core.commitIndex === core.lastIndex && core.durableIndex === core.lastIndex;
+  }
+
+  /** A command or a read has begun to wait. */
+  hasten(): void {
+    this.#parts.timer.hasten();
+  }
+}
+
+export interface UpkeepParts {
+  readonly membership: Membership;
+  readonly proposals: Proposals;
+  readonly reads: Reads;
+  readonly skew: SkewGuard;
+  readonly disk: DiskGuard;
+  readonly stall: DiskStall;
+  readonly time: TimeAhead;
+  readonly statuses: StatusExchange;
+  readonly nodeStatus: NodeStatus;
+  readonly serving: SnapshotServing;
+  readonly fetching: SnapshotFetching;
+  readonly changes: MemberChanges;
+  readonly timer: RepeatingTimer;
+  readonly clock: Clock;
+  readonly wake: () => void;
+}

@@ -1,0 +1,111 @@
+import { Group, SessionCommand } from "../../../generated/folio/log/v1/log.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { LogIndex, NodeId, Position } from "../../core/types.js";
+import { FIRST_LEVEL, NEWEST_LEVEL } from "../../state-machine/feature-levels.js";
+import { SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
+import type { ReplicaObserver } from "../ports.js";
+import { levelSentence } from "./level-message.js";
+
+/** Why a newcomer has no seat (yet), because of the level that it knows. */
+export interface LevelRefusal {
+  readonly reason: string;
+  /** This leader will know in a moment. */
+  readonly isPassing: boolean;
+}
+
+/**
+ * The level that apply decides by (raft/state-machine/feature-levels.ts), and how a cluster gets to the next one: the leader proposes it once
+ * every member, learners included, has said on a stream that is up that it knows it.
+ */
+export class ClusterLevel {
+  /** The newest level that this node knows. */
+  readonly newest: number;
+  readonly #isHeld: boolean;
+  readonly #applied: () => { readonly level: number; readonly index: LogIndex };
+  /** What the store that holds the peer's seat says that it knows; undefined while it is not heard. */
+  readonly reportedBy: (peer: NodeId) => number | undefined;
+  readonly #heldBy: (peer: NodeId) => number | undefined;
+  readonly #observer: Pick<ReplicaObserver, "notice">;
+  /** The raise that this leader proposed last. */
+  #proposed: (Position & { readonly level: number }) | undefined;
+  #announced: number;
+
+  constructor(options: {
+    readonly newest: number | undefined;
+    /** An operator wants to be able to go back. A cluster that is new has nowhere to go back to. */
+    readonly isHeld: boolean;
+    readonly applied: () => { readonly level: number; readonly index: LogIndex };
+    readonly reportedBy: (peer: NodeId) => number | undefined;
+    /** The level that it wants the cluster to stay at; undefined: none. */
+    readonly heldBy: (peer: NodeId) => number | undefined;
+    readonly observer: Pick<ReplicaObserver, "notice">;
+  }) {
+    this.newest = options.newest ?? NEWEST_LEVEL;
+    this.#applied = options.applied;
+    this.reportedBy = options.reportedBy;
+    this.#heldBy = options.heldBy;
+    this.#observer = options.observer;
+    this.#isHeld = options.isHeld;
+    const { level } = options.applied();
+    this.#announced = level;
+    if (this.heldAt !== undefined && level < this.newest) {
+      const end = "once all nodes run without HOLD_LEVEL, the upgrade ends";
+      options.observer.notice("info", `This node holds the cluster at its level: ${end}.`, { level });
+    }
+  }
+
+  /** The highest level that this node allows the cluster; undefined: no limit. */
+  get heldAt(): number | undefined {
+    return this.#isHeld ? this.inForce : undefined;
+  }
+
+  /** As of the newest applied entry. */
+  get inForce(): number {
+    return this.#applied().level;
+  }
+
+  /** The encoded group that raises the level; undefined while there is nothing to raise, or it is on its way. */
+  raiseDue(core: RaftCore): { readonly level: number; readonly group: Uint8Array } | undefined {
+    const { inForce } = this;
+    if (this.#isHeld || inForce >= this.newest || this.#isUnderway(core)) return undefined;
+    let level = this.newest;
+    // A removed peer still gets entries for a moment, but its level no longer counts.
+    for (const peer of core.peers) {
+      level = Math.min(level, this.reportedBy(peer) ?? FIRST_LEVEL, this.#heldBy(peer) ?? level);
+    }
+    if (level <= inForce) return undefined;
+    const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level } } }).finish();
+    const commands = [{ request: 0, machine: SESSION_MACHINE_ID, payload }];
+    return { level, group: Group.encode({ session: 0, lowWater: 0, commands }).finish() };
+  }
+
+  proposed(position: Position, level: number): void {
+    this.#proposed = { ...position, level };
+  }
+
+  #isUnderway({ term }: RaftCore): boolean {
+    const proposed = this.#proposed;
+    return proposed !== undefined && proposed.term === term && this.#applied().index < proposed.index;
+  }
+
+  /** Why a newcomer that knows levels up to `known` gets no seat; undefined if it may have one. */
+  refusal(core: RaftCore, known: number): LevelRefusal | undefined {
+    if (known >= this.newest) return undefined;
+    const level = Math.max(this.inForce, this.#isUnderway(core) ? (this.#proposed?.level ?? 0) : 0);
+    if (known < level) return { reason: `${levelSentence("The newcomer", known, level)}.`, isPassing: false };
+    // An earlier leader may have raised the level, in an entry before this term's first.
+    const { role } = core.state;
+    if (role.name === "leader" && this.#applied().index >= role.openingIndex) return undefined;
+    return { reason: "The leader does not know yet which level the cluster goes by.", isPassing: true };
+  }
+
+  /** Logs for the operator when an applied entry completes an upgrade. */
+  applied(): void {
+    const { inForce } = this;
+    if (inForce === this.#announced) return;
+    this.#announced = inForce;
+    this.#observer.notice("info", `The cluster goes by level ${inForce} now: every member knows it.`, {
+      level: inForce,
+    });
+  }
+}

@@ -1,0 +1,150 @@
+import { voterIds } from "../../core/quorum.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { NodeId } from "../../core/types.js";
+import type { Hello } from "../../transport/transport.js";
+import type { ReplicaObserver } from "../ports.js";
+
+/** Whether callers are served, wait because they may be served soon, or are refused. */
+export type Service = "open" | "held" | "refused";
+
+export interface ServiceState {
+  readonly service: Service;
+  /** Why not, in a sentence; "" when open. */
+  readonly reason: string;
+}
+
+const OPEN: ServiceState = { service: "open", reason: "" };
+
+/**
+ * Tracks which cluster the nodes in PEERS or JOIN, and those that call this node as a member, belong to. A lone voter
+ * leads at once, even if its directory came from another cluster or replaced a lost one, so these peers are the only
+ * evidence of a mix-up. But they may be the wrong ones, for example after an address was reassigned. So a node with a
+ * leader or followers only warns, and a node that is alone rejects calls.
+ */
+export class OtherClusters {
+  readonly #nodeId: NodeId;
+  readonly #named: readonly string[];
+  readonly #listenMs: number;
+  readonly #observer: ReplicaObserver;
+  readonly #clusterId: () => string;
+  readonly #counts: (peer: NodeId) => boolean;
+  /** What was last said at each address; "": to belong to none. */
+  readonly #clusterIds = new Map<string, string>();
+  /** Which peers belong to a cluster other than `than`; "": none. Cached, because every turn needs it. */
+  #others = { than: "", text: "" };
+  /** When the core was first asked for, monotonic ms. */
+  #openedAt: number | undefined;
+  /** When another member last answered, monotonic ms: an election is no reason to turn callers away. */
+  #accompaniedAt = Number.NEGATIVE_INFINITY;
+  #noticed = "";
+
+  constructor(options: {
+    readonly nodeId: NodeId;
+    /** host:port of whom PEERS or JOIN names beside this node, where the host asks them. */
+    readonly named: readonly string[];
+    /** How long a lone voter waits for their word, and how long any other node goes without its members. */
+    readonly listenMs: number;
+    readonly observer: ReplicaObserver;
+    /** This node's own, of a configuration that has committed; "" before. */
+    readonly clusterId: () => string;
+    /** Whether the peer's stream speaks for a member. */
+    readonly counts: (peer: NodeId) => boolean;
+  }) {
+    this.#nodeId = options.nodeId;
+    this.#named = options.named;
+    this.#listenMs = options.listenMs;
+    this.#observer = options.observer;
+    this.#clusterId = options.clusterId;
+    this.#counts = options.counts;
+  }
+
+  /** Records a caller's cluster if its address is one that this node asks, or if that cluster counts this node as a member. */
+  called({ address, clusterId, configuration }: Pick<Hello, "address" | "clusterId" | "configuration">): void {
+    const isMissed = clusterId !== "" && configuration?.members.some(({ id }) => id === this.#nodeId) === true;
+    const isNews = clusterId !== this.#clusterId() && clusterId !== this.#clusterIds.get(address);
+    const isAsked = this.#named.includes(address) || this.#clusterIds.has(address);
+    if (isAsked || (isMissed && isNews)) this.noteCluster(address, clusterId);
+  }
+
+  noteCluster(address: string, clusterId: string): void {
+    this.#clusterIds.set(address, clusterId);
+    this.#others = { than: "", text: "" };
+  }
+
+  /** Called periodically: notes whether members answer, and logs each warning once. */
+  look(core: RaftCore, now: number): void {
+    const isAccompanied = this.#isAccompanied(core);
+    if (isAccompanied) this.#accompaniedAt = now;
+    const { service, reason } = this.serviceState(core, now);
+    if (service === "refused") this.#notice("error", reason);
+    else if (isAccompanied) this.#notice("warn", this.#whyAccompanied());
+  }
+
+  #notice(level: "warn" | "error", message: string): void {
+    if (message === this.#noticed) return;
+    this.#noticed = message;
+    if (message !== "") this.#observer.notice(level, message);
+  }
+
+  #whyAccompanied(): string {
+    const others = this.#othersThan(this.#clusterId());
+    if (others === "") return "";
+    return (
+      `${others}. Members of its own cluster answer, so it keeps serving; check DATA_DIR there, and PEERS or JOIN here. ` +
+      "Once no node of the other cluster answers any more, start this node again: alone, it would still believe them."
+    );
+  }
+
+  serviceState(core: RaftCore, now: number): ServiceState {
+    this.#openedAt ??= now;
+    const others = this.#othersThan(this.#clusterId());
+    const isListening = now - this.#openedAt < this.#listenMs;
+    if (others === "" && !isListening) return OPEN;
+    if (this.#isAccompanied(core) || now - this.#accompaniedAt < this.#listenMs) return OPEN;
+    const isLone = voterIds(core.configuration).every((id) => id === core.id);
+    // With several voters, no call succeeds until the others answer anyway.
+    if (isListening && !isLone) return OPEN;
+    if (others !== "") return { service: "refused", reason: this.#whyRefused(others) };
+    return this.#unheard().length > 0 ? { service: "held", reason: this.#whyHeld() } : OPEN;
+  }
+
+  /** Whether this node has followers that answer, or a leader. */
+  #isAccompanied(core: RaftCore): boolean {
+    const { leader, configuration, id: self } = core;
+    if (leader === undefined || !core.hasQuorum) return false;
+    return leader !== self || configuration.members.some(({ id }) => id !== self && this.#counts(id));
+  }
+
+  #whyRefused(others: string): string {
+    return (
+      `${others}. No other node of its own cluster answers, so it serves no calls. Check DATA_DIR: if the directory is not this node's, ` +
+      "put its own back, or stop it and replace its data with `folio repair --rejoin`. If it is, correct PEERS or JOIN, " +
+      "or stop those who run there, and start this node again."
+    );
+  }
+
+  #unheard(): string[] {
+    const own = this.#clusterId();
+    return this.#named.filter((address) => own === "" || this.#clusterIds.get(address) !== own);
+  }
+
+  #whyHeld(): string {
+    return (
+      `The node is the only voter, and listens for up to ${this.#listenMs} ms whether those whom PEERS or JOIN name ` +
+      `(${this.#unheard().join(", ")}) belong to another cluster.`
+    );
+  }
+
+  #othersThan(own: string): string {
+    if (own === "") return "";
+    if (this.#others.than !== own) this.#others = { than: own, text: this.#describeOthers(own) };
+    return this.#others.text;
+  }
+
+  #describeOthers(own: string): string {
+    const others = [...this.#clusterIds].filter(([, clusterId]) => clusterId !== "" && clusterId !== own);
+    if (others.length === 0) return "";
+    const each = others.map(([address, clusterId]) => `${address} belongs to cluster ${clusterId}`);
+    return `A node that PEERS or JOIN names, or that calls this one as a member, is of another cluster: ${each.join(", ")}, but this node's data to cluster ${own}`;
+  }
+}

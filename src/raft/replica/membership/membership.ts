@@ -1,0 +1,275 @@
+import type { RaftCore } from "../../core/raft.js";
+import type { Configuration, LogIndex, NodeId } from "../../core/types.js";
+import type { Description, Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
+import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "../options.js";
+import type { PeerBook } from "../status/peer-status.js";
+import { Bootstrap } from "./bootstrap.js";
+import type { ClusterLevel } from "./cluster-level.js";
+import { OtherClusters, type Service, type ServiceState } from "./foreign-clusters.js";
+import { Identities } from "./identities.js";
+import { openCore } from "./open-core.js";
+import { PeerAddresses } from "./peer-addresses.js";
+
+/** This node's place among the others: whether it is a member, its core once it is, and whom it keeps streams with. */
+export class Membership {
+  readonly #options: ReplicaOptions;
+  readonly #ports: ReplicaPorts;
+  readonly #peers: PeerBook;
+  readonly #appliedIndex: () => LogIndex;
+  readonly #opened: (core: RaftCore) => void;
+  readonly #identities: Identities;
+  readonly #bootstrap: Bootstrap;
+  readonly #addresses: PeerAddresses;
+  readonly #others: OtherClusters;
+  readonly #listenMs: number;
+  #dialled: readonly PeerAddress[] = [];
+  #applied: Configuration | undefined;
+  /** Monotonic ms; undefined before, and once the node has listened for long enough. */
+  #listensSince: number | undefined;
+  #core: RaftCore | undefined;
+
+  constructor(
+    options: ReplicaOptions,
+    ports: ReplicaPorts,
+    parts: {
+      readonly peers: PeerBook;
+      readonly appliedIndex: () => LogIndex;
+      readonly level: Pick<ClusterLevel, "newest" | "heldAt" | "inForce">;
+      /** The node is stopping. */
+      readonly isEnding: () => boolean;
+      /** The node is a member, and its core is open. */
+      readonly opened: (core: RaftCore) => void;
+      readonly failed: (failure: Error) => void;
+    },
+  ) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#peers = parts.peers;
+    this.#appliedIndex = parts.appliedIndex;
+    this.#opened = parts.opened;
+    const { log, observer } = ports;
+    const { level } = parts;
+    const { nodeId, address, version, founders, sequencesHash = "", contacts = [], named = [] } = options;
+    const { recovery, storeId } = log;
+    this.#addresses = new PeerAddresses({ patienceMs: LIMITS.addressPatienceMs, known: founders });
+    this.#listenMs = options.loneFounderMs ?? LIMITS.loneFounderMs;
+    this.#others = new OtherClusters({
+      nodeId,
+      named,
+      listenMs: this.#listenMs,
+      observer,
+      clusterId: () => this.clusterId,
+      counts: (peer) => this.counts(peer),
+    });
+    this.#dialled = [...founders, ...contacts].filter(({ id }) => id !== nodeId);
+    this.#identities = new Identities({
+      self: {
+        ...{ nodeId, storeId, address, version, sequencesHash },
+        level: level.newest,
+        get heldAt() {
+          return level.heldAt;
+        },
+      },
+      levelInForce: () => level.inForce,
+      founders,
+      configuration: recovery.configurations.at(-1)?.configuration ?? recovery.baseConfiguration,
+      empty: recovery.empty,
+    });
+    const settled = (configuration: Configuration) => this.#openCore(configuration);
+    const { isEnding, failed } = parts;
+    this.#bootstrap = new Bootstrap({ identities: this.#identities, log, observer, isEnding, settled, failed });
+  }
+
+  /** Undefined while this node is no member, and again once its id was given to another store. */
+  get core(): RaftCore | undefined {
+    return this.#core;
+  }
+
+  /** Why the node isn't a member or rejects calls, in a sentence; "" while it serves. */
+  get reason(): string {
+    const { reason } = this.#bootstrap;
+    return reason === "" ? this.#serviceState().reason : reason;
+  }
+
+  /** Whether callers need wait at all, as far as this node's place decides it. */
+  get service(): Service {
+    return this.#serviceState().service;
+  }
+
+  #serviceState(): ServiceState {
+    if (this.#core !== undefined) return this.#others.serviceState(this.#core, this.#ports.clock.monotonic());
+    return { service: this.#bootstrap.isOutside ? "refused" : "held", reason: this.#bootstrap.reason };
+  }
+
+  /** Peers that go by a membership without this store, though it is a member in its own. */
+  get strangersTo(): readonly NodeId[] {
+    return this.#identities.strangersTo;
+  }
+
+  /** What an operator does about a node that was removed, in a sentence. */
+  get wayBack(): string {
+    return this.#identities.wayBack;
+  }
+
+  /** This store is a member in the configuration in force here. */
+  get isMember(): boolean {
+    return this.#identities.isMember;
+  }
+
+  /** Finds out whether this node is a member, now that the transport listens. */
+  start(): void {
+    this.#ports.transport.setPeers(this.#dialled);
+    this.#listensSince = this.#ports.clock.monotonic();
+    this.#bootstrap.settle();
+  }
+
+  /** Of a configuration that has committed; "" before. */
+  get clusterId(): string {
+    return this.#identities.clusterId;
+  }
+
+  hello(): Hello {
+    return this.#identities.hello();
+  }
+
+  describe(): Description {
+    const { nodeId, storeId, clusterId, empty, version, level, configuration } = this.hello();
+    return {
+      nodeId,
+      storeId,
+      clusterId,
+      empty,
+      version,
+      level,
+      ...(configuration === undefined ? {} : { configuration }),
+    };
+  }
+
+  admits(peer: NodeId, type: PeerMessage["type"]): boolean {
+    return this.#identities.admits(peer, type);
+  }
+
+  /** Whether the store at the end of the peer's stream is a member here. */
+  counts(peer: NodeId): boolean {
+    return this.#identities.counts(peer);
+  }
+
+  /** Whether what a leader says to that member may go out on the peer's stream. */
+  mayHear(peer: NodeId): boolean {
+    return this.#identities.mayHear(peer);
+  }
+
+  /** Whether the peer counts this very store as a member. */
+  isCountedBy(peer: NodeId): boolean {
+    return this.#identities.isCountedBy(peer);
+  }
+
+  /** The newest level that the member's store says that it knows; undefined while it is not heard. */
+  reportedLevel(peer: NodeId): number | undefined {
+    return this.#identities.reportedLevel(peer);
+  }
+
+  /** The level that the member wants the cluster to stay at; undefined: none, or it is not heard. */
+  levelHeldBy(peer: NodeId): number | undefined {
+    return this.#identities.levelHeldBy(peer);
+  }
+
+  /** What runs at a node, as it last said. */
+  softwareOf(node: NodeId): Pick<Hello, "version" | "level"> | undefined {
+    return this.#identities.softwareOf(node);
+  }
+
+  /** Where a member says that it is reached, host:port; undefined while it is not heard. */
+  reportedAddress(member: NodeId): string | undefined {
+    return member === this.#options.nodeId ? this.#options.address : this.#identities.addressOf(member);
+  }
+
+  /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
+  noteCluster(address: string, clusterId: string): void {
+    this.#others.noteCluster(address, clusterId);
+  }
+
+  /** Whether a stream is up to a node that says that it is reached there. */
+  isHeard(address: string): boolean {
+    return this.#identities.isHeard(address);
+  }
+
+  received(from: NodeId, hello: Hello): void {
+    if (hello.nodeId === from) this.#others.called(hello);
+    if (this.#bootstrap.received(from, hello)) this.#sendHelloToAll();
+  }
+
+  disconnected(peer: NodeId): void {
+    this.#identities.disconnected(peer);
+  }
+
+  /** A configuration is in force: in the log, committed or not. */
+  changed(configuration: Configuration): void {
+    if (!this.#bootstrap.adopt(configuration)) this.#core = undefined;
+    this.#addresses.adopt(configuration, this.#ports.clock.monotonic());
+    this.#setPeers();
+    // What others hear from this node depends on the configuration that it goes by.
+    this.#sendHelloToAll();
+  }
+
+  /** A configuration was applied: it has committed, and names the cluster once and for all. */
+  applied(configuration: Configuration | undefined): void {
+    if (configuration === this.#applied) return;
+    this.#applied = configuration;
+    if (configuration !== undefined && configuration.clusterId !== "" && this.#identities.named())
+      this.#sendHelloToAll();
+  }
+
+  /** Looks for peers that are dialled in vain, and lets those go that the core serves no more. */
+  housekeep(now: number): void {
+    this.#addresses.rotate(now, (peer) => this.#peers.isConnected(peer));
+    if (this.#listensSince !== undefined && now - this.#listensSince >= this.#listenMs) {
+      this.#listensSince = undefined;
+      this.#identities.waitedForCalls();
+      this.#bootstrap.settle();
+    }
+    if (this.#core === undefined) return;
+    this.#others.look(this.#core, now);
+    this.#setPeers();
+  }
+
+  #setPeers(): void {
+    const core = this.#core;
+    if (core === undefined) return;
+    const wanted = new Set([...core.configuration.members.map(({ id }) => id), ...core.peers]);
+    wanted.delete(this.#options.nodeId);
+    const newcomer = this.#leaderUnknown(core);
+    if (newcomer !== undefined) wanted.delete(newcomer.id);
+    const dialled = [...this.#addresses.of(wanted), ...(newcomer === undefined ? [] : [newcomer])];
+    if (isSame(dialled, this.#dialled)) return;
+    this.#dialled = dialled;
+    this.#ports.transport.setPeers(dialled);
+  }
+
+  /** A leader that joined, or came back with another store, while this node was away: where it says that it is reached. */
+  #leaderUnknown({ leader: id }: RaftCore): PeerAddress | undefined {
+    if (id === undefined || id === this.#options.nodeId || this.counts(id)) return undefined;
+    const address = this.#identities.addressOfAsking(id);
+    return address === undefined ? undefined : { id, address };
+  }
+
+  /** This store is a member: the core opens, on what the log recovered. */
+  #openCore(baseConfiguration: Configuration): void {
+    const appliedIndex = this.#appliedIndex();
+    // What the log begins after has committed.
+    if (baseConfiguration.clusterId !== "") this.#identities.named();
+    const core = openCore(this.#options, this.#ports, { baseConfiguration, appliedIndex });
+    this.#core = core;
+    this.changed(core.configuration);
+    this.#opened(core);
+  }
+
+  #sendHelloToAll(): void {
+    for (const peer of this.#peers.connectedPeers) this.#ports.transport.send(peer, [this.hello()]);
+  }
+}
+
+function isSame(one: readonly PeerAddress[], other: readonly PeerAddress[]): boolean {
+  if (one.length !== other.length) return false;
+  return one.every(({ id, address }, place) => id === other[place]?.id && address === other[place]?.address);
+}

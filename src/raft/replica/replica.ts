@@ -1,0 +1,187 @@
+import type { RaftCore } from "../core/raft.js";
+import type { LogIndex, NodeId } from "../core/types.js";
+import type { ChangeMembersReply, ChangeMembersRequest, SnapshotAnswer } from "../transport/transport.js";
+import type { ReplicaOptions, ReplicaPorts } from "./options.js";
+import type { ProposedCommand, Waiter } from "./requests/proposals.js";
+import type { ReadWaiter } from "./requests/reads.js";
+import { STOPPING } from "./status/node-status.js";
+import type { ReplicaView } from "./status/report.js";
+import { assemble, type Parts } from "./wiring.js";
+
+/**
+ * The host of the core: drains inputs, steps the core, persists, sends, applies, in turns (ready-loop.ts).
+ * Every effect reaches the world through ports, so the simulator runs this very code.
+ */
+export class Replica {
+  readonly #options: ReplicaOptions;
+  readonly #ports: ReplicaPorts;
+  readonly #parts: Parts;
+
+  /** @throws StorageFailure DAMAGED when log and state contradict each other. */
+  constructor(options: ReplicaOptions, ports: ReplicaPorts) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#parts = assemble(options, ports);
+  }
+
+  async start(): Promise<void> {
+    const { peerInput, membership, serving, upkeep, turn } = this.#parts;
+    await this.#ports.transport.start({
+      ...peerInput.events,
+      snapshotRequested: (from, least, done) => serving.open(from, least, done),
+      membersChangeRequested: (request, done) => this.changeMembers(request, done),
+      describeRequested: () => membership.describe(),
+    });
+    membership.start();
+    upkeep.start();
+    turn.wake();
+  }
+
+  /** Takes a command for mounted machines; the waiter is called exactly once, later. */
+  propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
+    const { life, proposals, turn, upkeep, stall } = this.#parts;
+    // With a stalled disk the others would execute the command, and this node could not say with what result.
+    const refusal = life.isServing ? stall.reason : STOPPING;
+    if (refusal !== "") {
+      waiter.fail("NOT_EXECUTED", refusal, 1000);
+      return;
+    }
+    proposals.submit(command, this.#deadline(deadlineMs), waiter);
+    upkeep.hasten();
+    turn.wake();
+  }
+
+  /** Calls back when this node's state is at least as new as everything committed before the call. */
+  read(deadlineMs: number, waiter: ReadWaiter): void {
+    const { life, reads, turn, upkeep } = this.#parts;
+    if (life.isStopped) {
+      waiter.fail(STOPPING);
+      return;
+    }
+    reads.add(waiter, this.#deadline(deadlineMs));
+    upkeep.hasten();
+    turn.wake();
+  }
+
+  /**
+   * For queries that go from rows to the journal: long entries are applied in several turns, and until `read` has ended none
+   * is left in the middle.
+   */
+  reading<Answer>(read: () => Promise<Answer>): Promise<Answer> {
+    return this.#parts.applier.reading(read);
+  }
+
+  #deadline(waitMs: number): number {
+    return this.#ports.clock.monotonic() + Math.min(waitMs, this.#options.requestDeadlineMs);
+  }
+
+  get appliedIndex(): LogIndex {
+    return this.#parts.applier.appliedIndex;
+  }
+
+  /** Effective time of the newest applied entry, ms since the epoch. */
+  get appliedTime(): number {
+    return this.#parts.replicated.time;
+  }
+
+  /** How far the cluster's clock has been set back in total, ms. */
+  get setBackMs(): number {
+    return this.#parts.replicated.setBackMs;
+  }
+
+  /** What the cluster decides by (raft/state-machine/feature-levels.ts): commands that came with a later one have to wait for it. */
+  get level(): number {
+    return this.#parts.replicated.level;
+  }
+
+  /** While it is, `level` may be lower than the cluster's. */
+  get isStarting(): boolean {
+    return this.#parts.nodeStatus.isStarting;
+  }
+
+  /** For checkers: everything the core knows; undefined before this node is a member. */
+  get core(): RaftCore | undefined {
+    return this.#parts.membership.core;
+  }
+
+  /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
+  noteCluster(address: string, clusterId: string): void {
+    this.#parts.membership.noteCluster(address, clusterId);
+    this.#parts.turn.wake();
+  }
+
+  /** Whether a stream is up to a node that says that it is reached there. */
+  isHeard(address: string): boolean {
+    return this.#parts.membership.isHeard(address);
+  }
+
+  view(): ReplicaView {
+    return this.#parts.nodeStatus.view();
+  }
+
+  get isLeader(): boolean {
+    return this.core?.roleName === "leader";
+  }
+
+  /** Leads, and waits for its successor to take over. */
+  get isHandingOver(): boolean {
+    return this.isLeader && this.core?.acceptsProposals === false;
+  }
+
+  /** How many calls still wait for an answer here. */
+  get waitingCount(): number {
+    return this.#parts.proposals.waitingCount + this.#parts.reads.count;
+  }
+
+  /** Hands leadership to the given voter, else to the one that holds most of the log. */
+  transferLeadership(target?: NodeId): boolean {
+    const { core } = this;
+    const { life, peers, turn } = this.#parts;
+    if (core?.roleName !== "leader" || life.isStopped) return false;
+    const chosen = target ?? peers.bestSuccessor(core);
+    if (chosen === undefined) return false;
+    let begun = false;
+    life.guarded(() => {
+      begun = core.transferLeadership(chosen, this.#ports.clock.monotonic());
+    });
+    turn.wake();
+    return begun;
+  }
+
+  /**
+   * Lets a node in, makes it a voter, removes it, or hands leadership over: by the leader only, and `done`
+   * (called once, perhaps at once) hears of it when it has committed. To ask again does no harm.
+   */
+  changeMembers(request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void): void {
+    const { life, changes, membership } = this.#parts;
+    const nowhere = { leaderAddress: "", nodeId: 0 } as const;
+    if (life.isStopping) done({ outcome: "refused", reason: STOPPING, ...nowhere });
+    // A node admitted now might end up in a different cluster than the one it meant to join.
+    else if (membership.core !== undefined && membership.service !== "open") {
+      done({ outcome: "notLeader", reason: membership.reason, ...nowhere });
+    } else changes.request(request, done);
+  }
+
+  /**
+   * A consistent copy of this node's state, for a backup: `done` is called once, perhaps at once. The caller closes the
+   * source.
+   */
+  openSnapshot(done: (answer: SnapshotAnswer) => void): void {
+    this.#parts.serving.open(undefined, this.appliedIndex, done);
+  }
+
+  /** Takes no new commands; those that wait are still answered. */
+  drain(): void {
+    this.#parts.life.drain();
+  }
+
+  /** Writes a last checkpoint, fails pending calls, and stops. The caller closes the ports. */
+  stop(): Promise<void> {
+    const { life, applier, serving, fetching } = this.#parts;
+    return life.stop((done) => {
+      serving.stop(STOPPING);
+      fetching.stop(STOPPING);
+      applier.checkpoint(done);
+    });
+  }
+}

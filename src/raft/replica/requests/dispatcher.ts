@@ -1,0 +1,238 @@
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
+import { Batch, Group } from "../../../generated/folio/log/v1/log.js";
+import { invariant } from "../../../lib/assert.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { NodeId, Position } from "../../core/types.js";
+import type { Recollection } from "../../state-machine/replicated-state.js";
+import type { Forward, ForwardRejected, Transport } from "../../transport/transport.js";
+import type { ClusterLevel } from "../membership/cluster-level.js";
+import { LIMITS } from "../options.js";
+import type { Clock, ReplicaObserver } from "../ports.js";
+import { Gathering } from "./batch-window.js";
+import { type ForwardedGroup, Inbox } from "./inbox.js";
+import type { Proposals } from "./proposals.js";
+import type { SessionKeeper } from "./session.js";
+
+/** Attempts of registrations are not commands of a session: they go by this number. */
+const REGISTRATION_ATTEMPT = 0;
+const SKEW_MESSAGE = "The leader's clock is too far from the cluster's; no number is issued until it is corrected.";
+const RETRY_AFTER_MS = 1000;
+
+/** Brings commands to the log: into an entry on the leader, to the leader on every other node. */
+export class Dispatch {
+  readonly #nodeId: NodeId;
+  readonly #heartbeatMs: number;
+  readonly #proposals: Proposals;
+  readonly #sessions: SessionKeeper;
+  readonly #transport: Pick<Transport, "send">;
+  readonly #clock: Clock;
+  readonly #observer: Pick<ReplicaObserver, "entryPacked">;
+  readonly #level: Pick<ClusterLevel, "raiseDue" | "proposed">;
+  readonly #inbox = new Inbox();
+  readonly #gathering = new Gathering();
+  #settledCount = 0;
+  readonly #writer = new BinaryWriter();
+  /** The registration of each node that this leader packed last, and where it stands. */
+  readonly #registrations = new Map<NodeId, Position & Pick<ForwardedGroup, "bytes">>();
+  #forwardNotBefore = Number.NEGATIVE_INFINITY;
+
+  constructor(options: {
+    readonly nodeId: NodeId;
+    readonly heartbeatMs: number;
+    readonly proposals: Proposals;
+    readonly sessions: SessionKeeper;
+    readonly transport: Pick<Transport, "send">;
+    readonly clock: Clock;
+    readonly observer: Pick<ReplicaObserver, "entryPacked">;
+    readonly level: Pick<ClusterLevel, "raiseDue" | "proposed">;
+  }) {
+    this.#nodeId = options.nodeId;
+    this.#heartbeatMs = options.heartbeatMs;
+    this.#proposals = options.proposals;
+    this.#sessions = options.sessions;
+    this.#transport = options.transport;
+    this.#clock = options.clock;
+    this.#observer = options.observer;
+    this.#level = options.level;
+  }
+
+  /** What was sent to the leader before, or on the stream before, may be lost: it may go at once. */
+  leaderChanged(): void {
+    this.#forwardNotBefore = Number.NEGATIVE_INFINITY;
+    this.#sessions.leaderChanged();
+  }
+
+  /** The leader is known, and within reach: all that is not answered goes (again). */
+  leaderKnown(): void {
+    this.#proposals.repeatAll();
+  }
+
+  /** A session that the applied state has closed is given up; another one will be registered. */
+  checkSession(isOpen: (session: number) => boolean): void {
+    const { session } = this.#sessions;
+    if (session === 0 || isOpen(session)) return;
+    this.#sessions.closed();
+    this.#proposals.retagAll();
+  }
+
+  /** Entries were passed over: what waits is answered from the state that came in their place, or goes again. */
+  recall(recollect: (session: number, request: number) => Recollection): void {
+    const { session } = this.#sessions;
+    if (session !== 0) this.#proposals.recall((request) => recollect(session, request));
+  }
+
+  /** Without a session, nothing that waits has acted or will: it ends. Returns whether that is so. */
+  failWithoutSession(message: string): boolean {
+    if (this.#sessions.session !== 0) return false;
+    this.#proposals.failQueued(message);
+    return true;
+  }
+
+  /** This node isn't serving: fails the commands that were never sent or were rejected every time. */
+  refuse(message: string): void {
+    this.#proposals.failQueued(message);
+  }
+
+  receiveForward(core: RaftCore, from: NodeId, { forwardId, group: bytes, commandCount }: Forward): void {
+    if (core.roleName !== "leader") {
+      this.#reject(core, { to: from, forwardId, reason: "notLeader" });
+      return;
+    }
+    const registersSession = commandCount === 1 && Group.decode(bytes).session === 0;
+    if (registersSession && this.#isRegistering(core, { from, bytes })) return;
+    const taken = this.#inbox.add({ from, forwardId, bytes, commandCount, registersSession });
+    if (!taken) this.#reject(core, { to: from, forwardId, reason: "overloaded" });
+  }
+
+  /**
+   * Whether this very registration is in this leader's log and has not committed. A repetition would take an entry of its
+   * own all the same, and with a slow disk a long write, before everything that waits. In another term the entry may be gone.
+   */
+  #isRegistering(core: RaftCore, { from, bytes }: Pick<ForwardedGroup, "from" | "bytes">): boolean {
+    const packed = this.#registrations.get(from);
+    if (packed === undefined || packed.term !== core.term || packed.index <= core.commitIndex) return false;
+    return Buffer.compare(packed.bytes, bytes) === 0;
+  }
+
+  #reject(core: RaftCore, rejection: { to: NodeId; forwardId: number; reason: ForwardRejected["reason"] }): void {
+    const { to, ...rest } = rejection;
+    if (to === this.#nodeId) return;
+    this.#transport.send(to, [{ type: "forwardRejected", ...rest, leaderId: core.leader }]);
+  }
+
+  receiveRejection({ forwardId, reason }: ForwardRejected, now: number): void {
+    if (forwardId === REGISTRATION_ATTEMPT) return;
+    // Back off, or commands that must be resent would be refused again in every turn.
+    this.#forwardNotBefore = now + this.#heartbeatMs;
+    switch (reason) {
+      case "notLeader":
+        this.#proposals.refused(forwardId);
+        return;
+      case "clockSkew":
+        this.#proposals.failRefused(forwardId, SKEW_MESSAGE, RETRY_AFTER_MS);
+        return;
+      case "overloaded":
+        this.#proposals.failRefused(forwardId, "Too many requests are waiting at the leader.", RETRY_AFTER_MS);
+    }
+  }
+
+  /** Sends the node's registration to the leader, if there is one and it has to be sent. */
+  register(core: RaftCore, now: number): void {
+    const { leader } = core;
+    const group = leader === undefined ? undefined : this.#sessions.registrationDue(now);
+    if (leader === undefined || group === undefined) return;
+    const registration = { type: "forward", forwardId: REGISTRATION_ATTEMPT, commandCount: 1, group } as const;
+    if (leader === this.#nodeId) this.receiveForward(core, leader, registration);
+    else this.#transport.send(leader, [registration]);
+  }
+
+  /** Entries were applied, and their callers answered. */
+  applied(now: number): void {
+    const { settledCount } = this.#proposals;
+    this.#gathering.answered(settledCount - this.#settledCount, now);
+    this.#settledCount = settledCount;
+  }
+
+  /** Whether more is about to arrive, so that the leader should pack a turn later. */
+  isGathering(now: number): boolean {
+    const { queuedCount } = this.#proposals;
+    return (queuedCount > 0 || !this.#inbox.isEmpty) && this.#gathering.waits(queuedCount, now);
+  }
+
+  /**
+   * The leader packs everything that waits into one entry. Only while no write is in flight: what
+   * arrives during a write forms the next entry (group commit).
+   */
+  pack(core: RaftCore, now: number): void {
+    const isFull = core.lastIndex - core.commitIndex >= LIMITS.uncommittedEntriesMax;
+    if (isFull || !core.acceptsProposals) return;
+    this.#raiseLevel(core, now);
+    const groups = this.#inbox.take({ commands: LIMITS.entryCommandsMax, bytes: LIMITS.entryBytesMax });
+    const packed = groups.map((group) => group.bytes);
+    let commands = 0;
+    let bytes = 0;
+    for (const group of groups) {
+      commands += group.commandCount;
+      bytes += group.bytes.length;
+    }
+    const room = { commands: LIMITS.entryCommandsMax - commands, bytes: LIMITS.entryBytesMax - bytes };
+    if (groups[0]?.registersSession !== true && room.commands > 0 && room.bytes > 0) {
+      const own = this.#packOwn(room, now);
+      if (own !== undefined) {
+        packed.push(own.bytes);
+        commands += own.commandCount;
+      }
+    }
+    if (packed.length === 0) return;
+    const payload = Batch.encode({ time: this.#clock.wall(), groups: packed }, this.#writer).finish();
+    const position = core.propose([payload], now, new Set(groups.map(({ from }) => from)));
+    invariant(position !== undefined, "a leader that accepts proposals appends them");
+    const [first] = groups;
+    if (first?.registersSession === true) this.#registrations.set(first.from, { ...position, bytes: first.bytes });
+    this.#observer.entryPacked({ index: position.index, commands, bytes: payload.length });
+  }
+
+  /** Before whatever waits: a new cluster begins with the newest level that all its members know. */
+  #raiseLevel(core: RaftCore, now: number): void {
+    const raise = this.#level.raiseDue(core);
+    if (raise === undefined) return;
+    const payload = Batch.encode({ time: this.#clock.wall(), groups: [raise.group] }, this.#writer).finish();
+    const position = core.propose([payload], now);
+    invariant(position !== undefined, "a leader that accepts proposals appends them");
+    this.#level.proposed(position, raise.level);
+    this.#observer.entryPacked({ index: position.index, commands: 1, bytes: payload.length });
+  }
+
+  #packOwn(room: { readonly commands: number; readonly bytes: number }, now: number) {
+    const { session } = this.#sessions;
+    return session === 0 || !this.#proposals.hasQueued ? undefined : this.#proposals.pack(session, room, now);
+  }
+
+  /** What waits at any other node goes to the leader, many commands per message. */
+  forward(leader: NodeId, now: number): void {
+    const { session } = this.#sessions;
+    if (session === 0 || now < this.#forwardNotBefore) return;
+    while (this.#proposals.hasQueued) {
+      const room = { commands: LIMITS.entryCommandsMax, bytes: LIMITS.entryBytesMax };
+      const group = this.#proposals.pack(session, room, now);
+      if (group === undefined) return;
+      const { bytes, commandCount, attempt } = group;
+      this.#transport.send(leader, [{ type: "forward", forwardId: attempt, group: bytes, commandCount }]);
+    }
+  }
+
+  /** This node leads no more: what was forwarded to it was certainly not proposed. */
+  rejectInbox(core: RaftCore): void {
+    for (const { from: to, forwardId } of this.#inbox.takeAll()) {
+      this.#reject(core, { to, forwardId, reason: "notLeader" });
+    }
+  }
+
+  /** The leader's clock is too far off to stamp entries: proposes nothing, and fails the waiting commands. */
+  refuseForSkew(core: RaftCore): void {
+    for (const { from: to, forwardId } of this.#inbox.takeAll()) {
+      this.#reject(core, { to, forwardId, reason: "clockSkew" });
+    }
+    this.#proposals.failQueued(SKEW_MESSAGE);
+  }
+}

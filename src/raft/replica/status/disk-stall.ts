@@ -1,0 +1,35 @@
+import type { CoreIo } from "../core-io.js";
+import { LIMITS } from "../options.js";
+import type { ReplicaObserver } from "../ports.js";
+
+const STALLED = `The node's disk has not finished a write for more than ${LIMITS.diskStallMs / 1000} s.`;
+
+/** Notices a log write that neither ends nor fails. The node still answers heartbeats then, but applies nothing. */
+export class DiskStall {
+  readonly #io: Pick<CoreIo, "writingSince">;
+  readonly #observer: Pick<ReplicaObserver, "notice">;
+  #watchedAt = 0;
+  #isStalled = false;
+
+  constructor(io: Pick<CoreIo, "writingSince">, observer: Pick<ReplicaObserver, "notice">) {
+    this.#io = io;
+    this.#observer = observer;
+  }
+
+  /** Why the node can't serve; "" while its disk writes. */
+  get reason(): string {
+    return this.#isStalled ? STALLED : "";
+  }
+
+  /** To be called now and then. */
+  watch(now: number): void {
+    const since = this.#io.writingSince;
+    // By the previous call's time: after a pause of the process, timers run before a finished write is reported.
+    const isStalled = since !== undefined && this.#watchedAt - since >= LIMITS.diskStallMs;
+    this.#watchedAt = now;
+    if (isStalled === this.#isStalled) return;
+    this.#isStalled = isStalled;
+    if (isStalled) this.#observer.notice("warn", `${STALLED} The node is not ready until it does.`);
+    else this.#observer.notice("info", "The node's disk writes again.");
+  }
+}

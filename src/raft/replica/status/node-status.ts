@@ -1,0 +1,109 @@
+import { isVoter } from "../../core/quorum.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { LogIndex } from "../../core/types.js";
+import type { StateDigests } from "../consistency/checker.js";
+import type { TimeAhead } from "../leadership/clock-ahead.js";
+import type { Life } from "../lifecycle.js";
+import type { ClusterLevel } from "../membership/cluster-level.js";
+import type { Membership } from "../membership/membership.js";
+import type { ReplicaOptions } from "../options.js";
+import type { SessionKeeper } from "../requests/session.js";
+import type { SnapshotFetching } from "../snapshots/fetcher.js";
+import type { DiskStall } from "./disk-stall.js";
+import type { PeerBook } from "./peer-status.js";
+import { type ReplicaView, type SelfReport, viewOf, viewOutside } from "./report.js";
+
+export const STOPPING = "The node is shutting down.";
+
+/** This node's status, for its peers and for callers. */
+export class NodeStatus {
+  readonly #options: ReplicaOptions;
+  readonly #life: Life;
+  readonly #membership: Membership;
+  readonly #peers: PeerBook;
+  readonly #sessions: SessionKeeper;
+  readonly #fetching: SnapshotFetching;
+  readonly #digests: StateDigests;
+  readonly #stall: DiskStall;
+  readonly #appliedIndex: () => LogIndex;
+  readonly #level: Pick<ClusterLevel, "inForce">;
+  readonly #time: Pick<TimeAhead, "aheadMs" | "warning">;
+
+  constructor(
+    options: ReplicaOptions,
+    parts: {
+      readonly life: Life;
+      readonly membership: Membership;
+      readonly peers: PeerBook;
+      readonly sessions: SessionKeeper;
+      readonly fetching: SnapshotFetching;
+      readonly digests: StateDigests;
+      readonly stall: DiskStall;
+      readonly appliedIndex: () => LogIndex;
+      readonly level: Pick<ClusterLevel, "inForce">;
+      readonly time: Pick<TimeAhead, "aheadMs" | "warning">;
+    },
+  ) {
+    this.#options = options;
+    this.#life = parts.life;
+    this.#membership = parts.membership;
+    this.#peers = parts.peers;
+    this.#sessions = parts.sessions;
+    this.#fetching = parts.fetching;
+    this.#digests = parts.digests;
+    this.#appliedIndex = parts.appliedIndex;
+    this.#stall = parts.stall;
+    this.#level = parts.level;
+    this.#time = parts.time;
+  }
+
+  /** A node registers its session after it has applied all that it missed. */
+  get isStarting(): boolean {
+    return this.#sessions.session === 0;
+  }
+
+  view(): ReplicaView {
+    const { aheadMs: timeAheadMs, warning } = this.#time;
+    const self = { ...this.selfReport(), level: this.#level.inForce, timeAheadMs, warning };
+    const { core } = this.#membership;
+    if (core === undefined) return viewOutside(self);
+    return viewOf(core, self, { peers: this.#peers, softwareOf: (node) => this.#membership.softwareOf(node) });
+  }
+
+  selfReport(): SelfReport {
+    const { nodeId, restAddress, grpcAddress } = this.#options;
+    return { nodeId, restAddress, grpcAddress, appliedIndex: this.#appliedIndex(), reason: this.#reasonUnready() };
+  }
+
+  #reasonUnready(): string {
+    if (!this.#life.isServing) return STOPPING;
+    const { core, reason } = this.#membership;
+    if (reason !== "" || core === undefined) return reason;
+    if (this.#stall.reason !== "") return this.#stall.reason;
+    const { doubt } = this.#digests;
+    if (doubt !== "") return doubt;
+    if (core.leader === undefined) return this.#reasonLeaderless();
+    // A voter would start an election, but a learner keeps naming its last leader.
+    if (!core.hasQuorum && !isVoter(core.configuration, core.id)) return "The leader has not been heard for a while.";
+    if (this.#fetching.isUnderway) return "The node is too far behind, and fetches a snapshot.";
+    return this.#sessions.session === 0 ? this.#reasonUnregistered(core) : "";
+  }
+
+  /** The node's session only opens once it has applied all the entries it missed. */
+  #reasonUnregistered({ commitIndex }: RaftCore): string {
+    const applied = this.#appliedIndex();
+    if (applied === commitIndex) return "The node has not registered its session yet.";
+    return `The node applies what it missed: it is at entry ${applied} of ${commitIndex}.`;
+  }
+
+  /** A node that was removed while it was down never hears from a leader again. */
+  #reasonLeaderless(): string {
+    const { strangersTo, wayBack } = this.#membership;
+    if (strangersTo.length === 0) return "No leader is known.";
+    const peers = strangersTo.map((peer) => `node ${peer}`).join(" and ");
+    return (
+      `No leader is known, and the membership that ${peers} goes by does not have this node: it was removed while it ` +
+      `was away. ${wayBack}`
+    );
+  }
+}

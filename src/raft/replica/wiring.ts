@@ -1,0 +1,248 @@
+import type { RaftCore } from "../core/raft.js";
+import type { LogCut, NodeId } from "../core/types.js";
+import { ReplicatedState } from "../state-machine/replicated-state.js";
+import { Applier } from "./applier.js";
+import { ByteRateLimiter } from "./byte-rate-limiter.js";
+import { Compaction } from "./compaction.js";
+import { StateDigests } from "./consistency/checker.js";
+import { DigestSchedule } from "./consistency/digest-schedule.js";
+import { RowsDigest } from "./consistency/rows-digest.js";
+import { CoreIo } from "./core-io.js";
+import { EntryCache } from "./entry-cache.js";
+import { TimeAhead } from "./leadership/clock-ahead.js";
+import { DiskGuard } from "./leadership/disk-guard.js";
+import { ElectionTimer } from "./leadership/election-timer.js";
+import { SkewGuard } from "./leadership/skew-guard.js";
+import { Life } from "./lifecycle.js";
+import { Upkeep } from "./maintenance.js";
+import { ClusterLevel } from "./membership/cluster-level.js";
+import { MemberChanges } from "./membership/member-changes.js";
+import { Membership } from "./membership/membership.js";
+import { DEFAULTS, LIMITS, type ReplicaOptions, type ReplicaPorts } from "./options.js";
+import { PeerInput } from "./peer-input.js";
+import { Turn } from "./ready-loop.js";
+import { RepeatingTimer } from "./repeating-timer.js";
+import { Dispatch } from "./requests/dispatcher.js";
+import { Proposals } from "./requests/proposals.js";
+import { Reads } from "./requests/reads.js";
+import { SessionKeeper } from "./requests/session.js";
+import { SnapshotFetching } from "./snapshots/fetcher.js";
+import { SnapshotInstall } from "./snapshots/installer.js";
+import { SnapshotServing } from "./snapshots/server.js";
+import { assertLogHoldsState } from "./startup-check.js";
+import { DiskStall } from "./status/disk-stall.js";
+import { StatusExchange } from "./status/exchange.js";
+import { NodeStatus, STOPPING } from "./status/node-status.js";
+import { PeerBook } from "./status/peer-status.js";
+
+/** The parts that make a replica, joined. */
+export interface Parts {
+  readonly life: Life;
+  readonly replicated: ReplicatedState;
+  readonly applier: Applier;
+  readonly membership: Membership;
+  readonly level: ClusterLevel;
+  readonly changes: MemberChanges;
+  readonly peers: PeerBook;
+  readonly proposals: Proposals;
+  readonly reads: Reads;
+  readonly serving: SnapshotServing;
+  readonly fetching: SnapshotFetching;
+  readonly stall: DiskStall;
+  readonly nodeStatus: NodeStatus;
+  readonly peerInput: PeerInput;
+  readonly turn: Turn;
+  readonly upkeep: Upkeep;
+}
+
+/** How parts call back those that are joined after them. */
+interface Hooks {
+  readonly wake: () => void;
+  readonly failed: (failure: Error) => void;
+  readonly core: () => RaftCore | undefined;
+  readonly clusterId: () => string;
+  readonly mayHear: (peer: NodeId) => boolean;
+  readonly reportedLevel: (peer: NodeId) => number | undefined;
+  readonly levelHeldBy: (peer: NodeId) => number | undefined;
+  readonly stateReplaced: () => void;
+  readonly leaderMoved: () => void;
+  readonly upkeepDue: () => void;
+}
+
+/** @throws StorageFailure DAMAGED when log and state contradict each other. */
+export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
+  const { transport, clock, timers, observer } = ports;
+  const hooks: Hooks = {
+    wake: () => turn.wake(),
+    failed: (failure) => life.fail(failure),
+    core: () => membership.core,
+    clusterId: () => membership.clusterId,
+    mayHear: (peer) => membership.mayHear(peer),
+    reportedLevel: (peer) => membership.reportedLevel(peer),
+    levelHeldBy: (peer) => membership.levelHeldBy(peer),
+    stateReplaced: () => turn.stateReplaced(),
+    leaderMoved: () => turn.leaderIs(membership.core?.leader),
+    upkeepDue: () => life.guarded(() => upkeep.run()),
+  };
+  const { wake, failed } = hooks;
+  const life = new Life({ silence: () => silence(), fatal: ports.fatal });
+  const kept = assembleKeeping(options, ports, { ...hooks, life });
+  const { applier, serving, fetching, rows, digests } = kept;
+  const appliedIndex = () => applier.appliedIndex;
+  const peers = new PeerBook();
+  const opened = (core: RaftCore) => {
+    changes.seen(core.configuration.members);
+    wake();
+  };
+  const { level } = kept;
+  const isEnding = () => !life.isServing;
+  const membership = new Membership(options, ports, { peers, appliedIndex, level, isEnding, opened, failed });
+  const { electionTimeoutMs } = options;
+  const begun = ports.memberChangeBegun;
+  const changes = new MemberChanges({ membership, peers, clock, electionTimeoutMs, level, begun, wake });
+  const { proposals, reads, sessions, dispatch, own } = assembleDesk(options, ports, { ...hooks, level });
+  const { electionTimer, skew, housekeeping } = assembleTimes(options, ports, hooks);
+  const silence = () => {
+    electionTimer.cancel();
+    housekeeping.cancel();
+    for (const snapshots of [fetching, serving]) snapshots.stop(STOPPING);
+    rows.stop();
+    changes.failAll(STOPPING);
+    proposals.failAll(STOPPING);
+    reads.failAll(STOPPING);
+  };
+  const time = new TimeAhead({
+    skewMaxMs: options.maxClockSkewMs,
+    stampedAt: () => kept.replicated.time,
+    clock,
+    observer,
+  });
+  const disk = new DiskGuard({ peers, observer, patienceMs: 2 * options.electionTimeoutMs });
+  const statuses = new StatusExchange({
+    peers,
+    transport,
+    digests,
+    isMember: (peer) => membership.counts(peer),
+    isCountedBy: (peer) => membership.isCountedBy(peer),
+  });
+  const nodeStatus = new NodeStatus(options, { ...kept, life, membership, peers, sessions, appliedIndex, time });
+  const common = { ...kept, life, membership, changes, peers, dispatch, skew, clock, statuses, nodeStatus, wake };
+  const peerInput = new PeerInput({ ...common, transport, leaderIsBack: (leader) => turn.leaderIs(leader) });
+  const turn = new Turn({ ...common, reads, electionTimer, own, timers, observer });
+  const upkeep = new Upkeep({ ...common, disk, time, proposals, reads, timer: housekeeping });
+  return { ...common, proposals, reads, peerInput, turn, upkeep };
+}
+
+/** What the node keeps: its log, what apply made of it, and copies of that on their way. */
+function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Hooks & { readonly life: Life }) {
+  const { log, state, machines, transport, clock, observer } = ports;
+  const { core, clusterId, wake, failed, mayHear, life, stateReplaced } = hooks;
+  const { recovery } = log;
+  const { nodeId, version } = options;
+  const replicated = new ReplicatedState(state, machines, options.newestLevel);
+  assertLogHoldsState(recovery, replicated.applied);
+  const level = new ClusterLevel({
+    newest: options.newestLevel,
+    isHeld: options.holdsLevel === true && !recovery.empty,
+    applied: () => ({ level: replicated.level, index: replicated.applied.index }),
+    reportedBy: hooks.reportedLevel,
+    heldBy: hooks.levelHeldBy,
+    observer,
+  });
+  const { digests, rows, applyObserver } = assembleDigests(options, ports, { replicated, failed });
+  const msPerTurnMax = options.applyMsPerTurnMax;
+  const applier = new Applier({
+    replicated,
+    state,
+    clock,
+    observer,
+    applyObserver,
+    failed,
+    resumed: wake,
+    msPerTurnMax,
+  });
+  const nextIndex = recovery.base.index + recovery.terms.length + 1;
+  const entries = new EntryCache(log, { nextIndex, bytesMax: LIMITS.cacheBytesMax });
+  const bytesPerSecond = options.snapshotBytesPerSecond ?? DEFAULTS.snapshotBytesPerSecond;
+  const rateLimiter = new ByteRateLimiter({ bytesPerSecond, ...ports });
+  const shared = { nodeId, version, core, life, applier, state, level, clock, observer };
+  const logTailEntries = options.logTailEntries ?? DEFAULTS.logTailEntries;
+  const serving = new SnapshotServing({ ...shared, logTailEntries, rateLimiter });
+  const install = new SnapshotInstall({ ...shared, replicated, entries, adopted: stateReplaced, wake });
+  const fetching = new SnapshotFetching({
+    ...shared,
+    transport,
+    electionTimeoutMs: options.electionTimeoutMs,
+    heartbeatMs: options.heartbeatMs,
+    clusterId,
+    install: (snapshot, done) => install.install(snapshot, done),
+  });
+  const compaction = new Compaction({
+    entriesMax: options.logEntriesMax ?? DEFAULTS.logEntriesMax,
+    bytesMax: options.logBytesMax ?? DEFAULTS.logBytesMax,
+    tailEntries: logTailEntries,
+    observer,
+    pinnedAt: (leader) => serving.pinnedAt(leader),
+  });
+  const baseWritten = (base: LogCut) => {
+    compaction.baseWritten(base);
+    install.baseWritten(base);
+  };
+  const io = new CoreIo({ entries, log, transport, clock, observer, mayHear, baseWritten, written: wake, life });
+  const stall = new DiskStall(io, observer);
+  return { replicated, level, applier, entries, io, stall, compaction, serving, fetching, digests, rows };
+}
+
+/** What compares this node's state with its peers'. */
+function assembleDigests(
+  options: ReplicaOptions,
+  ports: ReplicaPorts,
+  { replicated, failed }: Pick<Hooks, "failed"> & { readonly replicated: ReplicatedState },
+) {
+  const { state, machines, observer } = ports;
+  const digests = new StateDigests(observer);
+  const rateLimiter = new ByteRateLimiter({ bytesPerSecond: LIMITS.rowsDigestBytesPerSecond, ...ports });
+  const rows = new RowsDigest({
+    state,
+    machines,
+    rateLimiter,
+    unreadable: failed,
+    taken: (digest) => digests.taken("rows", digest),
+  });
+  const rowsIntervalEntries = options.rowsDigestIntervalEntries ?? DEFAULTS.rowsDigestIntervalEntries;
+  const applyObserver = new DigestSchedule({ replicated, digests, rows, rowsIntervalEntries });
+  return { digests, rows, applyObserver };
+}
+
+/** What waits for an answer, and how it gets to the log. */
+function assembleDesk(
+  options: ReplicaOptions,
+  ports: ReplicaPorts,
+  { leaderMoved, level }: Pick<Hooks, "leaderMoved"> & { readonly level: ClusterLevel },
+) {
+  const { nodeId, electionTimeoutMs, heartbeatMs } = options;
+  const { log, transport, clock, observer, randomness } = ports;
+  const firstId = randomness.uint32() * 2 ** 20 + 1;
+  const proposals = new Proposals({ retryMs: 4 * electionTimeoutMs, firstId });
+  const reads = new Reads({ retryMs: electionTimeoutMs, firstId });
+  const { storeId } = log;
+  const sessions = new SessionKeeper({ nodeId, storeId, nonce: randomness.id(), repeatMs: 2 * electionTimeoutMs });
+  const dispatch = new Dispatch({ nodeId, heartbeatMs, proposals, sessions, transport, clock, observer, level });
+  const own = sessions.ownOutcomes({
+    // Commands sent under a session that this batch of entries closed will never execute.
+    opened: leaderMoved,
+    settled: (request, result) => proposals.settled(request, result),
+  });
+  return { proposals, reads, sessions, dispatch, own };
+}
+
+/** The parts that run on timers. */
+function assembleTimes(options: ReplicaOptions, ports: ReplicaPorts, { wake, upkeepDue }: Hooks) {
+  const { nodeId, electionTimeoutMs, heartbeatMs, maxClockSkewMs: skewMaxMs } = options;
+  const { timers, clock, observer } = ports;
+  const electionTimer = new ElectionTimer({ timers, clock, observer, latenessMaxMs: heartbeatMs, due: wake });
+  const skew = new SkewGuard({ nodeId, skewMaxMs, windowMs: 8 * electionTimeoutMs, observer });
+  const { housekeepingMs: intervalMs, idleHousekeepingMs: idleIntervalMs } = LIMITS;
+  const housekeeping = new RepeatingTimer({ timers, intervalMs, idleIntervalMs, run: upkeepDue });
+  return { electionTimer, skew, housekeeping };
+}

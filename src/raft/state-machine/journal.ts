@@ -1,0 +1,125 @@
+import { hash } from "node:crypto";
+import { Batch, Group, JournalBlock } from "../../generated/folio/log/v1/log.js";
+import { invariant } from "../../lib/assert.js";
+import type { LogIndex } from "../core/types.js";
+import type { StateStore } from "../storage/state-store.js";
+import { WireWriter } from "./protobuf-writer.js";
+
+/**
+ * The journal: audit trail and event stream at once. Append-only, one block per log entry that
+ * carried commands: the entry's own payload and a compact record of each outcome, linked by
+ * SHA-256 to the block before it.
+ */
+export interface JournaledCommand {
+  /** 0-based place in the entry; `<index>-<ordinal>` is the command's message id. */
+  readonly ordinal: number;
+  readonly session: number;
+  readonly request: number;
+  readonly machine: number;
+  readonly payload: Uint8Array;
+  /** Empty: the command did not act. */
+  readonly record: Uint8Array;
+  /** A further part of the command before it. */
+  readonly joined: boolean;
+}
+
+export interface JournalEntry {
+  readonly index: LogIndex;
+  /** Entry time, ms. */
+  readonly time: number;
+  readonly commands: readonly JournaledCommand[];
+}
+
+const INDEX_DIGITS = 16;
+const JOURNAL = "j/";
+
+/** Fixed-width, so that the order of keys is the order of entries. */
+export function indexKey(index: LogIndex): string {
+  return String(index).padStart(INDEX_DIGITS, "0");
+}
+
+export function journalKey(index: LogIndex): string {
+  return `${JOURNAL}${indexKey(index)}`;
+}
+
+/**
+ * The progress of a scan of all rows, 0 to 1: by the journal, which is most of them and comes first.
+ * @param newest the last entry that the rows reflect
+ */
+export function shareRead(key: string, newest: LogIndex): number {
+  if (key < journalKey(0)) return 0;
+  if (key > journalKey(newest)) return 1;
+  return Number(key.slice(JOURNAL.length)) / newest;
+}
+
+/** Reads one block; undefined if the entry left none. Synchronous, for queries and for apply. */
+export function readJournal(state: StateStore, index: LogIndex): JournalEntry | undefined {
+  const bytes = state.get(journalKey(index));
+  if (bytes === undefined) return undefined;
+  const entry = journalEntryOf(bytes);
+  invariant(entry.index === index, "a journal block is stored under its own index");
+  return entry;
+}
+
+/** @param bytes a journal row */
+export function journalEntryOf(bytes: Uint8Array): JournalEntry {
+  const block = JournalBlock.decode(bytes);
+  const commands: JournaledCommand[] = [];
+  for (const groupBytes of Batch.decode(block.payload).groups) {
+    const group = Group.decode(groupBytes);
+    for (const { request, machine, payload, joined = false } of group.commands) {
+      const ordinal = commands.length;
+      const record = block.results[ordinal];
+      invariant(record !== undefined, "a journal block has one record per command");
+      commands.push({ ordinal, session: group.session, request, machine, payload, record, joined });
+    }
+  }
+  return { index: block.index, time: block.time, commands };
+}
+
+/** A block's place in the chain of all, in hexadecimal digits. */
+export interface BlockLinks {
+  readonly index: LogIndex;
+  /** "": it is the first. */
+  readonly previous: string;
+  readonly link: string;
+}
+
+export function isJournalKey(key: string): boolean {
+  return key.startsWith(JOURNAL);
+}
+
+/** @param bytes a journal row */
+export function linksOfBlock(bytes: Uint8Array): BlockLinks {
+  const { index, previousHash } = JournalBlock.decode(bytes);
+  return { index, previous: Buffer.from(previousHash).toString("hex"), link: hash("sha256", bytes, "hex") };
+}
+
+/** The link of one block, which stands for all up to there; undefined if the entry left none. */
+export function journalLink(state: StateStore, index: LogIndex): string | undefined {
+  const bytes = state.get(journalKey(index));
+  return bytes && hash("sha256", bytes, "hex");
+}
+
+/** Appends blocks in order and keeps the head of the chain. */
+export class Journal {
+  readonly #state: StateStore;
+  readonly #writer = new WireWriter();
+  #headHash: Uint8Array;
+
+  /** @param headHash SHA-256 of the newest block; empty before the first. */
+  constructor(state: StateStore, headHash: Uint8Array) {
+    this.#state = state;
+    this.#headHash = headHash;
+  }
+
+  get headHash(): Uint8Array {
+    return this.#headHash;
+  }
+
+  append(entry: { index: LogIndex; time: number; payload: Uint8Array; results: Uint8Array[] }): void {
+    const block = JournalBlock.encode({ ...entry, previousHash: this.#headHash }, this.#writer).finish();
+    this.#headHash = hash("sha256", block, "buffer");
+    this.#state.put(journalKey(entry.index), block);
+  }
+}

@@ -1,0 +1,35 @@
+import type { DiskOperation } from "../disk.js";
+import { StorageFailure } from "../log-store.js";
+import { creationOf, type ExpectedIdentity, readStoreId, refuseUnclaimed } from "../store-identity.js";
+import type { LevelDisk } from "./disk.js";
+
+/**
+ * Checks whose disk it is; a new one is given the identity, durably.
+ * @param freshId the store id for a new disk.
+ * @throws StorageFailure FOREIGN, DAMAGED or OPEN_FAILED
+ */
+export async function claimLevelDisk(
+  disk: LevelDisk,
+  expected: ExpectedIdentity,
+  freshId: () => string,
+): Promise<string> {
+  const known = readStoreId(disk, expected);
+  if (known !== undefined) return known;
+  refuseUnclaimed(disk, await disk.isEmpty());
+  const storeId = freshId();
+  await writeToOpen(disk, [creationOf({ ...expected, storeId })]);
+  return storeId;
+}
+
+/**
+ * What must be written before a store on the disk is open.
+ * @throws StorageFailure OPEN_FAILED
+ */
+export function writeToOpen(disk: LevelDisk, operations: readonly DiskOperation[]): Promise<void> {
+  return new Promise((resolve, reject) => {
+    disk.write(operations, (cause) => {
+      if (cause === undefined) resolve();
+      else reject(new StorageFailure("OPEN_FAILED", `${disk.place} cannot be written: ${cause.message}`, { cause }));
+    });
+  });
+}

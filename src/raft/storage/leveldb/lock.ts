@@ -1,0 +1,100 @@
+import { constants } from "node:fs";
+import { type FileHandle, mkdtemp, open, rm, symlink } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { Level } from "level";
+import { claimForProcess, isClaimedByProcess } from "./process-lock.js";
+
+/** Held until it is released, or the process ends, however it ends: the system keeps it. */
+export interface LevelLock {
+  release(): Promise<void>;
+}
+
+/**
+ * Takes the lock that LevelDB takes of a directory that it opens, and looks at nothing else in there: what may be damaged
+ * stays as it is. Where LOCK is missing it is made.
+ *
+ * @returns undefined while a process has the directory open, be it this one
+ */
+export async function takeLevelLock(
+  directory: string,
+  platform: NodeJS.Platform = process.platform,
+): Promise<LevelLock | undefined> {
+  if (platform === "win32") return takeForItself(join(directory, "LOCK"));
+  const claim = await claimForProcess(directory);
+  if (claim === undefined) return undefined;
+  try {
+    const lock = await takeByLevel(directory);
+    if (lock !== undefined) return { release: () => lock.release().finally(() => claim.release()) };
+  } catch (error) {
+    await claim.release();
+    throw error;
+  }
+  await claim.release();
+  return undefined;
+}
+
+/**
+ * Whether a process has the directory open, be it this one. For who only looks: nothing in there changes, not even a time, but for the
+ * LOCK that is made where it is missing.
+ */
+export async function isLevelLocked(directory: string, platform: NodeJS.Platform = process.platform): Promise<boolean> {
+  if (platform !== "win32" && (await isClaimedByProcess(directory))) return true;
+  const lock = await (platform === "win32" ? takeForItself(join(directory, "LOCK")) : takeByLevel(directory));
+  await lock?.release();
+  return lock === undefined;
+}
+
+async function takeByLevel(directory: string): Promise<LevelLock | undefined> {
+  // LevelDB locks the file itself: another database whose lock is the same file cannot be opened while it is held.
+  const folder = await mkdtemp(join(tmpdir(), "folio-lock-"));
+  try {
+    await symlink(resolve(directory, "LOCK"), join(folder, "LOCK"));
+    const level = await openUnlessLocked(folder);
+    if (level !== undefined) return { release: () => close(level, folder) };
+  } catch (error) {
+    await rm(folder, { recursive: true, force: true });
+    throw error;
+  }
+  await rm(folder, { recursive: true, force: true });
+  return undefined;
+}
+
+async function openUnlessLocked(folder: string): Promise<Level | undefined> {
+  const level = new Level(folder);
+  try {
+    await level.open();
+    return level;
+  } catch (error) {
+    await level.close();
+    const { cause } = error as Error;
+    if (Reflect.get(Object(cause), "code") === "LEVEL_LOCKED") return undefined;
+    throw error;
+  }
+}
+
+async function close(level: Level, folder: string): Promise<void> {
+  await level.close();
+  await rm(folder, { recursive: true, force: true });
+}
+
+/** libuv's UV_FS_O_EXLOCK, which Node hands on without a name for it: no other process can open the file. */
+const EXCLUSIVE = 0x10000000;
+
+/**
+ * Locks as LevelDB does on Windows, where the symlink used on other systems needs administrator rights.
+ *
+ * @param openFile that of `node:fs/promises`
+ */
+export async function takeForItself(
+  path: string,
+  openFile: (path: string, flags: number) => Promise<Pick<FileHandle, "close">> = open,
+): Promise<LevelLock | undefined> {
+  try {
+    const file = await openFile(path, constants.O_RDWR | constants.O_CREAT | EXCLUSIVE);
+    return { release: () => file.close() };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EBUSY") return undefined;
+    throw error;
+  }
+}

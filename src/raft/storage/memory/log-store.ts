@@ -1,0 +1,32 @@
+import type { NodeId } from "../../core/types.js";
+import { RECORD_RANGE } from "../log/record.js";
+import { LogScan } from "../log/scan.js";
+import { DiskLogStore } from "../log/store.js";
+import type { LogStore } from "../log-store.js";
+import type { Defer, MemoryDisk } from "./disk.js";
+import { claimMemoryDisk } from "./identity.js";
+
+export interface MemoryLogStoreOptions {
+  readonly disk: MemoryDisk;
+  readonly nodeId: NodeId;
+  /** 128 random bits as 32 hexadecimal digits: the store's id, if it is created now. */
+  readonly randomId: () => string;
+  readonly defer?: Defer;
+}
+
+/**
+ * Opens the log on a disk in memory, at once; the same records and the same checks as on LevelDB.
+ * @throws StorageFailure FOREIGN or DAMAGED
+ */
+export function openMemoryLogStore({ disk, nodeId, randomId, defer = setImmediate }: MemoryLogStoreOptions): LogStore {
+  const storeId = claimMemoryDisk(disk, { kind: "log", nodeId, storeId: undefined }, randomId);
+  const attached = disk.attach(defer);
+  try {
+    const scan = new LogScan(attached);
+    scan.take(disk.rows(RECORD_RANGE));
+    return new DiskLogStore(attached, storeId, scan.finish());
+  } catch (error) {
+    disk.detach();
+    throw error;
+  }
+}

@@ -1,0 +1,180 @@
+import type { DiskOperation, DiskRange } from "../disk.js";
+import { SEAL_BYTES, seal } from "../row-checksum.js";
+import { hashOfKey } from "./key-hash.js";
+
+/** A value with room for its seal; "deleted" hides what the layers below hold. */
+export type Change = Buffer | "deleted";
+
+/** A reference to one row keeps its whole block in memory. */
+const BLOCK_BITS = 14;
+const BLOCK_BYTES = 1 << BLOCK_BITS;
+const FIRST_KEYS_BITS = 8;
+const FIRST_KEYS = 1 << FIRST_KEYS_BITS;
+
+/** What is noted of each key: its hash, where it stands, its length, and the length of the row behind it. */
+const NOTES = 4;
+const [PLACE, KEY_LENGTH, ROW_LENGTH] = [1, 2, 3];
+/** As a row's length. */
+const DELETED = -1;
+
+/**
+ * Changes by key, the newest of each only: a busy key costs one row per checkpoint. Keys and rows stand one behind the other in blocks
+ * of memory, and an index of plain numbers finds them. As thousands of objects, they would be copied by one garbage collection after
+ * the other until the checkpoint is written.
+ */
+export class Overlay {
+  readonly #hashOf: (key: string) => number;
+  /** Each has BLOCK_BYTES, or holds one row that is larger. */
+  readonly #blocks: Buffer[] = [];
+  /** In the last block, from here on. */
+  #free = BLOCK_BYTES;
+  /** In the order in which the keys came. */
+  #notes = new Int32Array(FIRST_KEYS * NOTES);
+  /** Open addressing: each slot holds the offset of a key's notes plus 1, or 0 if free. At least half are free. */
+  #slots = new Int32Array(FIRST_KEYS * 2);
+  /** A hash shifted right by this many bits is a slot. */
+  #slotShift = 32 - FIRST_KEYS_BITS - 1;
+  /** Where the next key's notes begin. */
+  #end = 0;
+  #bytes = 0;
+
+  /** @param hashOf of a key, 32 bits */
+  constructor(hashOf = hashOfKey) {
+    this.#hashOf = hashOf;
+  }
+
+  /** Of keys and values. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get isEmpty(): boolean {
+    return this.#end === 0;
+  }
+
+  /** undefined: this layer does not know the key. */
+  get(key: string): Change | undefined {
+    const found = this.#slots[this.#slotOf(key, this.#hashOf(key))] as number;
+    return found === 0 ? undefined : this.#changeAt(found - 1);
+  }
+
+  put(key: string, value: Uint8Array): void {
+    const note = this.#note(key, value.length + SEAL_BYTES);
+    const place = this.#notes[note + PLACE] as number;
+    this.#blockAt(place).set(value, (place % BLOCK_BYTES) + key.length);
+    this.#bytes += value.length;
+  }
+
+  delete(key: string): void {
+    this.#note(key, DELETED);
+  }
+
+  /** What a checkpoint writes. */
+  *operations(): Generator<DiskOperation> {
+    for (let note = 0; note < this.#end; note += NOTES) {
+      const key = this.#keyAt(note);
+      const change = this.#changeAt(note);
+      yield change === "deleted" ? { type: "delete", key } : { type: "put", key, value: seal(key, change) };
+    }
+  }
+
+  /** Adds what lies in the range to `into`, over what is there. */
+  collect({ gte, lt }: Pick<DiskRange, "gte" | "lt">, into: Map<string, Change>): void {
+    for (let note = 0; note < this.#end; note += NOTES) {
+      if (this.#compare(note, gte) < 0 || this.#compare(note, lt) >= 0) continue;
+      into.set(this.#keyAt(note), this.#changeAt(note));
+    }
+  }
+
+  /** Makes room for the key's newest change. @returns where its notes begin */
+  #note(key: string, rowLength: number): number {
+    const hash = this.#hashOf(key);
+    const slot = this.#slotOf(key, hash);
+    let note = (this.#slots[slot] as number) - 1;
+    if (note < 0) {
+      note = this.#end;
+      this.#end += NOTES;
+      this.#slots[slot] = note + 1;
+      this.#notes[note] = hash;
+      this.#notes[note + KEY_LENGTH] = key.length;
+      this.#bytes += key.length;
+      if (this.#end === this.#notes.length) this.#grow();
+    } else {
+      const before = this.#notes[note + ROW_LENGTH] as number;
+      if (before !== DELETED) this.#bytes -= before - SEAL_BYTES;
+    }
+    this.#notes[note + PLACE] = this.#append(key, Math.max(0, rowLength));
+    this.#notes[note + ROW_LENGTH] = rowLength;
+    return note;
+  }
+
+  /** The slot that the key has, or would get. */
+  #slotOf(key: string, hash: number): number {
+    const mask = this.#slots.length - 1;
+    for (let slot = hash >>> this.#slotShift; ; slot = (slot + 1) & mask) {
+      const found = this.#slots[slot] as number;
+      if (found === 0) return slot;
+      if (this.#notes[found - 1] === hash && this.#compare(found - 1, key) === 0) return slot;
+    }
+  }
+
+  #grow(): void {
+    const notes = new Int32Array(this.#notes.length * 2);
+    notes.set(this.#notes);
+    this.#notes = notes;
+    this.#slots = new Int32Array(this.#slots.length * 2);
+    this.#slotShift--;
+    const mask = this.#slots.length - 1;
+    for (let note = 0; note < this.#end; note += NOTES) {
+      let slot = (notes[note] as number) >>> this.#slotShift;
+      while (this.#slots[slot] !== 0) slot = (slot + 1) & mask;
+      this.#slots[slot] = note + 1;
+    }
+  }
+
+  /** The key, and room for a row behind it. @returns their place, counted over all blocks */
+  #append(key: string, rowLength: number): number {
+    const length = key.length + rowLength;
+    if (this.#free + length > BLOCK_BYTES) {
+      this.#blocks.push(Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, length)));
+      this.#free = 0;
+    }
+    const last = this.#blocks.length - 1;
+    const block = this.#blocks[last] as Buffer;
+    const begin = this.#free;
+    for (let place = 0; place < key.length; place++) block[begin + place] = key.charCodeAt(place);
+    this.#free += length;
+    return last * BLOCK_BYTES + begin;
+  }
+
+  #blockAt(place: number): Buffer {
+    return this.#blocks[place >> BLOCK_BITS] as Buffer;
+  }
+
+  #keyAt(note: number): string {
+    const place = this.#notes[note + PLACE] as number;
+    const begin = place % BLOCK_BYTES;
+    return this.#blockAt(place).toString("latin1", begin, begin + (this.#notes[note + KEY_LENGTH] as number));
+  }
+
+  #changeAt(note: number): Change {
+    const length = this.#notes[note + ROW_LENGTH] as number;
+    if (length === DELETED) return "deleted";
+    const place = this.#notes[note + PLACE] as number;
+    const begin = (place % BLOCK_BYTES) + (this.#notes[note + KEY_LENGTH] as number);
+    return this.#blockAt(place).subarray(begin, begin + length);
+  }
+
+  /** Less than 0: the noted key comes before the text, in the order of both stores. */
+  #compare(note: number, text: string): number {
+    const place = this.#notes[note + PLACE] as number;
+    const length = this.#notes[note + KEY_LENGTH] as number;
+    const block = this.#blockAt(place);
+    const begin = place % BLOCK_BYTES;
+    for (let at = 0; at < length && at < text.length; at++) {
+      const difference = (block[begin + at] as number) - text.charCodeAt(at);
+      if (difference !== 0) return difference;
+    }
+    return length - text.length;
+  }
+}

@@ -1,0 +1,95 @@
+import { invariant } from "../../lib/assert.js";
+import type { NodeId } from "../core/types.js";
+import { damaged } from "./corruption.js";
+import type { Disk, DiskOperation } from "./disk.js";
+import { StorageFailure } from "./log-store.js";
+import { isSealed, seal, unsealedRow, valueIn } from "./row-checksum.js";
+
+/** Whose directory this is; written once, when it is created. */
+export interface StoreIdentity {
+  readonly kind: "log" | "state";
+  readonly nodeId: NodeId;
+  /** 32 hexadecimal digits. The state store carries the id of the log store that it belongs to. */
+  readonly storeId: string;
+}
+
+type ReadableDisk = Pick<Disk, "place" | "get">;
+
+/** What a new store is written in. */
+const FIRST_FORMAT = 1;
+/** A state whose header names its level. Versions without levels must refuse it. */
+const LEVELLED_FORMAT = 2;
+
+const IDENTITY_KEY = "!identity";
+const IDENTITY_TEXT = /^folio (log|state) format=(\d+) node=(\d+) store=([0-9a-f]{32})$/;
+
+/** Whose disk it must be; storeId undefined: any. */
+export type ExpectedIdentity = Omit<StoreIdentity, "storeId"> & { readonly storeId: string | undefined };
+
+export function creationOf(identity: StoreIdentity): DiskOperation {
+  invariant(/^[0-9a-f]{32}$/.test(identity.storeId), "a store id is 32 hexadecimal digits");
+  return identityRow(identity, FIRST_FORMAT);
+}
+
+function identityRow({ kind, nodeId, storeId }: StoreIdentity, format: number): DiskOperation {
+  const text = `folio ${kind} format=${format} node=${nodeId} store=${storeId}`;
+  return { type: "put", key: IDENTITY_KEY, value: seal(IDENTITY_KEY, unsealedRow(Buffer.from(text, "latin1"))) };
+}
+
+/** The write that makes versions without levels refuse this disk; undefined if it was already made. */
+export function levelling(disk: Pick<Disk, "get">): DiskOperation | undefined {
+  const row = disk.get(IDENTITY_KEY);
+  const match = row === undefined ? null : IDENTITY_TEXT.exec(valueIn(row).toString("latin1"));
+  const [, kind, format, nodeId, storeId] = match ?? [];
+  invariant(kind === "state" && storeId !== undefined, "an open state has an identity");
+  if (Number(format) >= LEVELLED_FORMAT) return undefined;
+  return identityRow({ kind, nodeId: Number(nodeId), storeId }, LEVELLED_FORMAT);
+}
+
+/**
+ * The id of the store on the disk; undefined if it has none yet.
+ * @throws StorageFailure FOREIGN if another node or another log owns it, DAMAGED if it cannot be read, OPEN_FAILED if a
+ * newer version wrote it.
+ */
+export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): string | undefined {
+  const row = disk.get(IDENTITY_KEY);
+  if (row === undefined) return undefined;
+  const match = isSealed(IDENTITY_KEY, row) ? IDENTITY_TEXT.exec(valueIn(row).toString("latin1")) : null;
+  const [, kind, format, nodeId, storeId] = match ?? [];
+  if (storeId === undefined) throw damaged(disk.place, "The identity record of the store is damaged");
+  if (Number(format) > LEVELLED_FORMAT) {
+    throw new StorageFailure(
+      "OPEN_FAILED",
+      `${disk.place} was written in format ${format} by a newer version; this one reads up to format ${LEVELLED_FORMAT}.`,
+    );
+  }
+  if (kind !== expected.kind) throw foreign(disk, `holds a ${kind} store where the ${expected.kind} store should be`);
+  if (Number(nodeId) !== expected.nodeId)
+    throw foreign(disk, `belongs to node ${nodeId}, not to node ${expected.nodeId}`);
+  if (expected.storeId !== undefined && storeId !== expected.storeId) {
+    const found = `belongs to the log store ${storeId}, not to ${expected.storeId} beside it`;
+    throw foreign(disk, `${found}: put that log back, or replace the node's data (\`folio repair --rejoin\`)`);
+  }
+  return storeId;
+}
+
+/** Which node the disk says it is of; undefined where that cannot be read. */
+export function nodeOf(disk: ReadableDisk): NodeId | undefined {
+  const row = disk.get(IDENTITY_KEY);
+  if (row === undefined || !isSealed(IDENTITY_KEY, row)) return undefined;
+  const [, , , nodeId] = IDENTITY_TEXT.exec(valueIn(row).toString("latin1")) ?? [];
+  return nodeId === undefined ? undefined : Number(nodeId);
+}
+
+/** A disk without an identity must be new: only then may it be given one. */
+export function refuseUnclaimed(disk: ReadableDisk, isEmpty: boolean): void {
+  if (!isEmpty)
+    throw damaged(disk.place, "The identity record of the store is missing, though there are other records");
+}
+
+function foreign(disk: ReadableDisk, finding: string): StorageFailure {
+  return new StorageFailure(
+    "FOREIGN",
+    `${disk.place} ${finding}. Check NODE_ID and DATA_DIR; a directory is never shared, copied or taken over.`,
+  );
+}

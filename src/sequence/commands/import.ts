@@ -1,0 +1,291 @@
+import { invariant } from "../../lib/assert.js";
+import type { CommandContext } from "../apply-context.js";
+import type { CommandKind } from "../command-kind.js";
+import { daysFromCivil } from "../definition/civil-date.js";
+import { closedProblem } from "../definition/closed-periods.js";
+import type { Definition } from "../definition/definition.js";
+import { periodStartDays } from "../definition/period.js";
+import { NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
+import { localDate } from "../definition/time-zone.js";
+import { profiledDrawProblem } from "../definition-checks/profiles.js";
+import { versionProblem } from "../definition-checks/validate.js";
+import { enterAudit, type Taking, takeNumbers } from "../draws/allocate.js";
+import { hasDrawn, importParts, type OldNumbers, orderProblem } from "../draws/import-rules.js";
+import { dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/select-series.js";
+import { reachedElsewhere } from "../draws/series-spellings.js";
+import { invalid, type Refused, refused } from "../rejection.js";
+import { enterFill, type Parts } from "../slots/fills.js";
+import { type Drawn, drawProblem } from "../state/draw-request.js";
+import { documentFingerprint, messageIdOf } from "../state/idempotency-record.js";
+import { enterDraw, floorFor } from "../state/ledger.js";
+import { equalDocument, equalScope, type NormalForms, normalForms } from "../state/normalize.js";
+import type { Provenance } from "../state/provenance.js";
+import { type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import { sizeOf } from "../state/slot-ranges.js";
+import type { SequenceState } from "../state/state.js";
+
+/** Numbers that another system issued, one after the other for one document or for none: the series counts on behind them. */
+export interface TakeOver extends NormalForms {
+  readonly kind: "takeOver";
+  readonly provenance: Provenance;
+  readonly prefix: string;
+  readonly first: number;
+  /** 1 to 1 000 000. */
+  readonly count: number;
+  readonly scope: ScopeValues;
+  /** As in a draw, but it may lie as far back as it likes. */
+  readonly documentDate: string;
+  /** The documents' dates are unknown: the date is merely one that fits the numbers. */
+  readonly isDateAssumed: boolean;
+  readonly documentRef: string;
+  readonly reason: string;
+  /** Of the definition that the numbers were read by. */
+  readonly expectedVersion: number;
+  /** The number of the same series that has to be there: without it these would leave a gap for good. */
+  readonly behind?: number;
+}
+
+export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused"> {
+  readonly kind: "takenOver";
+  /** It had been done before: nothing changed. */
+  readonly repeated: boolean;
+  /** Slots before them that the other system has no number for. */
+  readonly skipped: NumberRange | undefined;
+  /** All numbers of the command, if only some of them are new: `ranges` and `count` are the new ones. */
+  readonly listed?: NumberRange;
+  /** Some of them had been skipped. */
+  readonly filled?: true;
+}
+
+const AUDIT_FIELDS = {
+  period: "text",
+  epoch: "integer",
+  scopeKey: "text",
+  ranges: "ranges",
+  firstFullNumber: "text",
+  lastFullNumber: "text",
+  count: "integer",
+  documentRef: "text",
+  documentDate: "text",
+  skipped: "range",
+  filled: "flag",
+  step: "integer",
+  reason: "text",
+} as const;
+
+export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
+  result: "takenOver",
+  level: 3,
+  toMessage: (command) => ({
+    ...command,
+    behind: command.behind,
+    scope: presentScope(command.scope),
+    ...normalForms(command.scope, command.documentRef),
+  }),
+  fromMessage: ({ composed, decomposed, ...message }, provenance) => ({
+    kind: "takeOver",
+    provenance,
+    ...message,
+    behind: message.behind,
+    scope: message.scope ?? NOWHERE,
+    ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
+  }),
+  apply: applyTakeOver,
+  toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped }) => ({
+    period,
+    epoch,
+    range: listed ?? ranges[0],
+    added: listed === undefined ? [] : [...ranges],
+    filled: filled === true,
+    definitionVersion: definition.version,
+    scopeKey: scopeKeyOf(definition.scope, scope),
+    repeated,
+    skipped,
+    scope: presentScope(scope),
+  }),
+  fromRecord: (record, { prefix, documentDate }, place, history) => {
+    const { period, epoch, range, definitionVersion, repeated, skipped, scope = NOWHERE } = record;
+    const definition = history.definitionVersion(prefix, definitionVersion);
+    const date = dateOf(definition, documentDate, place.time);
+    invariant(date !== undefined && range !== undefined, "numbers that were taken over have a date");
+    const { time } = place;
+    const taken = {
+      definition,
+      period,
+      epoch,
+      date,
+      scope,
+      ...newNumbers(range, record, definition),
+      time,
+      messageId: messageIdOf(place),
+    };
+    return { kind: "takenOver", prefix, ...taken, created: false, repeated, skipped };
+  },
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: (record, { prefix, documentRef, documentDate, reason }, place, history) => {
+      const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = NOWHERE } = record;
+      if (repeated) return undefined;
+      const definition = history.definitionVersion(prefix, definitionVersion);
+      const date = dateOf(definition, documentDate, place.time);
+      invariant(date !== undefined && range !== undefined, "numbers that were taken over have a date");
+      const render = history.renderers.renderer(definition, date, scope);
+      const { ranges, count, filled } = newNumbers(range, record, definition);
+      const firstFullNumber = render((ranges[0] ?? range).first);
+      const lastFullNumber = render((ranges.at(-1) ?? range).last);
+      const numbers = { ranges, firstFullNumber, lastFullNumber, count, filled };
+      const step = recordedStep(definition);
+      return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason };
+    },
+  },
+};
+
+/** Numbers that the series has already are left alone, so sending a command again changes nothing. */
+function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandContext): TakenOver | Refused {
+  const { prefix, first, count, documentDate } = given;
+  const problem = drawProblem(given);
+  if (problem !== undefined) return problem;
+  const sequence = state.sequence(prefix);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  const { definition, template, closings, ledger } = sequence;
+  const stale = versionProblem(prefix, definition.version, given.expectedVersion);
+  if (stale !== undefined) return stale;
+  const { step, maximum } = definition;
+  if (first > maximum - (count - 1) * step) {
+    return invalid("first", `the numbers of ${prefix} end at ${maximum}`);
+  }
+  const range = { first, last: first + (count - 1) * step };
+  const scope = equalScope(given, context.level);
+  const place = drawPlace(definition, template, { documentDate, scope }, context.time);
+  if ("kind" in place) return place;
+  const found = state.series(prefix, place.period, place.scopeKey);
+  const documentRef = equalDocument(given, context.level);
+  const old: Import = { given, sequence, place, scope, documentRef, range, found };
+  const parts = importParts(state, old, context);
+  if ("kind" in parts) return parts;
+  const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
+  if (found !== undefined && isRepeat) return repeatOf(old, found, context);
+  const floor = Math.max(
+    floorFor(ledger, found, periodStartDays(place.date, definition)),
+    reachedElsewhere(state, { definition, place, scope, found }, given, context.level),
+  );
+  const unfit =
+    futureProblem(definition, documentDate, place.day, context.time) ??
+    closedProblem(definition, closings, place.day, given.provenance.isAdministrator === true) ??
+    validityProblem(definition, place.date) ??
+    orderProblem(state, old, parts, floor, context.level) ??
+    profiledDrawProblem(definition, range, { ...place, scope }, context.level);
+  return unfit ?? enterNumbers(state, old, parts, floor, context);
+}
+
+interface Import extends OldNumbers {
+  readonly given: TakeOver;
+}
+
+/** The result if the series has all of the numbers already. */
+function repeatOf(
+  { given, sequence, place, scope, range }: Import,
+  series: Series,
+  context: CommandContext,
+): TakenOver {
+  return {
+    kind: "takenOver",
+    prefix: given.prefix,
+    definition: sequence.definition,
+    period: place.period,
+    epoch: series.epoch,
+    date: place.date,
+    scope,
+    ranges: [range],
+    count: given.count,
+    time: context.time,
+    messageId: messageIdOf(context),
+    created: false,
+    repeated: true,
+    skipped: undefined,
+  };
+}
+
+function enterNumbers(
+  state: SequenceState,
+  old: Import,
+  parts: Parts,
+  floor: number,
+  context: CommandContext,
+): TakenOver {
+  const { given, sequence, place, scope, documentRef, range, found } = old;
+  const { definition } = sequence;
+  const { prefix, count, documentDate } = given;
+  const { index, ordinal, time } = context;
+  const { unreached } = parts;
+  const skipped = skippedBefore(range.first, definition.step, nextCounter(definition, found?.current, floor));
+  const lastDay = lastDayBehind(old, context.level);
+  const added = unreached === undefined ? parts.skipped : [...parts.skipped, unreached];
+  // After Folio's own draws all imports are fills, so `takenUntil` never covers a number that was drawn.
+  const fresh = found !== undefined && hasDrawn(found) ? undefined : unreached;
+  if (fresh !== undefined) {
+    const taking: Taking = { sequence, created: false, place, found, floor, reuse: undefined, fresh };
+    takeNumbers(state, taking, { prefix, count: sizeOf(fresh), contiguous: true, scope, documentDate }, context);
+  }
+  const series = state.series(prefix, place.period, place.scopeKey);
+  invariant(series !== undefined, "a series exists from its first number on");
+  for (const fill of fresh === undefined ? added : parts.skipped) {
+    enterFill(state, series, fill, index);
+    enterDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
+    enterAudit(state, sequence, index);
+  }
+  if (fresh !== undefined) series.takenUntil = fresh.last;
+  series.lastGenerated = time;
+  series.lastDay = lastDay;
+  if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
+  state.putSeries(series);
+  if (documentRef !== "") {
+    state.putDocumentDraw(prefix, documentRef, {
+      fingerprint: documentFingerprint({ count, scope, documentDate }),
+      expiresAt: undefined,
+      place: { index, ordinal, time },
+      definitionVersion: definition.version,
+      epoch: series.epoch,
+      ranges: [range],
+    });
+  }
+  const record = { added: parts.known.length === 0 ? [] : added, filled: parts.skipped.length > 0 };
+  return { ...repeatOf(old, series, context), ...newNumbers(range, record, definition), repeated: false, skipped };
+}
+
+/** @param added empty: the whole range is new */
+function newNumbers(
+  range: NumberRange,
+  { added, filled }: { readonly added: readonly NumberRange[]; readonly filled: boolean },
+  { step }: Definition,
+): Pick<TakenOver, "ranges" | "count" | "listed" | "filled"> {
+  const ranges = added.length === 0 ? [range] : added.map(({ first, last }) => ({ first, last }));
+  const count = ranges.reduce((sum, { first, last }) => sum + sizeOf({ first, last, step }), 0);
+  return { ranges, count, ...(added.length > 0 && { listed: range }), ...(filled && { filled }) };
+}
+
+/** From this level on the day of an import is no document's date. */
+const KNOWN_DATES_LEVEL = 4;
+/** Where a sequence has no periods: before every document. */
+const FIRST_DAY = daysFromCivil({ year: 1, month: 1, day: 1 });
+
+/** The latest date of a document in the series, these included; the first day that they can be of where none is known. */
+function lastDayBehind({ given, sequence, place, found }: Import, level: number): number {
+  const isKnown = !given.isDateAssumed || level < KNOWN_DATES_LEVEL;
+  if (isKnown) return Math.max(found?.lastDay ?? place.day, place.day);
+  return found?.lastDay ?? Math.max(periodStartDays(place.date, sequence.definition), FIRST_DAY);
+}
+
+/** Old numbers can have any age, but a mistyped future date would affect every period up to it. */
+function futureProblem(definition: Definition, documentDate: string, day: number, time: number): Refused | undefined {
+  const isAhead = day > daysFromCivil(localDate(time, definition.zoneTransitions));
+  return isAhead ? farDateProblem(definition, documentDate, day, time) : undefined;
+}
+
+/** @param next what the series would have drawn */
+function skippedBefore(first: number, step: number, next: number | undefined): NumberRange | undefined {
+  if (next === undefined || next >= first) return undefined;
+  const distance = first - 1 - next;
+  return { first: next, last: next + distance - (distance % step) };
+}

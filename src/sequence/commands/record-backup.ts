@@ -1,0 +1,40 @@
+import type { CommandContext } from "../apply-context.js";
+import type { CommandKind } from "../command-kind.js";
+import { invalid, type Refused } from "../rejection.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
+
+/** Reports a verified backup, so that the nodes can show its age. */
+export interface NoteBackup {
+  readonly kind: "noteBackup";
+  readonly provenance: Provenance;
+  /** The newest log entry that the backup holds. */
+  readonly index: number;
+  readonly bytes: number;
+}
+
+export interface BackupNoted {
+  readonly kind: "backupNoted";
+  /** ms since the epoch. */
+  readonly time: number;
+}
+
+export const NOTE_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
+  result: "backupNoted",
+  level: 3,
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({ kind: "noteBackup", provenance, ...message }),
+  apply: applyNote,
+  toRecord: (noted) => noted,
+  fromRecord: (record) => ({ kind: "backupNoted", ...record }),
+  audit: undefined,
+};
+
+function applyNote(state: SequenceState, command: NoteBackup, context: CommandContext): BackupNoted | Refused {
+  const { index, bytes } = command;
+  if (index >= context.index) {
+    return invalid("index", `entry ${index} is yet to come: this is no backup of this cluster`);
+  }
+  state.putLastBackup({ time: context.time, index, bytes });
+  return { kind: "backupNoted", time: context.time };
+}

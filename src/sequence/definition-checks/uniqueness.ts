@@ -1,0 +1,131 @@
+import { civilFromDays } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { templateOf } from "../definition/definition-template.js";
+import { fiscalYear } from "../definition/period.js";
+import { type CounterDigits, mayCoincide } from "../definition/template/overlap.js";
+import { PADDING_MAX } from "../definition/template/parser.js";
+import type { Template } from "../definition/template/template.js";
+import { type Refused, refused } from "../rejection.js";
+import { type Floor, type FormUse, type Ledger, NOTHING_ISSUED } from "../state/ledger.js";
+import { NO_FLOOR } from "../state/series.js";
+import { firstOfFiscalYears, identityText, isFiscal } from "../state/series-identity.js";
+
+/**
+ * A sequence never writes a full number twice, whatever becomes of its definition. The proof is in
+ * README.md; the rule, for a change while numbers are out:
+ *
+ * - another *spelling* (the template without the counter's width) must be unable to write any
+ *   number of an earlier spelling: else CONFLICT;
+ * - the same spelling with other *series* (reset rule, scope, fiscal year) counts on behind the
+ *   highest counter ever drawn: a floor, which ends with the change after which no number is out in such series;
+ * - the same form with another width just goes on.
+ */
+interface Form {
+  readonly spelling: string;
+  readonly identity: string;
+}
+
+export type FormChange = Pick<Ledger, "form" | "pastForms" | "floor">;
+
+/** A sequence whose look changes more often than that has a problem that numbers cannot solve. */
+const PAST_FORMS_MAX = 32;
+
+/** @param versions reads an earlier version of the definition */
+export function changeForm(
+  ledger: Ledger,
+  current: Definition,
+  next: Definition,
+  versions: (version: number) => Definition,
+): FormChange | Refused {
+  const template = templateOf(next);
+  const form = formOf(next, template);
+  const used = ledger.form.highest === NOTHING_ISSUED ? ledger.pastForms : [...ledger.pastForms, ledger.form];
+  let isFloorNeeded = false;
+  let known: FormUse | undefined;
+  for (const use of used) {
+    const earlier = versions(use.version);
+    const earlierTemplate = templateOf(earlier);
+    const earlierForm = formOf(earlier, earlierTemplate);
+    if (earlierForm.spelling === form.spelling) {
+      if (earlierForm.identity === form.identity) known = use;
+      else isFloorNeeded = true;
+    } else if (
+      mayCoincide(
+        { items: earlierTemplate.items, digits: digitsDrawn(use) },
+        { items: template.items, digits: digitsToCome(template) },
+      )
+    ) {
+      return collision(earlier);
+    }
+  }
+  if (sameForm(form, formOf(current, templateOf(current)))) return { ...ledger, form: widened(ledger.form, template) };
+  const pastForms = used.filter((use) => use !== known);
+  if (pastForms.length > PAST_FORMS_MAX) return tooManyForms();
+  return {
+    form: known === undefined ? unused(next.version, template) : widened(known, template),
+    pastForms,
+    floor: isFloorNeeded ? nextFloor(ledger) : { ...ledger.floor, counter: NO_FLOOR },
+  };
+}
+
+/**
+ * Up to which year the names of yearly periods must say when the year begins, since the plain ones name other years that have
+ * numbers. What counted by such years before goes on with the names that it had.
+ */
+export function datedYearsOf(ledger: Ledger, next: Definition, versions: (version: number) => Definition): number {
+  if (next.resetRule !== "yearly") return next.datedYears;
+  const used = [ledger.form, ...ledger.pastForms].filter(({ highest }) => highest !== NOTHING_ISSUED);
+  const yearly = used.map(({ version }) => versions(version)).filter(({ resetRule }) => resetRule === "yearly");
+  const latest = civilFromDays(ledger.latestDay);
+  const years = yearly.map((earlier) => {
+    if (firstOfFiscalYears(earlier) === firstOfFiscalYears(next)) return earlier.datedYears;
+    const latestYear = fiscalYear(latest, earlier);
+    return latestYear > earlier.datedYears ? latestYear : 0;
+  });
+  return Math.max(0, ...years);
+}
+
+/** Over all that was ever drawn: an earlier floor, needed or not by now, is part of it. */
+function nextFloor({ highest, latestDay, floor }: Ledger): Floor {
+  return { counter: highest, latestDay, generation: floor.generation + 1 };
+}
+
+function formOf(definition: Definition, template: Template): Form {
+  const spelling = template.items.map((item) => {
+    if (item.kind === "counter") return { kind: item.kind };
+    // A fiscal year is another one when it begins elsewhere.
+    return item.kind === "date" && isFiscal(item.token) ? { ...item, from: firstOfFiscalYears(definition) } : item;
+  });
+  return { spelling: JSON.stringify(spelling), identity: identityText(definition) };
+}
+
+function sameForm(one: Form, other: Form): boolean {
+  return one.spelling === other.spelling && one.identity === other.identity;
+}
+
+function unused(version: number, { width }: Template): FormUse {
+  return { version, widthLeast: width, widthMost: width, highest: NOTHING_ISSUED };
+}
+
+function widened(use: FormUse, template: Template): FormUse {
+  if (use.highest === NOTHING_ISSUED) return unused(use.version, template);
+  const widthLeast = Math.min(use.widthLeast, template.width);
+  return { ...use, widthLeast, widthMost: Math.max(use.widthMost, template.width) };
+}
+
+function digitsDrawn({ widthLeast, widthMost, highest }: FormUse): CounterDigits {
+  return { least: Math.max(1, widthLeast), most: Math.max(widthMost, String(highest).length) };
+}
+
+function digitsToCome({ width }: Template): CounterDigits {
+  return { least: Math.max(1, width), most: PADDING_MAX };
+}
+
+function collision(earlier: Definition): Refused {
+  const detail = `numbers of this template could repeat numbers that version ${earlier.version} of the definition issued: choose one that differs from it in its literal characters or its length`;
+  return refused("CONFLICT", "template", detail);
+}
+
+function tooManyForms(): Refused {
+  return refused("CONFLICT", "template", `numbers were issued in ${PAST_FORMS_MAX} forms already: use another prefix`);
+}

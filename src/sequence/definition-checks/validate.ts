@@ -1,0 +1,189 @@
+import { parseCivilDate } from "../definition/civil-date.js";
+import {
+  DEFINITION_SETTINGS,
+  type Definition,
+  type DefinitionChange,
+  type DefinitionSettings,
+  defaultDefinition,
+  SETTING_NAMES,
+  type SettingName,
+  wordsAt,
+} from "../definition/definition.js";
+import { readTemplate } from "../definition/definition-template.js";
+import { isCalendarYear } from "../definition/period.js";
+import { readNotation } from "../definition/template/parser.js";
+import type { Template } from "../definition/template/template.js";
+import { transitionsProblem } from "../definition/time-zone.js";
+import { invalid, type Refused, refused } from "../rejection.js";
+import { seriesProblem } from "../state/series-identity.js";
+import { isPrintable } from "../text.js";
+
+/**
+ * The next version of a definition, judged by itself; whether it goes together with the numbers
+ * already issued is judged elsewhere (uniqueness.ts). A change that changes nothing
+ * returns `current` itself.
+ *
+ * @param level what the cluster decides by: words and tokens of later ones are not known
+ * @param initial what a sequence begins with that has no definition yet
+ */
+export function changeDefinition(
+  prefix: string,
+  current: Definition | undefined,
+  change: DefinitionChange,
+  time: number,
+  level = Number.POSITIVE_INFINITY,
+  initial = defaultDefinition(prefix, time),
+): Definition | Refused {
+  const problem = settingProblem(change, level);
+  if (problem !== undefined) return problem;
+  const base = current ?? initial;
+  const look = reconcileWidth(base, change, level);
+  if ("kind" in look) return look;
+  const zoneTransitions = change.timeZone === undefined ? base.zoneTransitions : (change.zoneTransitions ?? []);
+  const hasChosenZone = base.hasChosenZone || (change.timeZone !== undefined && level >= CHOSEN_ZONE_LEVEL);
+  const settings = { ...givenSettings(change), zoneTransitions, hasChosenZone };
+  const next: Definition = { ...base, ...settings, ...look, explicit: true };
+  const refusal = wholeProblem(next, change);
+  if (refusal !== undefined) return refusal;
+  if (current === undefined) return next;
+  if (JSON.stringify(next) === JSON.stringify(current)) return current;
+  return { ...next, version: current.version + 1, updatedAt: time };
+}
+
+const CHOSEN_ZONE_LEVEL = 3;
+
+/** @param expected undefined: whatever is in force; 0: nothing yet */
+export function versionProblem(prefix: string, inForce: number, expected: number | undefined): Refused | undefined {
+  if (expected === undefined || expected === inForce) return undefined;
+  const found = inForce === 0 ? `${prefix} has no definition yet` : `version ${inForce} of ${prefix} is in force`;
+  return refused("PRECONDITION_FAILED", "expectedVersion", `version ${expected} was expected, but ${found}`);
+}
+
+/** What the change says, judged already. */
+function givenSettings(change: DefinitionChange): Partial<DefinitionSettings> {
+  const { zoneTransitions: _, ...settings } = change;
+  return settings as Partial<DefinitionSettings>;
+}
+
+/** The first error is journalled, so this order is fixed: numbers, then enums, then texts. */
+const SETTINGS_AS_JUDGED: readonly SettingName[] = ["integer", "word", "text"].flatMap((kind) =>
+  SETTING_NAMES.filter((name) => DEFINITION_SETTINGS[name].kind === kind),
+);
+
+/** What is wrong with single settings, whatever the others say. */
+function settingProblem(change: DefinitionChange, level: number): Refused | undefined {
+  for (const name of SETTINGS_AS_JUDGED) {
+    const value = change[name];
+    const problem = value === undefined ? undefined : valueProblem(name, value, level);
+    if (problem !== undefined) return problem;
+  }
+  return zoneProblem(change);
+}
+
+function valueProblem(name: SettingName, value: string | number | boolean, level: number): Refused | undefined {
+  const rule = DEFINITION_SETTINGS[name];
+  switch (rule.kind) {
+    case "integer": {
+      const isWithin = Number.isSafeInteger(value) && Number(value) >= rule.least && Number(value) <= rule.most;
+      return isWithin ? undefined : invalid(name, `${name} must be an integer from ${rule.least} to ${rule.most}`);
+    }
+    case "word": {
+      const words = wordsAt(rule, level);
+      return words.includes(String(value)) ? undefined : invalid(name, `${name} must be one of ${words.join(", ")}`);
+    }
+    case "text": {
+      const isText = typeof value === "string" && value.length <= rule.lengthMax && isPrintable(value);
+      return isText ? undefined : invalid(name, `${name} must be at most ${rule.lengthMax} printable characters`);
+    }
+    case "flag":
+    case "template":
+      return undefined;
+  }
+}
+
+/** What does not go together. */
+function wholeProblem(next: Definition, change: DefinitionChange): Refused | undefined {
+  if (next.start > next.maximum) {
+    const field = change.start === undefined ? "maximum" : "start";
+    return invalid(field, `${field} does not fit: numbers start at ${next.start} and end at ${next.maximum}`);
+  }
+  const validity = validityProblem(next, change);
+  if (validity !== undefined) return validity;
+  if (next.chronological && next.gapPolicy === "reuse") {
+    const detail =
+      "released numbers that are drawn again (gap policy reuse) would stand between those of earlier dates";
+    return invalid(change.chronological === undefined ? "gapPolicy" : "chronological", detail);
+  }
+  const template = readTemplate(next);
+  if ("problem" in template) return templateProblem(template.problem);
+  const problem = seriesProblem(next, template) ?? fiscalYearProblem(next, template);
+  return problem === undefined ? undefined : invalid(blamed(change), problem);
+}
+
+function validityProblem({ validFrom, validUntil }: Definition, change: DefinitionChange): Refused | undefined {
+  for (const [name, day] of Object.entries({ validFrom, validUntil })) {
+    if (day !== "" && parseCivilDate(day) === undefined) {
+      return invalid(name, `${name} must be a day that exists, as YYYY-MM-DD, or empty`);
+    }
+  }
+  if (validFrom === "" || validUntil === "" || validFrom <= validUntil) return undefined;
+  const field = change.validUntil === undefined ? "validFrom" : "validUntil";
+  return invalid(field, `documents would be dated from ${validFrom} to ${validUntil}, which is earlier`);
+}
+
+/** 26-27 would be 26-26. */
+function fiscalYearProblem(next: Definition, { dateTokens }: Template): string | undefined {
+  const showsBegin = dateTokens.has("FYSTART") || dateTokens.has("FYSTARTYY");
+  const showsEnd = dateTokens.has("FY") || dateTokens.has("FYYY");
+  if (!showsBegin || !showsEnd || !isCalendarYear(next)) return undefined;
+  return "the template shows both years of a fiscal year, but this one begins on 1 January: say when it begins, or show {YYYY}";
+}
+
+/** The changed field that makes the series indistinguishable. */
+function blamed(change: DefinitionChange): string {
+  if (change.template !== undefined) return "template";
+  if (change.resetRule !== undefined) return "resetRule";
+  if (change.scope !== undefined) return "scope";
+  if (change.fiscalYearStart !== undefined) return "fiscalYearStart";
+  return change.fiscalYearStartDay === undefined ? "template" : "fiscalYearStartDay";
+}
+
+/**
+ * One width, said in two places: `padding` always equals the width of the template's counter.
+ * Padding alone rewrites the template; a template alone sets the padding; both must agree.
+ */
+function reconcileWidth(
+  base: Definition,
+  change: DefinitionChange,
+  level: number,
+): Pick<Definition, "template" | "padding"> | Refused {
+  const template = change.template ?? base.template;
+  if (template === "") return { template, padding: change.padding ?? base.padding };
+  const notation = readNotation(template, base.prefix, level);
+  if ("problem" in notation) return templateProblem(notation.problem);
+  const written = notation.items.find((item) => item.kind === "counter")?.width ?? 0;
+  if (change.padding === undefined) return { template, padding: written };
+  if (change.template !== undefined && notation.widthIsWritten && written !== change.padding) {
+    return invalid("padding", `padding ${change.padding} contradicts the template, whose counter is ${written} wide`);
+  }
+  return { template: notation.withWidth(change.padding), padding: change.padding };
+}
+
+function templateProblem(problem: string): Refused {
+  return invalid("template", `the template cannot be used: ${problem}`);
+}
+
+function zoneProblem(change: DefinitionChange): Refused | undefined {
+  const { timeZone, zoneTransitions } = change;
+  if (timeZone === undefined) {
+    return zoneTransitions === undefined
+      ? undefined
+      : invalid("timeZone", "zone transitions come with their time zone");
+  }
+  if (timeZone === "") return invalid("timeZone", "a time zone has a name");
+  if (zoneTransitions === undefined) {
+    return timeZone === "UTC" ? undefined : invalid("timeZone", "a time zone comes with its transitions");
+  }
+  const problem = transitionsProblem(zoneTransitions);
+  return problem === undefined ? undefined : invalid("timeZone", problem);
+}

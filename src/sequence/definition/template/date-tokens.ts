@@ -1,0 +1,140 @@
+import { type CivilDate, dayOfYear, formatCivilDate, isoWeek, isoYear, padded } from "../civil-date.js";
+import { type FiscalStart, fiscalYear, fiscalYearBegun, quarterOf } from "../period.js";
+import type { DateToken } from "./template.js";
+
+/**
+ * Two digits name a year within one hundred years only, so a template with {YY} writes dates of
+ * these years and no others: it would repeat its numbers otherwise.
+ */
+const SHORT_YEAR_MIN = 1970;
+const SHORT_YEAR_MAX = 2069;
+/** 2026 is 2569. */
+const BUDDHIST_YEARS = 543;
+const FOUR_DIGITS_MAX = 9999;
+const ERA_YEAR_MAX = 99;
+
+interface Era {
+  readonly letter: string;
+  readonly firstDay: CivilDate;
+}
+
+/** Japanese eras, the newest first: Reiwa, Heisei, Showa. A later one needs a level of its own (src/raft/state-machine/feature-levels.ts). */
+const ERAS: readonly Era[] = [
+  { letter: "R", firstDay: { year: 2019, month: 5, day: 1 } },
+  { letter: "H", firstDay: { year: 1989, month: 1, day: 8 } },
+  { letter: "S", firstDay: { year: 1926, month: 12, day: 25 } },
+];
+
+/** What a date token writes; only dates without a `dateTextProblem` can be written. */
+export function dateText(token: DateToken, date: CivilDate, start: FiscalStart): string {
+  switch (token) {
+    case "YYYY":
+      return padded(date.year, 4);
+    case "YY":
+      return twoDigits(date.year);
+    case "MM":
+      return padded(date.month, 2);
+    case "DD":
+      return padded(date.day, 2);
+    case "DOY":
+      return padded(dayOfYear(date), 3);
+    case "WW":
+      return padded(isoWeek(date), 2);
+    case "Q":
+      return String(quarterOf(date));
+    case "FY":
+      return padded(fiscalYear(date, start), 4);
+    case "FYYY":
+      return twoDigits(fiscalYear(date, start));
+    case "FYSTART":
+      return padded(fiscalYearBegun(date, start), 4);
+    case "FYSTARTYY":
+      return twoDigits(fiscalYearBegun(date, start));
+    case "IYYY":
+      return padded(isoYear(date), 4);
+    case "IY":
+      return twoDigits(isoYear(date));
+    case "BBBB":
+      return padded(date.year + BUDDHIST_YEARS, 4);
+    case "BB":
+      return twoDigits(date.year + BUDDHIST_YEARS);
+    case "G":
+      return eraOf(date)?.letter ?? "";
+    case "EE":
+      return padded(eraYear(date), 2);
+    case "E":
+      return String(eraYear(date));
+  }
+}
+
+/** Why a token cannot write the date, in a sentence; undefined if all can. */
+export function dateTextProblem(
+  tokens: ReadonlySet<DateToken>,
+  date: CivilDate,
+  start: FiscalStart,
+): string | undefined {
+  for (const token of tokens) {
+    const year = shortYear(token, date, start);
+    if (year !== undefined && (year < SHORT_YEAR_MIN || year > SHORT_YEAR_MAX)) {
+      return `the template shows two digits of the year, which name the years ${SHORT_YEAR_MIN} to ${SHORT_YEAR_MAX} only`;
+    }
+    if (token === "BBBB" && date.year + BUDDHIST_YEARS > FOUR_DIGITS_MAX) {
+      return "the template shows the Buddhist year, which has four digits only";
+    }
+    if ((token === "G" || token === "E" || token === "EE") && !hasEra(date)) {
+      return "the template shows the year of a Japanese era: Showa (from 1926-12-25), Heisei or Reiwa, up to its year 99";
+    }
+  }
+  return undefined;
+}
+
+/** The whole year that the token shows two digits of; undefined if it shows none like that. */
+function shortYear(token: DateToken, date: CivilDate, start: FiscalStart): number | undefined {
+  switch (token) {
+    case "YY":
+    case "BB":
+      return date.year;
+    case "IY":
+      return isoYear(date);
+    case "FYYY":
+      return fiscalYear(date, start);
+    case "FYSTARTYY":
+      return fiscalYearBegun(date, start);
+    default:
+      return undefined;
+  }
+}
+
+/** The year that two digits stand for. */
+export function longYear(short: number): number {
+  const century = SHORT_YEAR_MAX - (SHORT_YEAR_MAX % 100);
+  return short <= SHORT_YEAR_MAX % 100 ? century + short : century - 100 + short;
+}
+
+/** The calendar year that a Buddhist year begins with, by all of its digits or by two. */
+export function yearOfBuddhist(year: number): number {
+  return year > 99 ? year - BUDDHIST_YEARS : longYear((((year - BUDDHIST_YEARS) % 100) + 100) % 100);
+}
+
+/** The calendar year of a year of a Japanese era; undefined for a letter that stands for none. */
+export function yearOfEra(letter: string | undefined, year: number): number | undefined {
+  const era = ERAS.find((one) => one.letter === letter);
+  return era && era.firstDay.year + year - 1;
+}
+
+function eraOf(date: CivilDate): Era | undefined {
+  const text = formatCivilDate(date);
+  return ERAS.find(({ firstDay }) => text >= formatCivilDate(firstDay));
+}
+
+function eraYear(date: CivilDate): number {
+  return date.year - (eraOf(date)?.firstDay.year ?? date.year) + 1;
+}
+
+function hasEra(date: CivilDate): boolean {
+  return eraOf(date) !== undefined && eraYear(date) <= ERA_YEAR_MAX;
+}
+
+function twoDigits(year: number): string {
+  return padded(year % 100, 2);
+}

@@ -1,0 +1,168 @@
+import { isDigit } from "../../text.js";
+import { fixedWidth, type TemplateItem } from "./template.js";
+
+/** One character of what a template may write. */
+export interface Cell {
+  readonly kind: "exactly" | "digit" | "capital" | "any";
+  readonly character: string;
+  /** May be left out. */
+  readonly optional: boolean;
+  /** May stand again and again. */
+  readonly repeats: boolean;
+}
+
+export interface CounterDigits {
+  readonly least: number;
+  readonly most: number;
+}
+
+/** What a template may write, with counters of that many digits: more rather than less (any digits pass for a month). */
+export interface Writings {
+  readonly items: readonly TemplateItem[];
+  readonly digits: CounterDigits;
+}
+
+/** Whether some text may be written both ways. */
+export function mayCoincide(one: Writings, other: Writings): boolean {
+  return commonText(cellsOf(one), cellsOf(other)) !== undefined;
+}
+
+const UNREACHED = -1;
+
+/**
+ * A text that may be written both ways; undefined if there is none. Both are chains of cells, so it is the question
+ * whether the two end together on some common path. A place is i * width + j: i cells of the left and j of the right are
+ * behind. Every step leads to a later place, so one pass over them finds all that can be reached.
+ */
+export function commonText(left: readonly Cell[], right: readonly Cell[]): string | undefined {
+  if (partsAtAnEnd(left, right)) return undefined;
+  const width = right.length + 1;
+  const end = (left.length + 1) * width - 1;
+  /** The place that each was reached from first. */
+  const from = new Int32Array(end + 1).fill(UNREACHED);
+  from[0] = 0;
+  let furthest = 0;
+  const reach = (place: number, step: number) => {
+    if (from[place + step] === UNREACHED) from[place + step] = place;
+    furthest = Math.max(furthest, place + step);
+  };
+  for (let place = 0; place <= furthest; place++) {
+    if (from[place] === UNREACHED) continue;
+    const a = left[Math.floor(place / width)];
+    const b = right[place % width];
+    const isShared = a !== undefined && b !== undefined && meet(a, b);
+    if (isShared) reach(place, width + 1);
+    if (a?.optional || (isShared && b.repeats)) reach(place, width);
+    if (b?.optional || (isShared && a.repeats)) reach(place, 1);
+  }
+  return from[end] === UNREACHED ? undefined : textTo(end, { from, left, right });
+}
+
+/** A quick check: most pairs differ at a fixed distance from their start or end. */
+function partsAtAnEnd(left: readonly Cell[], right: readonly Cell[]): boolean {
+  const shorter = Math.min(left.length, right.length);
+  for (let place = 0; place < shorter; place++) {
+    const fit = fitOf(left[place], right[place]);
+    if (fit === "never") return true;
+    if (fit === "perhaps") break;
+  }
+  for (let place = 1; place <= shorter; place++) {
+    const fit = fitOf(left[left.length - place], right[right.length - place]);
+    if (fit !== "always") return fit === "never";
+  }
+  return false;
+}
+
+/** Whether what the cells stand for may begin with the text; true where it takes more than a glance. */
+export function mayBegin(cells: readonly Cell[], text: string): boolean {
+  for (let place = 0; place < text.length; place++) {
+    const cell = cells[place];
+    if (cell === undefined) return false;
+    if (cell.optional || cell.repeats) return true;
+    if (!holds(cell, text.charAt(place))) return false;
+  }
+  return true;
+}
+
+/** Perhaps: one of them may stand for another number of characters than one. */
+function fitOf(a: Cell | undefined, b: Cell | undefined): "always" | "never" | "perhaps" {
+  if (a === undefined || b === undefined || a.optional || a.repeats || b.optional || b.repeats) return "perhaps";
+  return meet(a, b) ? "always" : "never";
+}
+
+function textTo(
+  end: number,
+  way: { readonly from: Int32Array; readonly left: readonly Cell[]; readonly right: readonly Cell[] },
+): string {
+  const width = way.right.length + 1;
+  let text = "";
+  for (let place = end; place !== 0; ) {
+    const before = way.from[place] ?? 0;
+    const a = way.left[Math.floor(before / width)];
+    const b = way.right[before % width];
+    const step = place - before;
+    // Where a cell is left out, nothing is written.
+    const isLeftOut = step === width ? a?.optional : step === 1 && b?.optional;
+    if (!isLeftOut && a !== undefined && b !== undefined) text = sharedBy(a, b) + text;
+    place = before;
+  }
+  return text;
+}
+
+/** A character that both cells may hold. */
+function sharedBy(a: Cell, b: Cell): string {
+  if (a.kind === "exactly") return a.character;
+  if (b.kind === "exactly") return b.character;
+  const kinds = [a.kind, b.kind];
+  if (kinds.includes("digit")) return "1";
+  return kinds.includes("capital") ? "R" : "X";
+}
+
+function meet(a: Cell, b: Cell): boolean {
+  if (a.kind === "exactly") return holds(b, a.character);
+  if (b.kind === "exactly") return holds(a, b.character);
+  return a.kind === b.kind || a.kind === "any" || b.kind === "any";
+}
+
+function holds({ kind, character }: Cell, other: string): boolean {
+  switch (kind) {
+    case "exactly":
+      return character === other;
+    case "digit":
+      return isDigit(other);
+    case "capital":
+      return other >= "A" && other <= "Z";
+    case "any":
+      return true;
+  }
+}
+
+export function cellsOf({ items, digits }: Writings): Cell[] {
+  return items.flatMap((item) => {
+    if (item.kind === "literal") return item.text.split("").map(exactly);
+    if (item.kind === "scope") return FREE_TEXT;
+    if (item.kind === "date" && item.token === "G") return CAPITAL;
+    const { least, most } = item.kind === "counter" ? digits : digitsOf(fixedWidth(item));
+    return Array.from({ length: most }, (_, place) => (place < least ? DIGIT : OPTIONAL_DIGIT));
+  });
+}
+
+/** @param width undefined: one or two digits */
+function digitsOf(width: number | undefined): CounterDigits {
+  return width === undefined ? { least: 1, most: 2 } : { least: width, most: width };
+}
+
+function cell(kind: Cell["kind"], traits: Partial<Omit<Cell, "kind">> = {}): Cell {
+  return { kind, character: "", optional: false, repeats: false, ...traits };
+}
+
+/** Made once: a definition may be held against hundreds of thousands of others. */
+const DIGIT = cell("digit");
+const OPTIONAL_DIGIT = cell("digit", { optional: true });
+const CAPITAL = [cell("capital")];
+const FREE_TEXT = [cell("any"), cell("any", { optional: true, repeats: true })];
+const ASCII = Array.from({ length: 128 }, (_, code) => cell("exactly", { character: String.fromCharCode(code) }));
+
+function exactly(character: string): Cell {
+  return ASCII[character.charCodeAt(0)] ?? cell("exactly", { character });
+}

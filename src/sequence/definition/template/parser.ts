@@ -1,0 +1,229 @@
+import { isPrintable } from "../../text.js";
+import type { CheckAlgorithm } from "./check-digits.js";
+import type { DateToken, ScopeField, TemplateItem, TemplateProblem } from "./template.js";
+
+/**
+ * The two ways to write a template: printf style (`%s%06d`; of two `%d` the first is the year) and
+ * tokens (`{PREFIX}{YYYY}-{SEQ:6}`). One template uses one of them.
+ */
+export const TEMPLATE_LENGTH_MAX = 200;
+/** Counters have at most 16 digits. */
+export const PADDING_MAX = 16;
+
+/** A template as it was written: its pieces still know their text, so that a width can be rewritten. */
+interface Piece {
+  readonly text: string;
+  /** Mostly one: {FY:YY-YY} writes two years and what stands between them. */
+  readonly items: readonly TemplateItem[];
+}
+
+export interface Notation {
+  readonly items: readonly TemplateItem[];
+  /** The counter's width was written out, as in {SEQ:6} and %06d, and not left open, as in {SEQ} and %d. */
+  readonly widthIsWritten: boolean;
+  /** The same template with another width of its counter. */
+  readonly withWidth: (width: number) => string;
+}
+
+type Pieces = readonly Piece[] | TemplateProblem;
+
+const DIRECTIVE = /%(?:%|s|d|0([1-9]\d*)d)/;
+const TOKEN = /\{[A-Z]+(?::[^{}]*)?\}/i;
+const PRINTF_PIECE = /%%|%s|%\d*d|%.?|[^%]+/gu;
+const TOKEN_PIECE = /\{[^{}]*\}|[{}]|[^{}]+/g;
+const YEAR_WIDTH_MAX = 4;
+/** What dates are written by, and the level that it came with. */
+const DATE_TOKENS: ReadonlyMap<string, { readonly token: DateToken; readonly since: number }> = new Map([
+  ["YYYY", { token: "YYYY", since: 1 }],
+  ["YY", { token: "YY", since: 1 }],
+  ["MM", { token: "MM", since: 1 }],
+  ["DD", { token: "DD", since: 1 }],
+  ["DOY", { token: "DOY", since: 1 }],
+  ["WW", { token: "WW", since: 1 }],
+  ["Q", { token: "Q", since: 1 }],
+  ["FY", { token: "FY", since: 1 }],
+  ["FY:YY", { token: "FYYY", since: 3 }],
+  ["FY:START", { token: "FYSTART", since: 3 }],
+  ["FY:START:YY", { token: "FYSTARTYY", since: 3 }],
+  ["IYYY", { token: "IYYY", since: 3 }],
+  ["IY", { token: "IY", since: 3 }],
+  ["BBBB", { token: "BBBB", since: 3 }],
+  ["BB", { token: "BB", since: 3 }],
+  ["G", { token: "G", since: 3 }],
+  ["E", { token: "E", since: 3 }],
+  ["EE", { token: "EE", since: 3 }],
+]);
+/** A fiscal year by both of its calendar years, such as 26-27, 2026/27 or 2026-2027. */
+const BOTH_YEARS = /^FY:(YY|YYYY)([-/._ ])(YY|YYYY)$/;
+const BOTH_YEARS_LEVEL = 3;
+const CHECKS: readonly string[] = ["luhn", "damm", "mod97"] satisfies CheckAlgorithm[];
+const SCOPE_FIELDS: ReadonlyMap<string, ScopeField> = new Map([
+  ["SITE", "site"],
+  ["PARTITION", "partition"],
+  ["TYPE", "documentType"],
+]);
+
+/**
+ * @param level what a definition may be changed to; any level for one that was accepted: what it holds was known then
+ */
+export function readNotation(
+  template: string,
+  prefix: string,
+  level = Number.POSITIVE_INFINITY,
+): Notation | TemplateProblem {
+  if (template.length > TEMPLATE_LENGTH_MAX) return problem(`it has more than ${TEMPLATE_LENGTH_MAX} characters`);
+  if (!isPrintable(template)) return problem("it holds a character that cannot be printed");
+  const hasTokens = TOKEN.test(template);
+  if (hasTokens && DIRECTIVE.test(template)) {
+    return problem("it mixes two notations: write either %s and %d or tokens such as {SEQ:6}");
+  }
+  const pieces =
+    hasTokens || !template.includes("%") ? tokenPieces(template, prefix, level) : printfPieces(template, prefix);
+  if ("problem" in pieces) return pieces;
+  const counters = pieces.filter(isCounter).length;
+  if (counters === 0) return problem("it has no counter: it needs one {SEQ} or %d");
+  if (counters > 1) return problem("it has more than one counter");
+  return notation(pieces, hasTokens);
+}
+
+/** The level from which on its tokens are known. */
+export function levelOfTemplate(template: string): number {
+  if (!TOKEN.test(template)) return 1;
+  const levels = (template.match(TOKEN_PIECE) ?? []).map((piece) => levelOfToken(piece.slice(1, -1)));
+  return Math.max(1, ...levels);
+}
+
+function levelOfToken(name: string): number {
+  return BOTH_YEARS.test(name) ? BOTH_YEARS_LEVEL : (DATE_TOKENS.get(name)?.since ?? 1);
+}
+
+function isCounter({ items }: Piece): boolean {
+  return items[0]?.kind === "counter";
+}
+
+function notation(pieces: readonly Piece[], hasTokens: boolean): Notation {
+  const written = (width: number): string => {
+    if (hasTokens) return width === 0 ? "{SEQ}" : `{SEQ:${width}}`;
+    return width === 0 ? "%d" : `%0${width}d`;
+  };
+  const items = mergeLiterals(pieces.flatMap((piece) => piece.items));
+  return {
+    items,
+    widthIsWritten: items.some((item) => item.kind === "counter" && item.width > 0),
+    withWidth: (width) => pieces.map((piece) => (isCounter(piece) ? written(width) : piece.text)).join(""),
+  };
+}
+
+function tokenPieces(template: string, prefix: string, level: number): Pieces {
+  const pieces: Piece[] = [];
+  for (const text of template.match(TOKEN_PIECE) ?? []) {
+    const items = text.startsWith("{") || text === "}" ? tokenItems(text, prefix, level) : [literal(text)];
+    if ("problem" in items) return items;
+    pieces.push({ text, items });
+  }
+  return pieces;
+}
+
+function tokenItems(text: string, prefix: string, level: number): readonly TemplateItem[] | TemplateProblem {
+  if (text.length === 1) return problem("it has a brace without its partner");
+  const name = text.slice(1, -1);
+  const dates = levelOfToken(name) <= level ? dateItems(name) : undefined;
+  if (dates !== undefined) return dates;
+  const item = otherItem(text, prefix, level);
+  return "problem" in item ? item : [item];
+}
+
+function dateItems(name: string): readonly TemplateItem[] | undefined {
+  const known = DATE_TOKENS.get(name);
+  if (known !== undefined) return [{ kind: "date", token: known.token }];
+  const [, begins, between = "", ends] = BOTH_YEARS.exec(name) ?? [];
+  if (begins === undefined) return undefined;
+  return [
+    { kind: "date", token: begins === "YY" ? "FYSTARTYY" : "FYSTART" },
+    literal(between),
+    { kind: "date", token: ends === "YY" ? "FYYY" : "FY" },
+  ];
+}
+
+function otherItem(text: string, prefix: string, level: number): TemplateItem | TemplateProblem {
+  const colon = text.indexOf(":");
+  const name = text.slice(1, colon < 0 ? -1 : colon);
+  const argument = colon < 0 ? undefined : text.slice(colon + 1, -1);
+  if (name === "SEQ") return counterItem(text, argument);
+  if (name === "CHECK") {
+    if (argument === undefined || !isCheck(argument)) return problem(`${text} must be {CHECK:luhn|damm|mod97}`);
+    return { kind: "check", algorithm: argument };
+  }
+  if (argument === undefined && name === "PREFIX") return literal(prefix);
+  const field = argument === undefined ? SCOPE_FIELDS.get(name) : undefined;
+  return field === undefined ? unknownToken(text, level) : { kind: "scope", field };
+}
+
+/** Refusals are journalled: nodes of all versions say the same at one level. */
+function unknownToken(text: string, level: number): TemplateProblem {
+  const dates = [...DATE_TOKENS].flatMap(([name, { since }]) => (since <= level ? [`{${name}}`] : []));
+  if (level >= BOTH_YEARS_LEVEL) dates.push("{FY:YY-YY} {FY:YYYY-YY} {FY:YYYY-YYYY}");
+  const tokens = `{PREFIX} {SEQ} {SEQ:6} ${dates.join(" ")} {SITE} {PARTITION} {TYPE} {CHECK:luhn|damm|mod97}`;
+  return problem(`${text} is not a token; there are ${tokens}`);
+}
+
+function counterItem(text: string, argument: string | undefined): TemplateItem | TemplateProblem {
+  if (argument === undefined) return { kind: "counter", width: 0 };
+  if (!/^[1-9]\d?$/.test(argument) || Number(argument) > PADDING_MAX) {
+    return problem(`${text} must have a width from 1 to ${PADDING_MAX}`);
+  }
+  return { kind: "counter", width: Number(argument) };
+}
+
+function printfPieces(template: string, prefix: string): Pieces {
+  const texts = template.match(PRINTF_PIECE) ?? [];
+  const numbers = texts.filter((text) => /^%\d*d$/.test(text)).length;
+  if (numbers > 2) return problem("it has more than two %d: the year and the counter");
+  const pieces: Piece[] = [];
+  let yearIsDue = numbers === 2;
+  for (const text of texts) {
+    const item = text.startsWith("%") ? directiveItem(text, prefix, yearIsDue) : literal(text);
+    if ("problem" in item) return item;
+    if (item.kind === "date") yearIsDue = false;
+    pieces.push({ text, items: [item] });
+  }
+  return pieces;
+}
+
+function directiveItem(text: string, prefix: string, isYear: boolean): TemplateItem | TemplateProblem {
+  if (text === "%%") return literal("%");
+  if (text === "%s") return literal(prefix);
+  const match = DIRECTIVE.exec(text);
+  if (match === null || match[0] !== text) {
+    return problem(`${text} is not understood: there are %s, %d, %06d and, for a percent sign, %%`);
+  }
+  const width = Number(match[1] ?? 0);
+  if (isYear) {
+    return width <= YEAR_WIDTH_MAX
+      ? { kind: "date", token: "YYYY" }
+      : problem("a year has four digits: write %d or %04d");
+  }
+  return width <= PADDING_MAX ? { kind: "counter", width } : problem(`${text} is wider than ${PADDING_MAX} digits`);
+}
+
+export function mergeLiterals(items: readonly TemplateItem[]): TemplateItem[] {
+  const merged: TemplateItem[] = [];
+  for (const item of items) {
+    const last = merged.at(-1);
+    if (item.kind !== "literal" || last?.kind !== "literal") merged.push(item);
+    else merged[merged.length - 1] = literal(last.text + item.text);
+  }
+  return merged.filter((item) => item.kind !== "literal" || item.text !== "");
+}
+
+function literal(text: string): TemplateItem {
+  return { kind: "literal", text };
+}
+
+function isCheck(name: string): name is CheckAlgorithm {
+  return CHECKS.includes(name);
+}
+
+function problem(text: string): TemplateProblem {
+  return { problem: text };
+}

@@ -1,0 +1,142 @@
+import { isDigit } from "../../text.js";
+import { type CheckAlgorithm, checkWidth } from "./check-digits.js";
+
+/**
+ * A template, read: what a full number is made of, from left to right. Both notations
+ * (parser.ts) become this.
+ */
+export type TemplateItem =
+  | { readonly kind: "literal"; readonly text: string }
+  /** The counter in decimal, with leading zeros up to the width; it grows past that. */
+  | { readonly kind: "counter"; readonly width: number }
+  | { readonly kind: "date"; readonly token: DateToken }
+  | { readonly kind: "scope"; readonly field: ScopeField }
+  | { readonly kind: "check"; readonly algorithm: CheckAlgorithm };
+
+/** What a date writes (date-tokens.ts). */
+export type DateToken = keyof typeof DATE_WIDTHS;
+export type ScopeField = "site" | "partition" | "documentType";
+
+/** Empty strings where not given. */
+export interface ScopeValues {
+  readonly site: string;
+  readonly partition: string;
+  readonly documentType: string;
+}
+
+export const NOWHERE: ScopeValues = { site: "", partition: "", documentType: "" };
+
+/** undefined where all are empty: what is not written costs nothing. */
+export function presentScope(scope: ScopeValues): ScopeValues | undefined {
+  return scope.site === "" && scope.partition === "" && scope.documentType === "" ? undefined : scope;
+}
+
+/** Only what is there: most draws name none of them. */
+export function givenScope({ site, partition, documentType }: ScopeValues) {
+  return {
+    site: site || undefined,
+    partition: partition || undefined,
+    documentType: documentType || undefined,
+  };
+}
+
+export function isSameScope(one: ScopeValues, other: ScopeValues): boolean {
+  return one.site === other.site && one.partition === other.partition && one.documentType === other.documentType;
+}
+
+/** How many characters a date token always has: digits, but for G. undefined: one or two. */
+export const DATE_WIDTHS = {
+  YYYY: 4,
+  YY: 2,
+  MM: 2,
+  DD: 2,
+  DOY: 3,
+  WW: 2,
+  Q: 1,
+  /** The calendar year in which the fiscal year ends; FYYY is its last two digits. */
+  FY: 4,
+  FYYY: 2,
+  /** The calendar year in which it begins. */
+  FYSTART: 4,
+  FYSTARTYY: 2,
+  /** The year of the ISO week. */
+  IYYY: 4,
+  IY: 2,
+  /** The Buddhist year. */
+  BBBB: 4,
+  BB: 2,
+  /** The letter of the Japanese era, and the year in it. */
+  G: 1,
+  EE: 2,
+  E: undefined,
+} as const satisfies Readonly<Record<string, number | undefined>>;
+
+export interface Template {
+  /** Neighbouring literals are one; the prefix is a literal, too. */
+  readonly items: readonly TemplateItem[];
+  /** Least number of digits of the counter. */
+  readonly width: number;
+  readonly dateTokens: ReadonlySet<DateToken>;
+  /** A draw must give these. */
+  readonly scopeFields: ReadonlySet<ScopeField>;
+  /** Characters that a value must not hold, because the template ends the value with them. */
+  readonly delimiters: readonly Delimiter[];
+}
+
+export interface Delimiter {
+  readonly field: ScopeField;
+  readonly character: string;
+}
+
+/** The template cannot be used; a sentence for the caller. */
+export interface TemplateProblem {
+  readonly problem: string;
+}
+
+/** The number of characters an item always has; undefined for free text and for numbers that grow. */
+export function fixedWidth(item: TemplateItem): number | undefined {
+  switch (item.kind) {
+    case "literal":
+      return item.text.length;
+    case "date":
+      return DATE_WIDTHS[item.token];
+    case "check":
+      return checkWidth(item.algorithm);
+    case "counter":
+    case "scope":
+      return undefined;
+  }
+}
+
+/** Digits, more or fewer of them. */
+export function isGrowing(item: TemplateItem | undefined): boolean {
+  return item?.kind === "counter" || (item?.kind === "date" && DATE_WIDTHS[item.token] === undefined);
+}
+
+/** Whether it always writes something that is no digit, so that digits before and behind it end there. */
+export function endsDigits(item: TemplateItem): boolean {
+  if (item.kind === "literal") return [...item.text].some((character) => !isDigit(character));
+  return item.kind === "date" && item.token === "G";
+}
+
+/** Most templates show neither: thousands of them share these. */
+const NO_DATES: ReadonlySet<DateToken> = new Set();
+const NO_FIELDS: ReadonlySet<ScopeField> = new Set();
+
+export function assembleTemplate(items: readonly TemplateItem[], delimiters: readonly Delimiter[]): Template {
+  const dateTokens = new Set<DateToken>();
+  const scopeFields = new Set<ScopeField>();
+  let width = 0;
+  for (const item of items) {
+    if (item.kind === "counter") width = item.width;
+    else if (item.kind === "date") dateTokens.add(item.token);
+    else if (item.kind === "scope") scopeFields.add(item.field);
+  }
+  return {
+    items,
+    width,
+    dateTokens: dateTokens.size === 0 ? NO_DATES : dateTokens,
+    scopeFields: scopeFields.size === 0 ? NO_FIELDS : scopeFields,
+    delimiters,
+  };
+}

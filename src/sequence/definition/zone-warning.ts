@@ -1,0 +1,24 @@
+import { daysFromCivil } from "./civil-date.js";
+import type { Definition } from "./definition.js";
+import { templateOf } from "./definition-template.js";
+import { fiscalYear, periodEndDays } from "./period.js";
+import { localDate } from "./time-zone.js";
+
+/** A month before the year ends there is time to see to it. */
+const DAYS_BEFORE = 31;
+
+/**
+ * Warns when a year is about to end in the default time zone: elsewhere it begins hours earlier or later, and documents
+ * of these hours would get numbers of the wrong year. A sentence; "": there is nothing to say.
+ * @param time ms since the epoch
+ */
+export function zoneDoubt(definition: Definition, time: number): string {
+  const { prefix, timeZone, hasChosenZone, resetRule, zoneTransitions } = definition;
+  if (hasChosenZone || timeZone !== "UTC") return "";
+  if (resetRule === "never" && templateOf(definition).dateTokens.size === 0) return "";
+  const today = localDate(time, zoneTransitions);
+  const yearly = { ...definition, resetRule: "yearly" } as const;
+  if (periodEndDays(today, yearly) - daysFromCivil(today) >= DAYS_BEFORE) return "";
+  const year = fiscalYear(today, definition);
+  return `${prefix} ends its year ${year} at midnight in UTC, which is only the default: set time_zone to the one that your books use, or to UTC if you mean it`;
+}

@@ -1,0 +1,259 @@
+import type { CommandContext } from "../apply-context.js";
+import { closedProblem } from "../definition/closed-periods.js";
+import { periodStartDays } from "../definition/period.js";
+import type { ScopeValues } from "../definition/template/template.js";
+import { foundedBy, initialDefinition } from "../definition-checks/create.js";
+import { profiledDrawProblem } from "../definition-checks/profiles.js";
+import { type Refused, refused } from "../rejection.js";
+import { lowestFree, putIntoPool, type Reuse, takeFromPool } from "../slots/pool.js";
+import { pooledDay, reuseLimits } from "../slots/reuse-limits.js";
+import { markSlots, runOf } from "../slots/slots.js";
+import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
+import { messageIdOf } from "../state/idempotency-record.js";
+import { enterDraw, floorFor, type Sequence } from "../state/ledger.js";
+import { EQUAL_TEXT_LEVEL, type NormalForms } from "../state/normalize.js";
+import type { Provenance } from "../state/provenance.js";
+import { enterRange, type NumberRange, nextCounter, roomFrom, type Series, takeUpFloor } from "../state/series.js";
+import { DEFAULT_SETTINGS } from "../state/settings.js";
+import type { SlotRange } from "../state/slot-ranges.js";
+import type { SequenceState } from "../state/state.js";
+import { backdatingProblem, type DrawPlace, drawPlace, farDateProblem, validityProblem } from "./select-series.js";
+import { reachedElsewhere } from "./series-spellings.js";
+
+/** What numbers are wanted for, with texts that look equal made equal. */
+export type Wanted = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
+/** The same with its texts as they came, and who asks. */
+export type Given = NormalForms & { readonly scope: ScopeValues; readonly provenance: Provenance };
+
+/** From where numbers will be taken: nothing about the request is wrong, and they are there. */
+export interface Taking {
+  readonly sequence: Sequence;
+  /** The draw creates the sequence. */
+  readonly created: boolean;
+  readonly place: DrawPlace;
+  readonly found: Series | undefined;
+  /** The series has to stay above it. */
+  readonly floor: number;
+  /** Released numbers go first. */
+  readonly reuse: Reuse | undefined;
+  /** Numbers that were never drawn. */
+  readonly fresh: NumberRange | undefined;
+}
+
+/** What becomes of numbers that are not simply issued. */
+export interface Standing {
+  readonly state: "reserved" | "confirmed";
+  /** Of reserved ones: the steady time from which on they are free again, ms. */
+  readonly freeAt: number;
+}
+
+const ISSUED = { state: "issued", freeAt: 0 } as const;
+
+/** Where the numbers are, or why there are none. Changes nothing. */
+export function planTaking(
+  state: SequenceState,
+  wanted: Wanted,
+  given: Given,
+  context: CommandContext,
+): Taking | Refused {
+  const known = state.sequence(wanted.prefix);
+  const sequence = known ?? newSequence(state, wanted.prefix, context);
+  if ("kind" in sequence) return sequence;
+  const { definition, template, ledger } = sequence;
+  if (!definition.isActive) return refused("CONFLICT", "prefix", `the sequence ${wanted.prefix} is not active`);
+  const place = drawPlace(definition, template, wanted, context.time);
+  if ("kind" in place) return place;
+  const isFar =
+    context.level >= CARE_LEVEL ? farDateProblem(definition, wanted.documentDate, place.day, context.time) : undefined;
+  if (isFar !== undefined) return isFar;
+  const isClosed = closedProblem(definition, sequence.closings, place.day, given.provenance.isAdministrator === true);
+  if (isClosed !== undefined) return isClosed;
+  const isInvalid = validityProblem(definition, place.date);
+  if (isInvalid !== undefined) return isInvalid;
+
+  const { count, scope } = wanted;
+  const found = state.series(wanted.prefix, place.period, place.scopeKey);
+  const isEarlier = backdatingProblem(definition, found, place.day);
+  if (isEarlier !== undefined) return isEarlier;
+  const periodStart = periodStartDays(place.date, definition);
+  const reuse =
+    found === undefined || found.pooled === 0 || wanted.contiguous || definition.gapPolicy !== "reuse"
+      ? undefined
+      : lowestFree(state, found, {
+          count,
+          step: definition.step,
+          steadyTime: context.steadyTime,
+          limits: reuseLimits(sequence, place.date, context.level),
+        });
+  const floor = Math.max(
+    floorFor(ledger, found, periodStart),
+    reachedElsewhere(state, { definition, place, scope, found }, given, context.level),
+  );
+  // Filled in below: to spread it into another object would take as long as all of the above.
+  const taking: { -readonly [Name in keyof Taking]: Taking[Name] } = {
+    sequence,
+    created: known === undefined,
+    place,
+    found,
+    floor,
+    reuse,
+    fresh: undefined,
+  };
+  const left = count - (reuse?.count ?? 0);
+  if (left === 0) return taking;
+  const first = nextCounter(definition, found?.current, floor);
+  const room = first === undefined ? 0 : roomFrom(definition, first);
+  if (first === undefined || room < left) return exhausted(wanted, definition.maximum, room + count - left);
+  const fresh = { first, last: first + (left - 1) * definition.step };
+  const unfit =
+    definition.profile === "" ? undefined : profiledDrawProblem(definition, fresh, { ...place, scope }, context.level);
+  taking.fresh = fresh;
+  return unfit ?? taking;
+}
+
+/** @param standing absent: they are issued */
+export function takeNumbers(
+  state: SequenceState,
+  taking: Taking,
+  wanted: Wanted,
+  context: CommandContext,
+  standing?: Standing,
+): Drawn {
+  const { sequence, created, place, found, floor, reuse, fresh } = taking;
+  const { definition, ledger } = sequence;
+  const { prefix, count, scope } = wanted;
+  const { time, index } = context;
+  if (created) foundSequence(state, sequence, context.level);
+  const series = found ?? state.newSeries(prefix, place.period, place.scopeKey);
+  takeUpFloor(series, floor, ledger.floor.generation);
+  if (definition.scope !== "global") series.hasEqualText = context.level >= EQUAL_TEXT_LEVEL;
+  if (fresh !== undefined) {
+    const { step } = definition;
+    const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time };
+    enterRange(series, fields, (run) => state.sealSegment(series, run));
+    if (standing !== undefined) beginLife(state, taking, series, { ...fresh, step }, context, standing);
+  }
+  if (context.level >= DATE_ORDER_LEVEL) series.lastDay = place.day;
+  if (reuse !== undefined) enterReuse(state, taking, series, reuse, context, standing);
+  const ranges = rangesOf(reuse, fresh, definition.step);
+  enterDraw(ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
+  indexTaking(state, sequence, series, fresh, index);
+  const drawn: Drawn = {
+    kind: "drawn",
+    prefix,
+    definition,
+    period: place.period,
+    epoch: series.epoch,
+    date: place.date,
+    scope,
+    ranges,
+    count,
+    time,
+    messageId: messageIdOf(context),
+    replayed: false,
+    created,
+  };
+  return reuse === undefined ? drawn : { ...drawn, reused: reuse.reused };
+}
+
+function enterReuse(
+  state: SequenceState,
+  taking: Taking,
+  series: Series,
+  { reused, count }: Reuse,
+  context: CommandContext,
+  standing: Standing | undefined,
+): void {
+  for (const { first, last } of reused) {
+    const step = runOf(state, series, first)?.step ?? 1;
+    takeFromPool(state, series, { first, last, step });
+    beginLife(state, taking, series, { first, last, step }, context, standing ?? ISSUED);
+  }
+  series.issued += count;
+  series.lastGenerated = context.time;
+}
+
+/** From this command on the slots belong to whom it gives them. */
+function beginLife(
+  state: SequenceState,
+  { sequence: { definition }, place }: Taking,
+  series: Series,
+  { first, last, step }: SlotRange,
+  { index, ordinal, level }: CommandContext,
+  standing: Standing | typeof ISSUED,
+): void {
+  const life = { index, ordinal };
+  const slots = { first, last, step, freeAt: standing.freeAt };
+  markSlots(state, series, { ...slots, state: standing.state, life, change: life });
+  if (standing.state !== "reserved") return;
+  putIntoPool(state, series, { ...slots, stays: definition.gapPolicy !== "reuse", day: pooledDay(place.day, level) });
+}
+
+/** What was released first, then what is new; one range where they meet. */
+function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step: number): readonly NumberRange[] {
+  if (reuse === undefined) return fresh === undefined ? [] : [fresh];
+  const ranges = reuse.ranges.map(({ first, last }) => ({ first, last }));
+  const before = ranges.at(-1);
+  if (fresh === undefined || before === undefined) return ranges;
+  if (before.last + step !== fresh.first) return [...ranges, fresh];
+  return [...ranges.slice(0, -1), { first: before.first, last: fresh.last }];
+}
+
+/** Creates a sequence on its first draw. */
+export function foundSequence(state: SequenceState, sequence: Sequence, level: number): void {
+  state.putDefinition(sequence);
+  if (level >= CARE_LEVEL) state.indexLetterCase(sequence.definition.prefix);
+}
+
+/** From this level on typos are refused: dates years from today, and a sequence in another letter case. */
+const CARE_LEVEL = 2;
+/** From this level on a series remembers the date of its last draw. */
+const DATE_ORDER_LEVEL = 3;
+
+/** The defaults, for a prefix without a definition. Nothing is put before the draw is certain. */
+function newSequence(state: SequenceState, prefix: string, context: CommandContext): Sequence | Refused {
+  const problem = prefixProblem(prefix);
+  if (problem !== undefined) return problem;
+  const { autoCreate } = state.settings() ?? DEFAULT_SETTINGS;
+  if (!autoCreate) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  const meant = context.level >= CARE_LEVEL ? state.sequenceInOtherCase(prefix) : undefined;
+  if (meant !== undefined) {
+    const detail = `there is no sequence ${prefix}, but there is ${meant}: letter case counts. Define ${prefix} if you mean another one`;
+    return refused("NOT_FOUND", "prefix", detail);
+  }
+  return foundedBy(state, initialDefinition(state, prefix, context.time), context.level);
+}
+
+/**
+ * One audit row per sequence and entry, one slot row per series and entry: a busy entry costs no more. Slots that were drawn before
+ * are found by their marks.
+ */
+function indexTaking(
+  state: SequenceState,
+  sequence: Sequence,
+  series: Series,
+  fresh: NumberRange | undefined,
+  entry: number,
+): void {
+  enterAudit(state, sequence, entry);
+  if (fresh !== undefined && series.lastIndex !== entry) {
+    series.lastIndex = entry;
+    state.indexSlot(series, fresh.first, entry);
+  }
+  state.putSeries(series);
+}
+
+/** The entry has something for the sequence's audit trail. */
+export function enterAudit(state: SequenceState, sequence: Sequence, entry: number): void {
+  const { ledger } = sequence;
+  if (ledger.auditedIndex !== entry) {
+    ledger.auditedIndex = entry;
+    state.indexAudit(ledger.prefix, entry);
+  }
+  state.putLedger(sequence);
+}
+
+function exhausted({ prefix, count }: Wanted, maximum: number, room: number): Refused {
+  const left = room === 0 ? "no number is left" : `${room} are left, which is fewer than the ${count} asked for`;
+  return refused("EXHAUSTED", room === 0 ? "" : "count", `${prefix} ends at ${maximum}: ${left}`);
+}

@@ -1,0 +1,131 @@
+import type { CommandContext } from "../apply-context.js";
+import { type Refused, refused } from "../rejection.js";
+import { rememberedKey, spellingsOf } from "../state/idempotency-key-quoting.js";
+import { countKey, forgetExpired, lastExpiry } from "../state/idempotency-key-usage.js";
+import type { DrawMemo, KeyScope } from "../state/idempotency-record.js";
+import type { Provenance } from "../state/provenance.js";
+import { DEFAULT_SETTINGS } from "../state/settings.js";
+import type { SequenceState } from "../state/state.js";
+
+/**
+ * From this level on an idempotency key stands for one call of its caller to a sequence, whatever the call does. Before it, single draws
+ * and batches had keys of their own. Each sequence still has: programs number an order's invoice and its delivery note under one key.
+ */
+export const ONE_CALL_LEVEL = 4;
+
+/** From this level on draws with numbered keys share rows (lanes.ts). Before it, those are ordinary keys. */
+export const LANE_LEVEL = 6;
+
+export type KeyedOperation = "draw" | "batch" | "reserve" | "release";
+
+/** A call that may have a key. */
+export interface KeyedCall {
+  readonly operation: KeyedOperation;
+  readonly prefix: string;
+  readonly provenance: Pick<Provenance, "principal">;
+  readonly idempotencyKey: string;
+}
+
+/** What is remembered under the call's key, the call's own first. A key whose time has passed is absent, whether or not its row is still there. */
+export function* memosUnder(
+  state: SequenceState,
+  call: KeyedCall,
+  { steadyTime, level }: CommandContext,
+): Generator<DrawMemo, void, undefined> {
+  const own = call.operation === "batch" ? "batch" : "draw";
+  if (level < ONE_CALL_LEVEL) return yield* memosOf(state, call, own, { steadyTime, level });
+  const memo = state.keyedDraw(scopeOfCall(call, level));
+  if (isLive(memo, steadyTime)) yield memo;
+  if (olderKeysEnd(state) <= steadyTime) return;
+  for (const operation of [own, own === "batch" ? "draw" : "batch"] as const) {
+    for (const older of memosOf(state, call, operation, { steadyTime, level })) yield { ...older, call: operation };
+  }
+}
+
+/** From before the level. */
+function* memosOf(
+  state: SequenceState,
+  { prefix, provenance: { principal }, idempotencyKey }: KeyedCall,
+  operation: "draw" | "batch",
+  { steadyTime, level }: Pick<CommandContext, "steadyTime" | "level">,
+): Generator<DrawMemo, void, undefined> {
+  for (const key of spellingsOf(idempotencyKey, level)) {
+    const memo = state.keyedDraw({ principal, operation, prefix, key });
+    if (isLive(memo, steadyTime)) yield memo;
+  }
+}
+
+export function isLive(memo: DrawMemo | undefined, steadyTime: number): memo is DrawMemo {
+  return (memo?.expiresAt ?? 0) > steadyTime;
+}
+
+/** @param memo is kept for as long as the settings say */
+export function rememberUnderKey(state: SequenceState, call: KeyedCall, memo: DrawMemo, context: CommandContext): void {
+  const { steadyTime, level } = context;
+  if (!hasRoom(state, steadyTime)) return;
+  const expiresAt = keyExpiry(state, steadyTime);
+  addKey(state, expiresAt, context);
+  const called = level >= ONE_CALL_LEVEL ? { call: call.operation } : {};
+  state.putKeyedDraw(scopeOfCall(call, level), { ...memo, expiresAt, ...called });
+}
+
+/** When a key expires that is used at this steady time. */
+export function keyExpiry(state: SequenceState, steadyTime: number): number {
+  return steadyTime + (state.settings() ?? DEFAULT_SETTINGS).idempotencyRetentionMs;
+}
+
+/** Counts a new key. The first one of a level notes when the keys from before that level end. */
+export function addKey(state: SequenceState, expiresAt: number, { level }: CommandContext): void {
+  const usage = state.keyUsage();
+  if (level >= ONE_CALL_LEVEL) usage.olderKeysEnd = olderKeysEnd(state);
+  if (level >= LANE_LEVEL) usage.lanelessKeysEnd = lanelessKeysEnd(state);
+  countKey(usage, expiresAt);
+  state.putKeyUsage(usage);
+}
+
+function scopeOfCall({ operation, prefix, provenance, idempotencyKey }: KeyedCall, level: number): KeyScope {
+  const { principal } = provenance;
+  const key = rememberedKey(idempotencyKey, level);
+  if (level >= ONE_CALL_LEVEL) return { principal, operation: "call", prefix, key };
+  return { principal, operation: operation === "batch" ? "batch" : "draw", prefix, key };
+}
+
+/** By when all keys have expired that were remembered before the level: until then they count on. */
+function olderKeysEnd(state: SequenceState): number {
+  const usage = state.keyUsage();
+  return usage.olderKeysEnd ?? lastExpiry(usage);
+}
+
+/** The same for keys from before there were lanes. */
+export function lanelessKeysEnd(state: SequenceState): number {
+  const usage = state.keyUsage();
+  return usage.lanelessKeysEnd ?? lastExpiry(usage);
+}
+
+/** Whether another key fits, once those that have expired are no longer counted. */
+function hasRoom(state: SequenceState, steadyTime: number): boolean {
+  const usage = state.keyUsage();
+  if (forgetExpired(usage, steadyTime)) state.putKeyUsage(usage);
+  return usage.total < (state.settings() ?? DEFAULT_SETTINGS).idempotencyKeysMax;
+}
+
+/** Refuses a new key at the limit. */
+export function fullKeysProblem(
+  state: SequenceState,
+  idempotencyKey: string,
+  { steadyTime, level }: CommandContext,
+): Refused | undefined {
+  if (idempotencyKey === "" || hasRoom(state, steadyTime)) return undefined;
+  // Refusals are journalled, so their wording belongs to the level.
+  const detail =
+    level < LANE_LEVEL
+      ? "as many idempotency keys are remembered as may be: try again later"
+      : "the cluster has reached IDEMPOTENCY_KEYS_MAX: send a document_ref instead of a key, or retry when older keys have expired; to use fewer keys, keep one client for the whole program";
+  return refused("NOT_EXECUTED", "idempotencyKey", detail);
+}
+
+export function usedOtherwise(level: number): Refused {
+  const detail = "this idempotency key was used with another request before";
+  const advice = level >= ONE_CALL_LEVEL ? ": take a new key for each request" : "";
+  return refused("IDEMPOTENCY_MISMATCH", "idempotencyKey", detail + advice);
+}

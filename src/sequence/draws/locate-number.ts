@@ -1,0 +1,136 @@
+import {
+  type CivilDate,
+  civilFromDays,
+  daysFromCivil,
+  formatCivilDate,
+  padded,
+  parseCivilDate,
+} from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { templateOf } from "../definition/definition-template.js";
+import { dayOfPeriod, periodEndDays } from "../definition/period.js";
+import { type DateValues, yearsShown } from "../definition/template/period-tokens.js";
+import type { ScopeValues, Template } from "../definition/template/template.js";
+import { numberReader, type ReadNumber } from "../format/parse.js";
+import { numberRenderer } from "../format/render.js";
+import type { Refused } from "../rejection.js";
+import { drawPlace } from "./select-series.js";
+
+/** What numbers of one series, one day and one site have in common. */
+export interface NumberPlace {
+  readonly period: string;
+  readonly scopeKey: string;
+  /** YYYY-MM-DD: the last day that the number can be of; "" where it shows none. */
+  readonly date: string;
+  readonly scope: ScopeValues;
+}
+
+export interface PlacedCounter {
+  readonly counter: number;
+  /** The same object for neighbours. */
+  readonly place: NumberPlace;
+}
+
+/** Reads full numbers; undefined for a text that the sequence never writes. */
+export function placeReader(definition: Definition): (fullNumber: string) => PlacedCounter | undefined {
+  const read = numberReader(definition);
+  const { dateTokens, items, width } = templateOf(definition);
+  const isChecked = items.some(({ kind }) => kind === "check");
+  /** By what their numbers show: mostly a few. */
+  const days = new Map<string, string | undefined>();
+  let last = { before: "", after: "", place: undefined as NumberPlace | undefined };
+  return (fullNumber) => {
+    // There is one way only to read a number (sequence/definition/template/ambiguity.ts): what differs from the last one in its counter is of its series.
+    const { before, after, place } = last;
+    if (place !== undefined && fullNumber.startsWith(before) && fullNumber.endsWith(after)) {
+      const counter = counterOf(fullNumber.slice(before.length, fullNumber.length - after.length), width);
+      if (counter !== undefined) return { counter, place };
+    }
+    const number = read(fullNumber);
+    const found = number && placeOf(definition, { number, fullNumber, hasDates: dateTokens.size > 0 }, days);
+    if (number === undefined || found === undefined) return undefined;
+    if (!isChecked) {
+      const [start, end] = [fullNumber.slice(0, number.counterFrom), fullNumber.slice(number.counterTo)];
+      last = { before: start, after: end, place: found };
+    }
+    return { counter: number.slot.counter, place: found };
+  };
+}
+
+const DIGITS = /^\d{1,16}$/;
+
+/** Only as it is written: without zeros beyond the width. */
+function counterOf(text: string, width: number): number | undefined {
+  const counter = DIGITS.test(text) ? Number(text) : Number.NaN;
+  return Number.isSafeInteger(counter) && text.length === Math.max(width, String(counter).length) ? counter : undefined;
+}
+
+interface Shown {
+  readonly number: ReadNumber;
+  readonly fullNumber: string;
+  readonly hasDates: boolean;
+}
+
+function placeOf(
+  definition: Definition,
+  { number, fullNumber, hasDates }: Shown,
+  days: Map<string, string | undefined>,
+): NumberPlace | undefined {
+  const { slot, scope } = number;
+  const { period, scopeKey } = slot;
+  if (!hasDates) return { period, scopeKey, scope, date: "" };
+  const shown = JSON.stringify(number.date);
+  if (!days.has(shown)) days.set(shown, lastDay(definition, number, fullNumber));
+  const date = days.get(shown);
+  return date === undefined ? undefined : { period, scopeKey, scope, date };
+}
+
+/** The place of a counter that stands alone, with the text that its number has. */
+export function placeOfCounter(
+  definition: Definition,
+  template: Template,
+  { counter, date, scope }: Pick<NumberPlace, "date" | "scope"> & { readonly counter: number },
+): (PlacedCounter & { readonly fullNumber: string }) | Refused {
+  const found = drawPlace(definition, template, { documentDate: date, scope }, 0);
+  if ("kind" in found) return found;
+  const { period, scopeKey } = found;
+  const fullNumber = numberRenderer(definition, found.date, scope)(counter);
+  return { counter, place: { period, scopeKey, date, scope }, fullNumber };
+}
+
+/** Two years hold every day that a calendar year and a fiscal year of one name have. */
+const DAYS_SEARCHED = 732;
+const LONGEST_MONTH = 31;
+/** The last ISO week of a year ends on 3 January at the latest. */
+const DAYS_OF_WEEK_IN_NEXT_YEAR = 3;
+
+/** Found by writing the number again: weeks and quarters, too, then tell what they can. */
+function lastDay(definition: Definition, { slot, date, scope }: ReadNumber, fullNumber: string): string | undefined {
+  let day = lastDayPossible(definition, slot.period, date);
+  if (day === undefined) return undefined;
+  for (let tries = 0; tries < DAYS_SEARCHED; tries++, day--) {
+    const civil: CivilDate = civilFromDays(day);
+    if (civil.year < 1) return undefined;
+    if (numberRenderer(definition, civil, scope)(slot.counter) === fullNumber) return formatCivilDate(civil);
+  }
+  return undefined;
+}
+
+/**
+ * In days since 1970-01-01; undefined for a month that does not exist, and for years that contradict each other. Where no year is shown,
+ * any leap year will do.
+ */
+function lastDayPossible(definition: Definition, period: string, shown: DateValues): number | undefined {
+  const years = yearsShown(shown, definition);
+  if (years === undefined) return undefined;
+  const { MM: month, DD: day = LONGEST_MONTH } = shown;
+  if (years.calendar !== undefined && month !== undefined) {
+    const first = parseCivilDate(`${padded(years.calendar, 4)}-${month}-01`);
+    return first && daysFromCivil(first) + Number(day) - 1;
+  }
+  const inPeriod = period === "" ? undefined : dayOfPeriod(period, definition);
+  if (inPeriod !== undefined) return periodEndDays(inPeriod, definition);
+  if (years.week !== undefined)
+    return daysFromCivil({ year: years.week, month: 12, day: 31 }) + DAYS_OF_WEEK_IN_NEXT_YEAR;
+  return daysFromCivil({ year: years.calendar ?? years.fiscal ?? 2000, month: 12, day: 31 });
+}

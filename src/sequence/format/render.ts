@@ -1,0 +1,100 @@
+import { type CivilDate, isSameDay } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { templateOf } from "../definition/definition-template.js";
+import { checkDigits } from "../definition/template/check-digits.js";
+import { dateText } from "../definition/template/date-tokens.js";
+import { isSameScope, type ScopeValues, type Template, type TemplateItem } from "../definition/template/template.js";
+
+export type RenderNumber = (counter: number) => string;
+
+/** How the numbers of one definition are written on one day for one site, partition and type. */
+export function numberRenderer(definition: Definition, date: CivilDate, scope: ScopeValues): RenderNumber {
+  return renderTemplate(templateOf(definition), definition, date, scope);
+}
+
+interface Bound {
+  readonly template: Template;
+  readonly date: CivilDate;
+  /** undefined: the template shows none of it. */
+  readonly scope: ScopeValues | undefined;
+  readonly render: RenderNumber;
+}
+
+/** Of the definitions that were used last. Few: what stays for a while costs the garbage collector more than to make it again. */
+const RENDERERS_KEPT = 64;
+
+/**
+ * The same for repeated rendering: remembers the template and the renderer of each definition's last day. Definitions
+ * are immutable, so identity is enough.
+ */
+export class NumberRenderers {
+  readonly #read: (definition: Definition) => Template;
+  /** No WeakMap: the garbage collector would go through all that it holds again and again. */
+  #bound = new Map<Definition, Bound>();
+
+  /** @param read supplies templates that are already parsed */
+  constructor(read: (definition: Definition) => Template = templateOf) {
+    this.#read = read;
+  }
+
+  renderer(definition: Definition, date: CivilDate, scope: ScopeValues): RenderNumber {
+    const bound = this.#bound.get(definition);
+    if (bound !== undefined && isSameDay(bound.date, date) && isAsBound(bound.scope, scope)) return bound.render;
+    const template = bound?.template ?? this.#read(definition);
+    const render = renderTemplate(template, definition, date, scope);
+    if (this.#bound.size >= RENDERERS_KEPT) this.#bound = new Map();
+    this.#bound.set(definition, { template, date, scope: template.scopeFields.size === 0 ? undefined : scope, render });
+    return render;
+  }
+}
+
+function renderTemplate(template: Template, definition: Definition, date: CivilDate, scope: ScopeValues): RenderNumber {
+  const { items, width } = template;
+  let before = "";
+  let after = "";
+  let isCounted = false;
+  for (const item of items) {
+    if (item.kind === "check") return renderChecked(items, width, (other) => textOf(other, definition, date, scope));
+    if (item.kind === "counter") isCounted = true;
+    else if (isCounted) after += textOf(item, definition, date, scope);
+    else before += textOf(item, definition, date, scope);
+  }
+  return (counter) => before + String(counter).padStart(width, "0") + after;
+}
+
+/** A check digit depends on everything before it, so it is made for every number. */
+function renderChecked(
+  items: readonly TemplateItem[],
+  width: number,
+  text: (item: TemplateItem) => string,
+): RenderNumber {
+  const fixed = items.map((item) => (item.kind === "check" || item.kind === "counter" ? "" : text(item)));
+  return (counter) => {
+    let number = "";
+    for (const [place, item] of items.entries()) {
+      if (item.kind === "counter") number += String(counter).padStart(width, "0");
+      else if (item.kind === "check") number += checkDigits(item.algorithm, number);
+      else number += fixed[place];
+    }
+    return number;
+  };
+}
+
+function textOf(item: TemplateItem, definition: Definition, date: CivilDate, scope: ScopeValues): string {
+  switch (item.kind) {
+    case "literal":
+      return item.text;
+    case "date":
+      return dateText(item.token, date, definition);
+    case "scope":
+      return scope[item.field];
+    case "counter":
+    case "check":
+      return "";
+  }
+}
+
+/** @param one undefined: none of it is written */
+function isAsBound(one: ScopeValues | undefined, other: ScopeValues): boolean {
+  return one === undefined || isSameScope(one, other);
+}

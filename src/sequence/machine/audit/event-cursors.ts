@@ -1,0 +1,61 @@
+import { journalEntryOf, journalKey, journalLink, readJournal } from "../../../raft/state-machine/journal.js";
+import { scanRows } from "../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import { messageIdOf } from "../../state/idempotency-record.js";
+
+/** A message id, or the one of a part, and from level 4 on what the journal was up to there. */
+const CURSOR = /^((\d{1,16})-(\d{1,9})(?:-\d{1,9})?)(?:~([0-9a-f]{8}))?$/;
+const MARK_LENGTH = 8;
+/** Clients that follow the journal keep asking for the newest ones. */
+const MARKS_KEPT = 1024;
+
+/**
+ * Where a reader goes on: `14-0~1f3a9c20`. The mark is the beginning of the entry's link, which covers the whole journal up to there. So
+ * a cluster that was restored from a backup still takes every cursor from before the backup, and none from what it has lost.
+ */
+export class EventCursors {
+  readonly #state: StateStore;
+  readonly #marks = new Map<number, string>();
+
+  constructor(state: StateStore) {
+    this.#state = state;
+  }
+
+  write(messageId: string): string {
+    const mark = this.#markOf(Number.parseInt(messageId, 10));
+    return mark === undefined ? messageId : `${messageId}~${mark}`;
+  }
+
+  /**
+   * @returns undefined for a place that this journal does not have. A message id alone is believed where there is such an event; of what is
+   * still to be applied nothing can be said
+   */
+  messageIdOf(cursor: string, appliedIndex: number): string | undefined {
+    const [, messageId, entry, ordinal, mark] = CURSOR.exec(cursor) ?? [];
+    const index = Number(entry);
+    if (messageId === undefined) return cursor;
+    if (index === 0 || index > appliedIndex) return messageId;
+    if (mark !== undefined) return this.#markOf(index) === mark ? messageId : undefined;
+    return Number(ordinal) < (readJournal(this.#state, index)?.commands.length ?? 0) ? messageId : undefined;
+  }
+
+  /** Of the last event up to an entry; undefined: there is none. */
+  async lastUpTo(index: number): Promise<string | undefined> {
+    const range = { gte: journalKey(0), lt: journalKey(index + 1), limit: 1, reverse: true };
+    const [row] = await scanRows(this.#state, range);
+    if (row === undefined) return undefined;
+    const entry = journalEntryOf(row.value);
+    return this.write(messageIdOf({ index: entry.index, ordinal: Math.max(0, entry.commands.length - 1) }));
+  }
+
+  #markOf(index: number): string | undefined {
+    const known = this.#marks.get(index);
+    if (known !== undefined) return known;
+    const mark = journalLink(this.#state, index)?.slice(0, MARK_LENGTH);
+    if (mark === undefined) return undefined;
+    this.#marks.set(index, mark);
+    const [oldest] = this.#marks.keys();
+    if (this.#marks.size > MARKS_KEPT && oldest !== undefined) this.#marks.delete(oldest);
+    return mark;
+  }
+}

@@ -1,0 +1,106 @@
+import { type JournalEntry, readJournal } from "../../../raft/state-machine/journal.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { AuditRecord, EventNumber, EventRecord, EventsQuery } from "../../query.js";
+import type { CommandResult } from "../../result.js";
+import type { Written } from "../../settlement/result.js";
+import type { NumberRange } from "../../state/series.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import type { JournalPage } from "./reader.js";
+
+/** A page names no more numbers than that: a larger draw comes in parts. */
+const NUMBERS_PER_PAGE = 1000;
+const PART = /^(\d{1,16})-(\d{1,9})-(\d{1,9})$/;
+const ORDINAL_MAX = 999_999_999;
+
+/** What a command handed out. */
+interface HandedOut extends Written {
+  readonly ranges: readonly NumberRange[];
+}
+
+/**
+ * Names every number that events handed out. The parts of a large draw are events of their own; the message id of all but the last one
+ * says how many numbers there were so far, `12-0-1000`, so that a client can resume with the next.
+ */
+export class EventNumbers {
+  readonly #state: StateStore;
+  readonly #machine: SequenceMachine;
+  /** Events of one entry follow each other. */
+  #entry: JournalEntry | undefined;
+
+  constructor(state: StateStore, machine: SequenceMachine) {
+    this.#state = state;
+    this.#machine = machine;
+  }
+
+  /** @param read reads a page without the numbers */
+  async page(query: EventsQuery, read: (query: EventsQuery) => Promise<JournalPage>): Promise<JournalPage> {
+    const seen = PART.exec(query.after)?.slice(1).map(Number) ?? [];
+    const [index = 0, ordinal = 0, count = 0] = seen;
+    const whole = ordinal === 0 ? `${index - 1}-${ORDINAL_MAX}` : `${index}-${ordinal - 1}`;
+    const page = await read(seen.length === 0 ? query : { ...query, after: whole });
+    const records: EventRecord[] = [];
+    let room = NUMBERS_PER_PAGE;
+    for (const record of page.records) {
+      const skipped = record.messageId === `${index}-${ordinal}` ? count : 0;
+      const { numbers, isLast } = this.#numbersOf(record, { skipped, room });
+      room -= numbers.length;
+      if (isLast) {
+        records.push(numbers.length === 0 ? record : { ...record, numbers });
+        continue;
+      }
+      const messageId = `${record.messageId}-${skipped + numbers.length}`;
+      if (numbers.length > 0) records.push({ ...record, messageId, numbers });
+      const next = records.at(-1)?.messageId ?? query.after;
+      return { ...page, records, next, reached: next };
+    }
+    return { ...page, records };
+  }
+
+  #numbersOf(
+    record: AuditRecord,
+    { skipped, room }: { readonly skipped: number; readonly room: number },
+  ): { readonly numbers: readonly EventNumber[]; readonly isLast: boolean } {
+    const outcome = this.#outcomeOf(record);
+    const handedOut = outcome && handedOutBy(outcome);
+    if (handedOut === undefined) return { numbers: [], isLast: true };
+    const { definition, date, scope, ranges } = handedOut;
+    const render = this.#machine.history.renderers.renderer(definition, date, scope);
+    const numbers: EventNumber[] = [];
+    let before = skipped;
+    for (const { first, last } of ranges) {
+      const count = (last - first) / definition.step + 1;
+      for (let place = before; place < count; place++) {
+        if (numbers.length === room) return { numbers, isLast: false };
+        const counter = first + place * definition.step;
+        numbers.push({ counter, fullNumber: render(counter) });
+      }
+      before = Math.max(0, before - count);
+    }
+    return { numbers, isLast: true };
+  }
+
+  #outcomeOf({ messageId }: AuditRecord): CommandResult | undefined {
+    const [index = 0, ordinal = 0] = messageId.split("-").map(Number);
+    if (this.#entry?.index !== index) this.#entry = readJournal(this.#state, index);
+    const entry = this.#entry;
+    const command = entry?.commands[ordinal];
+    if (entry === undefined || command === undefined) return undefined;
+    return this.#machine.outcomeOf(command.payload, command.record, { index, ordinal, time: entry.time });
+  }
+}
+
+/** undefined if the event issued no new number. */
+function handedOutBy(outcome: CommandResult): HandedOut | undefined {
+  switch (outcome.kind) {
+    case "drawn":
+    case "reserved":
+    case "takenOver":
+      return outcome;
+    case "confirmed":
+      return outcome.drawn && outcome.written !== undefined
+        ? { ...outcome.written, ranges: outcome.ranges }
+        : undefined;
+    default:
+      return undefined;
+  }
+}

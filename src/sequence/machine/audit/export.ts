@@ -1,0 +1,179 @@
+import { StoredAuditLink } from "../../../generated/folio/sequence/v1/sequence.js";
+import { invariant } from "../../../lib/assert.js";
+import { type JournalEntry, readJournal } from "../../../raft/state-machine/journal.js";
+import { scanRows } from "../../../raft/state-machine/row-scan.js";
+import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
+import { type AuditEntry, instantText, provenText } from "../../audit-line.js";
+import type { ChainHead, ExportAnswer, ExportQuery } from "../../query.js";
+import { decodeCommand, prefixOfCommand } from "../codec/commands.js";
+import { decodeResult } from "../codec/results.js";
+import { auditIndexOf, auditRange } from "../codec/row-keys.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import { EarlierRecords, withLinks } from "./hash-link.js";
+import { spansOf } from "./journal-scan.js";
+import type { Pause, ReadingNode } from "./reader.js";
+import { auditEntryOf } from "./record.js";
+
+const ENTRIES_PER_PAGE = 32;
+/**
+ * A page ends with the entry that reaches so many characters. Short pages are garbage before the collector takes them for something that
+ * lasts, even where many readers take turns.
+ */
+const PAGE_LENGTH = 32 * 1024;
+/** Decoded without a pause, some tenths of a millisecond. */
+const COMMANDS_PER_SLICE = 64;
+
+/** Reads the records of a sequence as its chain proves them: whole entries, without a hole between the first and the last. */
+export class AuditExport {
+  readonly #state: StateStore;
+  readonly #machine: SequenceMachine;
+  readonly #node: ReadingNode;
+  /** Of prefixes that have any. Nothing is added to them, and each takes a while to read. */
+  readonly #earlier = new Map<string, Promise<ChainHead>>();
+  /** Settles when the page before has been read, whatever became of it. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#node = node;
+  }
+
+  /** A page has at least a record, unless it is the last one. */
+  page(query: ExportQuery, pause = this.#node.pause): Promise<ExportAnswer> {
+    const page = this.#turn.then(() => this.#pageOf(query, pause));
+    this.#turn = page.catch(() => undefined);
+    return page;
+  }
+
+  async #pageOf(query: ExportQuery, pause: Pause): Promise<ExportAnswer> {
+    const { prefix, after } = query;
+    const until = query.until === 0 ? this.#node.appliedIndex() : query.until;
+    let first = after === 0 ? this.#beginning(query, until) : after + 1;
+    for (;;) {
+      const range = { ...auditRange(prefix, { first, last: until }), limit: ENTRIES_PER_PAGE };
+      const rows = first > until ? [] : await scanRows(this.#state, range);
+      const { lines, isOver, reached } = await this.#read(rows, query, pause);
+      const last = rows.at(-1);
+      const isLast = last === undefined || (rows.length < ENTRIES_PER_PAGE && auditIndexOf(last.key) === reached);
+      if (isOver || isLast) return { kind: "export", lines, next: undefined, until };
+      if (lines.length > 0) return { kind: "export", lines, next: reached, until };
+      first = reached + 1;
+    }
+  }
+
+  /** A sequence's records from before its chain began: their count, and a link over them. */
+  async earlier(prefix: string): Promise<ChainHead> {
+    const [first] = await scanRows(this.#state, {
+      ...auditRange(prefix, { first: 0, last: this.#node.appliedIndex() }),
+      limit: 1,
+    });
+    if (first === undefined || first.value.length > 0) return headOf(prefix, new EarlierRecords());
+    let reading = this.#earlier.get(prefix);
+    if (reading === undefined) {
+      reading = this.#readEarlier(prefix);
+      this.#earlier.set(prefix, reading);
+      reading.catch(() => this.#earlier.delete(prefix));
+    }
+    return reading;
+  }
+
+  async #readEarlier(prefix: string): Promise<ChainHead> {
+    const earlier = new EarlierRecords();
+    for (let after = 0, until = 0; ; ) {
+      const page = await this.page({ kind: "export", prefix, after, until });
+      for (const line of page.lines) {
+        if (!line.startsWith('{"record":0,')) return headOf(prefix, earlier);
+        earlier.add(line);
+      }
+      if (page.next === undefined) return headOf(prefix, earlier);
+      after = page.next;
+      until = page.until;
+    }
+  }
+
+  /** The first entry that may be of the time asked for. */
+  #beginning({ from }: ExportQuery, newest: number): number {
+    const clockSetBackAt = this.#machine.tables.clockSetBackAt();
+    // Up to there times need not ascend.
+    if (from === undefined || clockSetBackAt > 0) return 1;
+    return spansOf(this.#state, { from }, { newest, clockSetBackAt }).at(-1)?.first ?? 1;
+  }
+
+  async #read(
+    rows: readonly StateRow[],
+    { prefix, from = 0, to = Number.POSITIVE_INFINITY, after }: ExportQuery,
+    pause: Pause,
+  ): Promise<{ readonly lines: readonly string[]; readonly isOver: boolean; readonly reached: number }> {
+    const lines: string[] = [];
+    let length = 0;
+    let reached = 0;
+    const [begin] = rows;
+    let previous = begin === undefined ? "" : await this.#linkBefore(prefix, auditIndexOf(begin.key));
+    for (const row of rows) {
+      if (length >= PAGE_LENGTH) break;
+      reached = auditIndexOf(row.key);
+      const entry = readJournal(this.#state, reached);
+      invariant(entry !== undefined, "an audit row stands for an entry that left a block");
+      if (entry.time >= to && entry.index > this.#machine.tables.clockSetBackAt())
+        return { lines, isOver: true, reached };
+      const { link, records } = linkOf(row);
+      // Once begun, whatever follows belongs to it: the chain has no holes.
+      if (after > 0 || lines.length > 0 || entry.time >= from) {
+        for (const line of await this.#linesOf(entry, prefix, { previous, link, records }, pause)) {
+          lines.push(line);
+          length += line.length;
+        }
+      }
+      previous = link;
+      await pause();
+    }
+    return { lines, isOver: false, reached };
+  }
+
+  /** "": there is none. */
+  async #linkBefore(prefix: string, index: number): Promise<string> {
+    const range = { ...auditRange(prefix, { first: 0, last: index - 1 }), limit: 1, reverse: true };
+    const [row] = await scanRows(this.#state, range);
+    return row === undefined ? "" : linkOf(row).link;
+  }
+
+  async #linesOf(
+    entry: JournalEntry,
+    prefix: string,
+    { previous, link, records }: { readonly previous: string; readonly link: string; readonly records: number },
+    pause: Pause,
+  ): Promise<string[]> {
+    const audited: AuditEntry[] = [];
+    for (const command of entry.commands) {
+      const one = this.#auditEntryOf(command, entry, prefix);
+      if (one !== undefined && audited.push(one) % COMMANDS_PER_SLICE === 0) await pause();
+    }
+    const instant = instantText(entry.time);
+    return audited.map((one, place) => {
+      if (link === "") return provenText(one, { record: 0, instant });
+      const text = provenText(one, { record: records - audited.length + place + 1, instant });
+      return place === audited.length - 1 ? withLinks(text, { previous, link }) : text;
+    });
+  }
+
+  #auditEntryOf(
+    { machine, ordinal, payload, record }: JournalEntry["commands"][number],
+    { index, time }: JournalEntry,
+    prefix: string,
+  ): AuditEntry | undefined {
+    if (machine !== this.#machine.id || record.length === 0 || prefixOfCommand(payload) !== prefix) return undefined;
+    return auditEntryOf(decodeCommand(payload), decodeResult(record), { index, ordinal, time }, this.#machine.history);
+  }
+}
+
+/** Of before there were chains an audit row is empty. */
+function linkOf({ value }: StateRow): { readonly link: string; readonly records: number } {
+  if (value.length === 0) return { link: "", records: 0 };
+  const { link, records } = StoredAuditLink.decode(value);
+  return { link: Buffer.from(link).toString("hex"), records };
+}
+
+function headOf(prefix: string, earlier: EarlierRecords): ChainHead {
+  return { prefix, record: earlier.records, link: earlier.link() };
+}

@@ -1,0 +1,33 @@
+import type { AuditRecord } from "../../audit-trail.js";
+import { NOWHERE } from "../../definition/template/template.js";
+import type { AuditFilter } from "../../query.js";
+import { EQUAL_TEXT_LEVEL, equalDocument, normalForms } from "../../state/normalize.js";
+import { scopeValuesOf } from "../../state/series-identity.js";
+
+/** Whether a record has what the filter asks for. */
+export function recordTest(filter: AuditFilter): (record: AuditRecord) => boolean {
+  const { kinds, from = 0, to = Number.POSITIVE_INFINITY, clientId, generatedBy, correlationId } = filter;
+  const document = filter.documentRef === undefined ? undefined : equalText(filter.documentRef);
+  const site = filter.site === undefined ? undefined : equalText(filter.site);
+  return (record) =>
+    record.time >= from &&
+    record.time < to &&
+    (kinds === undefined || kinds.includes(record.kind)) &&
+    (clientId === undefined || record.clientId === clientId) &&
+    (generatedBy === undefined || record.generatedBy === generatedBy) &&
+    (correlationId === undefined || record.correlationId === correlationId) &&
+    (document === undefined || (record.documentRef !== undefined && equalText(record.documentRef) === document)) &&
+    (site === undefined || siteOf(record) === site);
+}
+
+/** undefined: of no site, or of all. */
+function siteOf({ site, scopeKey = "" }: AuditRecord): string | undefined {
+  if (site !== undefined) return equalText(site);
+  const chosen = scopeValuesOf("site", scopeKey);
+  return chosen === undefined ? undefined : equalText(chosen.site);
+}
+
+/** By what a document or a site goes, whatever it was called. */
+function equalText(documentRef: string): string {
+  return equalDocument({ documentRef, ...normalForms(NOWHERE, documentRef) }, EQUAL_TEXT_LEVEL);
+}

@@ -1,0 +1,51 @@
+import { invariant } from "../../../lib/assert.js";
+import type { JournaledCommand } from "../../../raft/state-machine/journal.js";
+import type { CommandPlace } from "../../apply-context.js";
+import type { AuditEntry } from "../../audit-line.js";
+import { type AuditKind, type AuditRecord, isOfCluster } from "../../audit-trail.js";
+import { CLUSTER } from "../../cluster-prefix.js";
+import { type Command, kindNamed } from "../../command.js";
+import type { History, ResultMessage } from "../../command-kind.js";
+import { messageIdOf } from "../../state/idempotency-record.js";
+import { decodeCommand } from "../codec/commands.js";
+import { decodeResult } from "../codec/results.js";
+
+/**
+ * What the audit trail tells of a journalled command; undefined for what left no trace: refusals,
+ * repeats of earlier draws, configurations that changed nothing.
+ * @param kinds others are not asked for: most of the work is saved; undefined: all that sequences have
+ */
+export function auditRecord(
+  { ordinal, payload, record }: JournaledCommand,
+  { index, time }: { readonly index: number; readonly time: number },
+  history: History,
+  kinds?: readonly AuditKind[],
+): AuditRecord | undefined {
+  const result = decodeResult(record);
+  // Only audited results get here, and each is a kind of event.
+  const kind = result.$case as AuditKind;
+  if (kinds === undefined ? isOfCluster(kind) : !kinds.includes(kind)) return undefined;
+  const audited = auditEntryOf(decodeCommand(payload), result, { index, ordinal, time }, history);
+  if (audited === undefined) return undefined;
+  const { messageId, prefix, provenance, fields } = audited;
+  const present = Object.fromEntries(Object.entries(fields).filter(([, field]) => field !== undefined));
+  return { messageId, time, prefix, ...provenance, kind, ...present };
+}
+
+/** The same of a command that was only just applied. */
+export function auditEntryOf(
+  command: Command,
+  { $case, value }: ResultMessage,
+  place: CommandPlace,
+  history: History,
+): AuditEntry | undefined {
+  if ($case === "refused") return undefined;
+  const { result, audit } = kindNamed(command.kind);
+  invariant(result === $case, () => `a ${command.kind} comes to what it can come to, not to ${$case}`);
+  const fields = audit?.detailsOf(value, command, place, history);
+  if (fields === undefined) return undefined;
+  const { provenance } = command;
+  const prefix = "prefix" in command ? command.prefix : CLUSTER;
+  // Only audited results get here, and each is a kind of event.
+  return { messageId: messageIdOf(place), kind: $case as AuditKind, prefix, provenance, fields };
+}

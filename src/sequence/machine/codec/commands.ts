@@ -1,0 +1,80 @@
+import { BinaryReader, type BinaryWriter } from "@bufbuild/protobuf/wire";
+import { Command as CommandBytes } from "../../../generated/folio/sequence/v1/sequence.js";
+import { invariant } from "../../../lib/assert.js";
+import { type Command, kindNamed } from "../../command.js";
+import type { CommandMessage } from "../../command-kind.js";
+import type { Provenance } from "../../state/provenance.js";
+
+const NO_PROVENANCE: Provenance = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
+
+/**
+ * What the log carries of a command. Empty fields cost nothing.
+ * @param writer is left empty, to be used again: a new one costs more than the command
+ * @throws InvariantViolation for a number that is no safe integer from 0 on: edges let none pass.
+ */
+export function encodeCommand(command: Command, writer?: BinaryWriter): Uint8Array {
+  const provenance = Object.values(command.provenance).some((text) => text !== "") ? command.provenance : undefined;
+  const value = kindNamed(command.kind).toMessage(command);
+  requireCounts(value);
+  // A kind makes the message of its own name.
+  const body = { $case: command.kind, value } as CommandMessage;
+  return CommandBytes.encode({ provenance, body }, writer).finish();
+}
+
+/** @throws InvariantViolation for bytes that are no command; these never get into a log. */
+export function decodeCommand(bytes: Uint8Array): Command {
+  const { provenance, body } = CommandBytes.decode(bytes);
+  invariant(body !== undefined, "a command has a kind that this node knows");
+  const command = kindNamed(body.$case).fromMessage(
+    body.value,
+    provenance === undefined ? NO_PROVENANCE : present(provenance),
+  );
+  return withoutAbsent(command) as Command;
+}
+
+/** Without what is absent of it. */
+function present(provenance: Provenance): Provenance {
+  const { principal, clientId, generatedBy, correlationId, requestId, isAdministrator, traceparent, keyId } =
+    provenance;
+  const author = { principal, clientId, generatedBy, correlationId, requestId };
+  if (isAdministrator !== true && traceparent === undefined && keyId === undefined) return author;
+  return {
+    ...author,
+    ...(isAdministrator === true ? { isAdministrator } : {}),
+    ...(traceparent === undefined ? {} : { traceparent }),
+    ...(keyId === undefined ? {} : { keyId }),
+  };
+}
+
+/** The prefix that a command is about, without decoding the rest; undefined if it is about none. */
+export function prefixOfCommand(bytes: Uint8Array): string | undefined {
+  const reader = new BinaryReader(bytes);
+  while (reader.pos < reader.len) {
+    const [field, wireType] = reader.tag();
+    if (field === 1) {
+      reader.skip(wireType, field);
+      continue;
+    }
+    const end = reader.uint32() + reader.pos;
+    // Prefixes are field 1 of every body, and written first.
+    return reader.pos < end && reader.uint32() === 10 ? reader.string() : undefined;
+  }
+  return undefined;
+}
+
+/** These two see every draw: a loop over names costs a third of a list of values. */
+function requireCounts<Message extends object>(message: Message): void {
+  for (const name in message) {
+    const value: unknown = message[name];
+    if (typeof value !== "number") continue;
+    invariant(Number.isSafeInteger(value) && value >= 0, "a number of a command is a safe integer from 0 on");
+  }
+}
+
+function withoutAbsent<Fields extends object>(fields: Fields): object {
+  for (const name in fields) {
+    if (fields[name] !== undefined) continue;
+    return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  }
+  return fields;
+}

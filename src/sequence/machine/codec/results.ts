@@ -1,0 +1,48 @@
+import type { BinaryWriter } from "@bufbuild/protobuf/wire";
+import { Result } from "../../../generated/folio/sequence/v1/sequence.js";
+import { invariant } from "../../../lib/assert.js";
+import type { CommandPlace } from "../../apply-context.js";
+import { type Command, type CommandResult, kindNamed, kindOfResult } from "../../command.js";
+import type { History, ResultMessage } from "../../command-kind.js";
+import { isRefusalCode } from "../../rejection.js";
+
+/** What the journal keeps of an outcome: enough, with the command beside it, to tell it again. */
+export function recordOf(result: CommandResult, command: Command): ResultMessage {
+  const value = result.kind === "refused" ? result : kindOfResult(result.kind).toRecord(result, command);
+  // A kind makes the record of its result's name.
+  return { $case: result.kind, value } as ResultMessage;
+}
+
+/**
+ * Never empty.
+ * @param writer is left empty, to be used again: a new one costs more than the record
+ */
+export function encodeResult(record: ResultMessage, writer?: BinaryWriter): Uint8Array {
+  return Result.encode({ body: record }, writer).finish();
+}
+
+export function decodeResult(bytes: Uint8Array): ResultMessage {
+  const { body } = Result.decode(bytes);
+  invariant(body !== undefined, "a record tells an outcome of a kind that this node knows");
+  return body;
+}
+
+/**
+ * The result that apply returned for the command, rebuilt from its record: of the definition that was in force then,
+ * whatever it has become since.
+ */
+export function outcomeOf(
+  command: Command,
+  { $case, value }: ResultMessage,
+  place: CommandPlace,
+  history: History,
+): CommandResult {
+  if ($case === "refused") {
+    const { code, field, detail } = value;
+    invariant(isRefusalCode(code), () => `a refusal has a code that this node knows, not ${code}`);
+    return { kind: "refused", code, field, detail };
+  }
+  const kind = kindNamed(command.kind);
+  invariant(kind.result === $case, () => `a ${command.kind} comes to what it can come to, not to ${$case}`);
+  return kind.fromRecord(value, command, place, history);
+}

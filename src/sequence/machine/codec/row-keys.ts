@@ -1,0 +1,249 @@
+import { createHash } from "node:crypto";
+import { indexKey } from "../../../raft/state-machine/journal.js";
+import type { RowRange } from "../../../raft/state-machine/state-machine.js";
+import type { KeyScope } from "../../state/idempotency-record.js";
+import type { Series } from "../../state/series.js";
+
+/**
+ * Where the rows of the domain stand. Printable ASCII; parts are set apart by "/", which no escaped
+ * part holds; numbers have a fixed width where their order matters.
+ *
+ * | key | row |
+ * |---|---|
+ * | m1/settings, m1/keys, m1/clock | StoredSettings, StoredKeyUsage, StoredClock |
+ * | m1/callers | StoredKeyRing |
+ * | m1/d/prefix | StoredDefinition in force |
+ * | m1/v/prefix/version | StoredDefinition of an earlier version |
+ * | m1/t/prefix | StoredLedger |
+ * | m1/c/prefix in lower case | StoredPrefix: the sequence that was founded last of those that differ in letter case only |
+ * | m1/l/prefix | StoredClosings; absent: none |
+ * | m1/x/prefix | StoredFormerSequence: what a later sequence of a deleted one's name goes on from |
+ * | m1/s/prefix/period/scope | StoredSeries |
+ * | m1/g/prefix/period/scope/epoch/ordinal | Segment: a finished run of the series |
+ * | m1/k//call/principal/key | StoredMemo under an idempotency key; before level 4 m1/k/prefix/operation/principal/key |
+ * | m1/k//lane/principal/lane | StoredMemo of a lane's newest draw |
+ * | m1/r/prefix/document | StoredMemo of a document, for ever |
+ * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before level 3 |
+ * | m1/h/prefix | StoredAuditHead |
+ * | m1/n/prefix/entry | the entry explains something about a document; empty |
+ * | m1/i/prefix/period/scope/epoch/first | StoredSlotIndex: the entry whose first new number that is, or that passed over it |
+ * | m1/f/prefix/period/scope/epoch | StoredFills: runs that imports added between the others |
+ * | m1/j/prefix/period/scope/epoch/first | StoredSlotIndex: the entry that filled slots from that one on |
+ * | m1/e/prefix/period/scope/epoch/first | StoredMarks: what became of slots from that one on |
+ * | m1/p/prefix/period/scope/epoch | StoredPool: numbers that may be drawn again |
+ * | m1/o/entry-ordinal | StoredReservation, for ever |
+ */
+export const SETTINGS_KEY = "m1/settings";
+export const KEY_USAGE_KEY = "m1/keys";
+export const CLOCK_KEY = "m1/clock";
+export const BACKUP_KEY = "m1/backup";
+export const KEY_RING_KEY = "m1/callers";
+
+const PLAIN = /^[A-Za-z0-9._=~-]*$/;
+/** Longer texts stand as their hash: LevelDB compares whole keys, and callers choose these. */
+const PART_LENGTH_MAX = 120;
+const WIDTH = 16;
+
+export type SeriesPlace = Pick<Series, "prefix" | "period" | "scopeKey">;
+
+export function definitionKey(prefix: string): string {
+  return `m1/d/${prefix}`;
+}
+
+/** Definitions by prefix, ascending, after the given one, of those whose prefix begins with `start`. */
+export function definitionRange(after: string, start = ""): RowRange {
+  // "!" sorts before everything that a prefix may go on with, "~" after it.
+  return { gte: after < start ? `m1/d/${start}` : after === "" ? "m1/d/" : `m1/d/${after}!`, lt: `m1/d/${start}~` };
+}
+
+export function versionKey(prefix: string, version: number): string {
+  return `m1/v/${prefix}/${fixed(version)}`;
+}
+
+/** Earlier versions of all definitions. */
+export function versionRange(): RowRange {
+  return { gte: "m1/v/", lt: "m1/v0" };
+}
+
+export function ledgerKey(prefix: string): string {
+  return `m1/t/${prefix}`;
+}
+
+export function closingsKey(prefix: string): string {
+  return `m1/l/${prefix}`;
+}
+
+export function letterCaseKey(prefix: string): string {
+  // Prefixes are ASCII, so this doesn't depend on the platform's Unicode tables.
+  return `m1/c/${prefix.toLowerCase()}`;
+}
+
+export function formerKey(prefix: string): string {
+  return `m1/x/${prefix}`;
+}
+
+/** Deleted sequences by prefix, ascending, after the given one; whether or not there is a later one of the name. */
+export function formerRange(after: string): RowRange {
+  return { gte: after === "" ? "m1/x/" : `m1/x/${after}!`, lt: "m1/x0" };
+}
+
+/** The prefix in the key of a definition or of a deleted sequence. */
+export function prefixOfKey(key: string): string {
+  return key.slice("m1/d/".length);
+}
+
+export function seriesKey(series: SeriesPlace): string {
+  return `m1/s/${seriesPath(series)}`;
+}
+
+/** All series of a prefix. */
+export function seriesRange(prefix: string): RowRange {
+  return { gte: `m1/s/${prefix}/`, lt: `m1/s/${prefix}0` };
+}
+
+export function segmentKey(series: Series): string {
+  return `m1/g/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(series.sealedSegments)}`;
+}
+
+/** The finished runs of all epochs of a series, oldest first. */
+export function runsRange(series: SeriesPlace): RowRange {
+  return { gte: `m1/g/${seriesPath(series)}/`, lt: `m1/g/${seriesPath(series)}0` };
+}
+
+export function slotKey(series: Series, first: number): string {
+  return `m1/i/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}`;
+}
+
+/** The slot rows of all epochs of a series, oldest first. */
+export function slotRange(series: SeriesPlace): RowRange {
+  return { gte: `m1/i/${seriesPath(series)}/`, lt: `m1/i/${seriesPath(series)}0` };
+}
+
+/** Those of epochs before the given one, and with a counter, those of the epoch itself that begin no later. */
+export function slotRangeUpTo(series: SeriesPlace, epoch: number, counter?: number): RowRange {
+  const { gte } = slotRange(series);
+  return { gte, lt: `${gte}${fixed(epoch)}/${counter === undefined ? "" : `${fixed(counter)}!`}` };
+}
+
+/** The epoch that the row of a slot or of a run is of. */
+export function epochOfRow(key: string): number {
+  return Number(key.slice(-2 * WIDTH - 1, -WIDTH - 1));
+}
+
+export function fillsKey(series: Series): string {
+  return `m1/f/${seriesPath(series)}/${fixed(series.epoch)}`;
+}
+
+/** The fills of all epochs of a series, oldest first. */
+export function fillsRange(series: SeriesPlace): RowRange {
+  return { gte: `m1/f/${seriesPath(series)}/`, lt: `m1/f/${seriesPath(series)}0` };
+}
+
+export function epochOfFills(key: string): number {
+  return Number(key.slice(-WIDTH));
+}
+
+export function filledSlotKey(series: Series, first: number): string {
+  return `m1/j/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}`;
+}
+
+/** Rows of filled slots of one epoch that begin no later than the counter. */
+export function filledSlotRangeUpTo(series: SeriesPlace, epoch: number, counter: number): RowRange {
+  const gte = `m1/j/${seriesPath(series)}/${fixed(epoch)}/`;
+  return { gte, lt: `${gte}${fixed(counter)}!` };
+}
+
+export function marksKey(series: Series, first: number): string {
+  return `m1/e/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}`;
+}
+
+/** Rows of marks of one epoch that begin no later than the counter. */
+export function marksRangeUpTo(series: SeriesPlace, epoch: number, counter: number): RowRange {
+  const gte = `m1/e/${seriesPath(series)}/${fixed(epoch)}/`;
+  return { gte, lt: `${gte}${fixed(counter)}!` };
+}
+
+/** All of the series' epoch. */
+export function marksRangeFrom(series: Series): RowRange {
+  const path = `m1/e/${seriesPath(series)}/${fixed(series.epoch)}`;
+  return { gte: `${path}/`, lt: `${path}0` };
+}
+
+export function poolKey(series: Series): string {
+  return `m1/p/${seriesPath(series)}/${fixed(series.epoch)}`;
+}
+
+/** @param id as a caller gave it: no other text than a message id has a row */
+export function reservationKey(id: string): string {
+  return `m1/o/${escapePart(id)}`;
+}
+
+export function keyedDrawKey({ prefix, operation, principal, key }: KeyScope): string {
+  return `m1/k/${prefix}/${operation}/${escapePart(principal)}/${escapePart(key)}`;
+}
+
+export const allKeyedDraws: RowRange = { gte: "m1/k/", lt: "m1/k0" };
+
+/** All idempotency keys after the given row; "" for the first. */
+export function keyedDrawRange(after: string): RowRange {
+  return after === "" ? allKeyedDraws : { gte: `${after}!`, lt: allKeyedDraws.lt };
+}
+
+export function documentKey(prefix: string, documentRef: string): string {
+  return `m1/r/${prefix}/${escapePart(documentRef)}`;
+}
+
+export function auditKey(prefix: string, index: number): string {
+  return `m1/a/${prefix}/${indexKey(index)}`;
+}
+
+export function auditHeadKey(prefix: string): string {
+  return `m1/h/${prefix}`;
+}
+
+/** Of the prefixes after it. */
+export function auditHeadRange(after: string): RowRange {
+  return { gte: after === "" ? "m1/h/" : `m1/h/${after}!`, lt: "m1/h0" };
+}
+
+/** Audit rows of a prefix, those of both entries included. */
+export function auditRange(
+  prefix: string,
+  { first, last }: { readonly first: number; readonly last: number },
+): RowRange {
+  return { gte: auditKey(prefix, first), lt: auditKey(prefix, last + 1) };
+}
+
+export function explanationKey(prefix: string, index: number): string {
+  return `m1/n/${prefix}/${indexKey(index)}`;
+}
+
+/** Of one sequence, or of all. */
+export function explanationRange(prefix: string | undefined): RowRange {
+  return prefix === undefined ? { gte: "m1/n/", lt: "m1/n0" } : { gte: `m1/n/${prefix}/`, lt: `m1/n/${prefix}0` };
+}
+
+/** The entry that a row of the audit trail or of explanations stands for. */
+export function auditIndexOf(key: string): number {
+  return Number(key.slice(-WIDTH));
+}
+
+function seriesPath({ prefix, period, scopeKey }: SeriesPlace): string {
+  return `${prefix}/${period}/${escapePart(scopeKey)}`;
+}
+
+/** Percent-encoded UTF-8, or "#" and a hash, which no encoded text begins with. */
+function escapePart(text: string): string {
+  if (PLAIN.test(text) && text.length <= PART_LENGTH_MAX) return text;
+  let escaped = "";
+  for (const byte of Buffer.from(text, "utf8")) {
+    const character = String.fromCharCode(byte);
+    escaped += byte < 0x80 && PLAIN.test(character) ? character : `%${byte.toString(16).padStart(2, "0")}`;
+    if (escaped.length > PART_LENGTH_MAX) return `#${createHash("sha256").update(text, "utf8").digest("hex")}`;
+  }
+  return escaped;
+}
+
+function fixed(value: number): string {
+  return String(value).padStart(WIDTH, "0");
+}

@@ -1,0 +1,195 @@
+import { BinaryReader, type BinaryWriter } from "@bufbuild/protobuf/wire";
+import {
+  StoredClosings,
+  StoredDefinition,
+  StoredKeyRing,
+  StoredKeyUsage,
+  StoredLedger,
+  StoredMemo,
+  StoredSeries,
+} from "../../../generated/folio/sequence/v1/sequence.js";
+import { invariant } from "../../../lib/assert.js";
+import type { StateRow } from "../../../raft/storage/state-store.js";
+import type { Closing } from "../../definition/closed-periods.js";
+import { DEFINITION_SETTINGS, type Definition, hasKnownWords } from "../../definition/definition.js";
+import type { NumberLook } from "../../definition/definition-template.js";
+import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
+import type { KeyUsage } from "../../state/idempotency-key-usage.js";
+import type { DrawMemo } from "../../state/idempotency-record.js";
+import type { LaneTurn } from "../../state/lane.js";
+import type { FormUse, Ledger } from "../../state/ledger.js";
+import type { Series } from "../../state/series.js";
+import { seriesKey } from "./row-keys.js";
+
+/**
+ * The domain's objects as rows of the state, and back. A `writer` is left empty, to be used again: a new one costs more than
+ * the row.
+ */
+
+/** Their initial value is written as nothing, so that rows from before there were these settings say the same, byte for byte. */
+const ABSENT_IF_INITIAL = ["fiscalYearStartDay", "daysAhead", "daysBack", "suppressedSeconds"] as const;
+
+export function encodeDefinition(definition: Definition, writer?: BinaryWriter): Uint8Array {
+  const stored: StoredDefinition = { ...definition, zoneTransitions: [...definition.zoneTransitions] };
+  for (const name of ABSENT_IF_INITIAL) {
+    if (stored[name] === DEFINITION_SETTINGS[name].initial) stored[name] = undefined;
+  }
+  return StoredDefinition.encode(stored, writer).finish();
+}
+
+export function decodeDefinition(bytes: Uint8Array): Definition {
+  // Filled in where it is: to spread so many fields into another object takes ten times as long as to decode them.
+  const stored = StoredDefinition.decode(bytes);
+  for (const name of ABSENT_IF_INITIAL) stored[name] ??= DEFINITION_SETTINGS[name].initial;
+  const whole = stored as StoredDefinition & Record<(typeof ABSENT_IF_INITIAL)[number], number>;
+  invariant(hasKnownWords(whole), "a stored definition has words that this node knows");
+  return whole;
+}
+
+/** The least that tells what its numbers look like: the rest may be hundreds of transitions. */
+export function decodeLook(bytes: Uint8Array): NumberLook {
+  const look = { prefix: "", template: "", padding: 0, separator: "" };
+  const reader = new BinaryReader(bytes);
+  while (reader.pos < reader.len) {
+    const [field] = reader.tag();
+    // Fields stand in the order of their numbers.
+    if (field === 1) look.prefix = reader.string();
+    else if (field === 2) look.template = reader.string();
+    else if (field === 3) look.padding = reader.uint32();
+    else if (field === 4) look.separator = reader.string();
+    else break;
+  }
+  return look;
+}
+
+export function encodeLedger(ledger: Ledger, writer?: BinaryWriter): Uint8Array {
+  // Encoding only reads.
+  return StoredLedger.encode(ledger as Ledger & { pastForms: FormUse[] }, writer).finish();
+}
+
+export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
+  const stored = StoredLedger.decode(bytes);
+  const { form, floor } = stored;
+  invariant(form !== undefined && floor !== undefined, "a stored ledger has a form and a floor");
+  return {
+    prefix,
+    issued: stored.issued,
+    lastGenerated: stored.lastGenerated,
+    highest: stored.highest,
+    latestDay: stored.latestDay,
+    form,
+    pastForms: stored.pastForms,
+    floor,
+    auditedIndex: stored.auditedIndex,
+    firstGeneration: stored.firstGeneration,
+    hasEqualTexts: stored.hasEqualTexts,
+  };
+}
+
+export function encodeClosings(closings: readonly Closing[], writer?: BinaryWriter): Uint8Array {
+  const stored = closings.map(({ first, last, mode }) => ({ first, last, hard: mode === "hard" }));
+  return StoredClosings.encode({ closings: stored }, writer).finish();
+}
+
+export function decodeClosings(bytes: Uint8Array | undefined): readonly Closing[] {
+  if (bytes === undefined) return [];
+  const { closings } = StoredClosings.decode(bytes);
+  return closings.map(({ first, last, hard }) => ({ first, last, mode: hard ? "hard" : "soft" }));
+}
+
+export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array {
+  return StoredSeries.encode(series, writer).finish();
+}
+
+export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">, bytes: Uint8Array): Series {
+  const stored = StoredSeries.decode(bytes);
+  // Field by field, as `newSeries` makes it: spreading takes twenty times as long.
+  return {
+    prefix: key.prefix,
+    period: key.period,
+    scopeKey: key.scopeKey,
+    epoch: stored.epoch,
+    current: stored.current,
+    guard: stored.guard,
+    segment: stored.segment,
+    sealedSegments: stored.sealedSegments,
+    issued: stored.issued,
+    lastGenerated: stored.lastGenerated,
+    lastDay: stored.lastDay,
+    floorGeneration: stored.floorGeneration,
+    hasEqualText: stored.hasEqualText,
+    lastIndex: stored.lastIndex,
+    pooled: stored.pooled,
+    gaps: stored.gaps,
+    endedIndex: stored.endedIndex,
+    takenUntil: stored.takenUntil,
+    hasFills: stored.hasFills,
+  };
+}
+
+/** The series of a row, whose key alone may not tell which it is. */
+export function seriesOfRow({ key, value }: StateRow): Series {
+  const [, , prefix = "", period = ""] = key.split("/");
+  const { scopeKey } = StoredSeries.decode(value);
+  const series = decodeSeries({ prefix, period, scopeKey }, value);
+  invariant(seriesKey(series) === key, () => `the row ${key} is a series that stands under its own key`);
+  return series;
+}
+
+export function encodeMemo(memo: DrawMemo, writer?: BinaryWriter, newest?: LaneTurn): Uint8Array {
+  const { fingerprint, expiresAt, definitionVersion, epoch, place, confirmedIndex = 0, call = "" } = memo;
+  const { index, ordinal, time } = place;
+  const ranges = [...memo.ranges];
+  return StoredMemo.encode(
+    { fingerprint, expiresAt, index, ordinal, time, definitionVersion, epoch, ranges, confirmedIndex, call, newest },
+    writer,
+  ).finish();
+}
+
+export function decodeMemo(bytes: Uint8Array): DrawMemo {
+  const { index, ordinal, time, confirmedIndex, call, newest: _ofLane, ...memo } = StoredMemo.decode(bytes);
+  const placed = { ...memo, expiresAt: memo.expiresAt, place: { index, ordinal, time } };
+  const read = call === "" ? placed : { ...placed, call };
+  return confirmedIndex === 0 ? read : { ...read, confirmedIndex };
+}
+
+export function encodeKeyRing({ holders, isClosed }: KeyRing): Uint8Array {
+  const stored = holders.map(({ limits, formerNames, keys, ...holder }) => ({
+    ...holder,
+    limits: { ...limits, prefixes: [...limits.prefixes], sites: [...limits.sites] },
+    formerNames: [...formerNames],
+    keys: [...keys],
+  }));
+  return StoredKeyRing.encode({ holders: stored, isClosed }).finish();
+}
+
+export function decodeKeyRing(bytes: Uint8Array | undefined): KeyRing {
+  if (bytes === undefined) return new KeyRing([], false);
+  const { holders, isClosed } = StoredKeyRing.decode(bytes);
+  const read = holders.map(({ limits = NO_LIMITS, ...holder }) => ({ ...holder, limits }));
+  return new KeyRing(read, isClosed);
+}
+
+export function encodeKeyUsage({ buckets, hour, olderKeysEnd, lanelessKeysEnd }: KeyUsage): Uint8Array {
+  const sorted = [...buckets].sort(([a], [b]) => a - b);
+  return StoredKeyUsage.encode({
+    hours: sorted.map(([bucket]) => bucket),
+    counts: sorted.map(([, count]) => count),
+    hour,
+    olderKeysEnd,
+    lanelessKeysEnd,
+  }).finish();
+}
+
+export function decodeKeyUsage(bytes: Uint8Array): KeyUsage {
+  const { hours, counts, hour, olderKeysEnd, lanelessKeysEnd } = StoredKeyUsage.decode(bytes);
+  const buckets = new Map<number, number>();
+  let total = 0;
+  for (const [place, bucket] of hours.entries()) {
+    const count = counts[place];
+    invariant(count !== undefined, "a stored key usage has a count for every hour");
+    buckets.set(bucket, count);
+    total += count;
+  }
+  return { buckets, total, hour, olderKeysEnd, lanelessKeysEnd };
+}

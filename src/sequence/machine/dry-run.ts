@@ -1,0 +1,70 @@
+import type { StateStore } from "../../raft/storage/state-store.js";
+import type { CommandContext } from "../apply-context.js";
+import { LEVEL_NEEDED } from "../command.js";
+import { CONFIGURE, type Configure } from "../commands/configure.js";
+import { TAKE_OVER, type TakenOver, type TakeOver } from "../commands/import.js";
+import type { RehearsedConfigure } from "../query.js";
+import { type Refused, refused } from "../rejection.js";
+import type { Sequence } from "../state/ledger.js";
+import { SequenceTables } from "./tables/tables.js";
+
+type Rows = Pick<StateStore, "get" | "put" | "delete">;
+
+/** No state at all: what definitions come to in a new cluster. */
+export const NO_ROWS: Pick<Rows, "get"> = { get: () => undefined };
+
+/**
+ * What the commands would come to, one after the other, by the very rules of apply; nothing of it stays.
+ * @param state what is there already, flushed
+ * @param nextNumbers what a sequence would hand out next, as it stands after a command
+ */
+export function rehearse(
+  state: Pick<Rows, "get">,
+  commands: readonly Configure[],
+  context: Moment,
+  nextNumbers: (tables: SequenceTables, sequence: Sequence) => readonly string[] = () => [],
+): readonly RehearsedConfigure[] {
+  const tables = new SequenceTables(scratchOver(state));
+  const entry = entryOf(context);
+  return commands.map((command, ordinal) => {
+    const { prefix } = command;
+    const before = tables.sequence(prefix)?.definition;
+    const result = CONFIGURE.apply(tables, command, { ...entry, ordinal });
+    const after = result.kind === "refused" ? undefined : tables.sequence(prefix);
+    return { prefix, before, result, nextNumbers: after === undefined ? [] : nextNumbers(tables, after) };
+  });
+}
+
+/** The same of numbers that another system issued. */
+export function rehearseTakeOver(
+  state: Pick<Rows, "get">,
+  commands: readonly TakeOver[],
+  context: Moment,
+): readonly (TakenOver | Refused)[] {
+  const tables = new SequenceTables(scratchOver(state));
+  const entry = entryOf(context);
+  if (context.level < TAKE_OVER.level) return commands.map(() => refused("NOT_EXECUTED", "", LEVEL_NEEDED));
+  return commands.map((command, ordinal) => TAKE_OVER.apply(tables, command, { ...entry, ordinal }));
+}
+
+interface Moment {
+  readonly time: number;
+  /** What reservations run out by; absent: the same. */
+  readonly steadyTime?: number;
+  readonly level: number;
+}
+
+function entryOf({ time, level, steadyTime = time }: Moment): Omit<CommandContext, "ordinal"> {
+  return { time, level, steadyTime, stamp: time, index: 0 };
+}
+
+/** What is written there is forgotten with it. */
+export function scratchOver(state: Pick<Rows, "get">): Rows {
+  const written = new Map<string, Uint8Array | undefined>();
+  return {
+    get: (key) => (written.has(key) ? written.get(key) : state.get(key)),
+    // The bytes may be a writer's that is used again.
+    put: (key, value) => written.set(key, value.slice()),
+    delete: (key) => written.set(key, undefined),
+  };
+}

@@ -1,0 +1,91 @@
+import { StoredFills, Segment as StoredSegment } from "../../../generated/folio/sequence/v1/sequence.js";
+import { eachRow } from "../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { RepeatedNumber } from "../../slot-query.js";
+import type { NumberRange, Series } from "../../state/series.js";
+import { epochOfFills, epochOfRow, fillsRange, runsRange } from "../codec/row-keys.js";
+import type { NumberSearch, SlotReading } from "./number-search.js";
+
+/** As many slots of a series are looked at one by one. */
+const SLOTS_MAX = 200;
+const ROWS_PER_SCAN = 100;
+
+export interface RepeatedNumbers {
+  readonly numbers: readonly RepeatedNumber[];
+  /** There were too many slots to look at each. */
+  readonly mayBeMore: boolean;
+}
+
+const NONE: RepeatedNumbers = { numbers: [], mayBeMore: false };
+
+/**
+ * Numbers that were in use and were issued again, without a release in between. A series does that in a new epoch only: after a reset by
+ * force, or once its sequence was deleted and defined anew.
+ */
+export class RepeatedNumberSearch {
+  readonly #state: StateStore;
+  readonly #search: NumberSearch;
+  readonly #reading: SlotReading;
+
+  constructor(state: StateStore, search: NumberSearch, reading: SlotReading) {
+    this.#state = state;
+    this.#search = search;
+    this.#reading = reading;
+  }
+
+  async of(series: Series, steadyTime: number): Promise<RepeatedNumbers> {
+    if (series.epoch === 0) return NONE;
+    const { prefix, period, scopeKey } = series;
+    const { lives: slotLives, pause } = this.#reading;
+    const numbers: RepeatedNumber[] = [];
+    let looks = 0;
+    for (const { first, last, step } of await this.#drawnAgain(series)) {
+      for (let counter = first; counter <= last; counter += step) {
+        if (looks++ === SLOTS_MAX) return { numbers, mayBeMore: true };
+        await pause();
+        const lives = await this.#search.numbersAt(slotLives, prefix, { period, scopeKey, counter }, steadyTime);
+        const held = new Set<string>();
+        const again = lives.find(({ fullNumber, state }) => {
+          if (held.has(fullNumber)) return true;
+          if (state !== "released") held.add(fullNumber);
+          return false;
+        });
+        if (again !== undefined) numbers.push({ counter, fullNumber: again.fullNumber });
+      }
+    }
+    return { numbers, mayBeMore: false };
+  }
+
+  /** Slots that several epochs drew from, ascending. */
+  async #drawnAgain(series: Series): Promise<readonly Run[]> {
+    const runs: (Run & { readonly epoch: number })[] = [];
+    for await (const { key, value } of eachRow(
+      this.#state,
+      { ...runsRange(series), limit: ROWS_PER_SCAN },
+      this.#reading.pause,
+    )) {
+      runs.push({ ...StoredSegment.decode(value), epoch: epochOfRow(key) });
+    }
+    for await (const { key, value } of eachRow(this.#state, { ...fillsRange(series), limit: 1 }, this.#reading.pause)) {
+      for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key) });
+    }
+    if (series.segment !== undefined) runs.push({ ...series.segment, epoch: series.epoch });
+    runs.sort((one, other) => one.first - other.first);
+    const found: Run[] = [];
+    // How far each epoch has come, from the lowest counter on.
+    const reached = new Map<number, number>();
+    for (const { first, last, step, epoch } of runs) {
+      const others = [...reached].flatMap(([other, end]) => (other === epoch ? [] : [end]));
+      const end = Math.min(last, Math.max(-1, ...others));
+      const from = Math.max(first, (found.at(-1)?.last ?? first - step) + 1);
+      const begin = first + Math.ceil((from - first) / step) * step;
+      if (begin <= end) found.push({ first: begin, last: end, step });
+      reached.set(epoch, Math.max(last, reached.get(epoch) ?? -1));
+    }
+    return found;
+  }
+}
+
+interface Run extends NumberRange {
+  readonly step: number;
+}

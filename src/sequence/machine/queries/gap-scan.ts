@@ -1,0 +1,349 @@
+import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { AuditRecord } from "../../audit-trail.js";
+import { declaresUnused } from "../../definition-checks/profiles.js";
+import type { FoundNumber } from "../../query.js";
+import type {
+  Gap,
+  GapPlace,
+  GapsAnswer,
+  GapsQuery,
+  SeriesCount,
+  ValidationAnswer,
+  ValidationQuery,
+} from "../../slot-query.js";
+import { marksOfShortRun, runFrom, type SlotMark, stateOf } from "../../slots/slots.js";
+import type { NumberRange, Segment, Series } from "../../state/series.js";
+import { placeFrom, type SlotRange, sizeOf, within } from "../../state/slot-ranges.js";
+import type { SlotState } from "../../state/slot-states.js";
+import type { Pause } from "../audit/reader.js";
+import { marksKey, marksRangeFrom, marksRangeUpTo, seriesKey, seriesRange } from "../codec/row-keys.js";
+import { seriesOfRow } from "../codec/rows.js";
+import { decodeMarks } from "../codec/slot-rows.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import { eachPrefix } from "../tables/prefixes.js";
+import { RepeatedNumberSearch, type RepeatedNumbers } from "./duplicates.js";
+import type { NumberSearch, SlotReading } from "./number-search.js";
+import type { SlotLife, SlotLives } from "./slot-history.js";
+
+const ROWS_PER_SCAN = 100;
+/** Daily counters have a number 1 for every day. */
+const SAME_COUNTER_MAX = 50;
+const RUNS_PER_SLICE = 100;
+/** A page ends here even if it has no gap: its `next` goes on. */
+const STRETCHES_PER_PAGE = 50_000;
+
+/** Slots that stand together and are the same; without a mark those of a run are issued, and those between runs skipped. */
+interface Stretch extends SlotRange {
+  readonly state: SlotState;
+  readonly mark: SlotMark | undefined;
+  /** Of skipped ones: what passed over them, where that is known. */
+  readonly passing?: AuditRecord | undefined;
+}
+
+interface Walk {
+  readonly series: Series;
+  readonly from: number;
+  readonly steadyTime: number;
+  readonly withSkipped: boolean;
+  readonly fills: readonly Segment[];
+}
+
+/**
+ * Goes through all slots of a series' epoch in order, from what is stored of them: runs, and marks. What changes meanwhile is reported as it
+ * was or as it is; no slot is left out.
+ */
+export class SlotSurvey {
+  readonly #state: StateStore;
+  readonly #machine: SequenceMachine;
+  readonly #pause: Pause;
+  readonly #lives: SlotLives;
+  readonly #search: NumberSearch;
+  readonly #repeated: RepeatedNumberSearch;
+
+  constructor(state: StateStore, machine: SequenceMachine, search: NumberSearch, { lives, pause }: SlotReading) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#pause = pause;
+    this.#lives = lives;
+    this.#search = search;
+    this.#repeated = new RepeatedNumberSearch(state, search, { lives, pause });
+  }
+
+  /** Numbers that no document carries, with who made them so, when and why. */
+  async gaps({ prefix, after, limit, states }: GapsQuery, steadyTime: number): Promise<GapsAnswer> {
+    const gaps: Gap[] = [];
+    // The released numbers are the list that gets declared, so the gaps of an imported list belong on it.
+    const listsUnused = states.includes("released") && this.#declaresUnused(prefix);
+    const wanted = listsUnused ? [...states, "skipped"] : states;
+    let seen = 0;
+    for await (const series of this.#seriesOf(prefix, after)) {
+      const from = counterAfter(after, series);
+      for await (const stretch of this.#stretchesOf(series, from, steadyTime, wanted.includes("skipped"))) {
+        const { period, scopeKey, epoch } = series;
+        const place = { period, scopeKey, epoch, counter: stretch.first - 1 };
+        if (gaps.length === limit || ++seen > STRETCHES_PER_PAGE) return { kind: "gaps", gaps, next: place };
+        if (!wanted.includes(stretch.state)) continue;
+        const gap = await this.#gapOf(series, stretch);
+        if (states.includes(gap.state) || gap.listedOn !== undefined) gaps.push(gap);
+      }
+    }
+    return { kind: "gaps", gaps, next: undefined };
+  }
+
+  async #gapOf(series: Series, { first, last, step, state, mark, passing }: Stretch): Promise<Gap> {
+    const { prefix, period, scopeKey, epoch } = series;
+    const slots = { period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
+    const isDeclared = this.#declaresUnused(prefix);
+    const unwritten = {
+      ...slots,
+      numbers: undefined,
+      draw: undefined,
+      changes: passing === undefined ? [] : [passing],
+    };
+    if (mark === undefined && !isDeclared) return unwritten;
+    const life = await (mark === undefined ? this.#importAfter(series, first) : this.#lifeOf(series, first));
+    if (life === undefined) return unwritten;
+    const render = this.#machine.history.renderers.renderer(life.definition, life.date, life.scope);
+    return {
+      ...unwritten,
+      numbers: { first: render(first), last: render(last) },
+      ...(mark !== undefined && { draw: life.draw, changes: life.changes }),
+      ...(isDeclared && life.draw.kind === "takenOver" && { listedOn: life.date }),
+    };
+  }
+
+  #declaresUnused(prefix: string): boolean {
+    const sequence = this.#machine.tables.sequence(prefix);
+    return sequence !== undefined && declaresUnused(sequence.definition);
+  }
+
+  async #lifeOf({ prefix, period, scopeKey, epoch }: Series, counter: number): Promise<SlotLife | undefined> {
+    return (await this.#lives.of(prefix, { period, scopeKey, counter })).findLast((one) => one.epoch === epoch);
+  }
+
+  /** The imported number that ends a gap. Slots before the series' first number are no gap of a list. */
+  async #importAfter(series: Series, skipped: number): Promise<SlotLife | undefined> {
+    const [first, next] = [0, skipped].map((counter) => runFrom(this.#machine.tables, series, counter)?.first);
+    const life = next === undefined || next === first ? undefined : await this.#lifeOf(series, next);
+    return life?.draw.kind === "takenOver" ? life : undefined;
+  }
+
+  /** How many slots are in which state, series by series, and whether each is in one. */
+  async validate(query: ValidationQuery, steadyTime: number): Promise<ValidationAnswer> {
+    const counts: SeriesCount[] = [];
+    for await (const series of this.#seriesBehind(query)) {
+      const repeated = await this.#repeated.of(series, steadyTime);
+      if (query.onlyRepeated === true && repeated.numbers.length === 0) continue;
+      if (counts.length === query.limit) return { kind: "validation", series: counts, isMore: true };
+      counts.push(await this.#countOf(series, repeated, steadyTime));
+    }
+    return { kind: "validation", series: counts, isMore: false };
+  }
+
+  /** The numbers that have a counter, from the series that drew most recently. */
+  async withCounter(
+    { prefix, counter }: { readonly prefix: string | undefined; readonly counter: number },
+    steadyTime: number,
+  ): Promise<readonly FoundNumber[]> {
+    const recent: Series[] = [];
+    for await (const series of this.#seriesBehind({ prefix, after: undefined })) {
+      if (counter > series.current) continue;
+      recent.push(series);
+      recent.sort((one, other) => other.lastIndex - one.lastIndex).splice(SAME_COUNTER_MAX);
+    }
+    const found: FoundNumber[] = [];
+    for (const { prefix: owner, period, scopeKey } of recent) {
+      found.push(...(await this.#search.numbersAt(this.#lives, owner, { period, scopeKey, counter }, steadyTime)));
+      await this.#pause();
+    }
+    return found;
+  }
+
+  async *#seriesBehind({ prefix, after }: Pick<ValidationQuery, "prefix" | "after">): AsyncGenerator<Series> {
+    const prefixes =
+      prefix === undefined ? eachPrefix(this.#state, this.#machine.tables, this.#pause) : [prefix].values();
+    for await (const one of prefixes) {
+      if (after !== undefined && one < after.prefix) continue;
+      const from = one === after?.prefix ? after : undefined;
+      for await (const series of this.#seriesOf(one, from)) {
+        if (from?.period !== series.period || from.scopeKey !== series.scopeKey) yield series;
+      }
+    }
+  }
+
+  async #countOf(series: Series, repeated: RepeatedNumbers, steadyTime: number): Promise<SeriesCount> {
+    const { prefix, period, scopeKey, epoch } = series;
+    const states = { issued: 0, reserved: 0, confirmed: 0, released: 0, void: 0, skipped: 0 };
+    const problems = repeated.numbers.length === 0 ? [] : [repeatedText(repeated)];
+    let first: number | undefined;
+    let last = -1;
+    for await (const stretch of this.#stretchesOf(series, 0, steadyTime)) {
+      if (stretch.first <= last) problems.push(`${stretch.first} was handed out twice`);
+      if (stretch.state !== "unreached") states[stretch.state] += sizeOf(stretch);
+      first ??= stretch.first;
+      last = Math.max(last, stretch.last);
+    }
+    const ends = { first, last: first === undefined ? undefined : last };
+    return { prefix, period, scopeKey, epoch, ...ends, states, problems, repeated: repeated.numbers };
+  }
+
+  /** From the given one on, by their keys. */
+  async *#seriesOf(prefix: string, after: Pick<GapPlace, "period" | "scopeKey"> | undefined): AsyncGenerator<Series> {
+    const { tables } = this.#machine;
+    // Frequently changed state only becomes rows when it is flushed.
+    tables.flush();
+    const range = seriesRange(prefix);
+    const gte = after === undefined ? range.gte : seriesKey({ prefix, ...after });
+    for await (const row of eachRow(this.#state, { ...range, gte, limit: ROWS_PER_SCAN }, this.#pause)) {
+      const { period, scopeKey } = seriesOfRow(row);
+      // Those of a deleted sequence are no more.
+      const series = tables.series(prefix, period, scopeKey);
+      if (series !== undefined) yield { ...series, segment: series.segment && { ...series.segment } };
+    }
+  }
+
+  /** @param withSkipped false: they are left out, which saves looking for what passed over them */
+  async *#stretchesOf(series: Series, from: number, steadyTime: number, withSkipped = true): AsyncGenerator<Stretch> {
+    // A copy, since apply changes them meanwhile.
+    const walk = { series, from, steadyTime, withSkipped, fills: [...this.#machine.tables.fills.of(series)] };
+    const begin = this.#runBefore(series, from);
+    let before = this.#runAt(series, begin - 1);
+    for (let ordinal = begin; ordinal <= series.sealedSegments; ordinal++) {
+      const run = this.#run(series, ordinal);
+      if (run === undefined) break;
+      if (ordinal % RUNS_PER_SLICE === 0) await this.#pause();
+      yield* this.#between(walk, before, run);
+      if (run.last >= from) yield* this.#inRun(series, run, from, steadyTime);
+      before = run;
+    }
+    const { step = 1 } = this.#machine.tables.sequence(series.prefix)?.definition ?? {};
+    const end = series.current + step;
+    yield* this.#between(walk, before, { first: end, last: end, step });
+  }
+
+  /** The slots between two runs: those that imports filled, and those that are still skipped. */
+  async *#between(walk: Walk, before: Segment | undefined, next: Segment): AsyncGenerator<Stretch> {
+    const { series, from, steadyTime, withSkipped, fills } = walk;
+    const skipped: Stretch[] = [];
+    if (withSkipped) for await (const stretch of this.#skipped(series, next, before, from)) skipped.push(stretch);
+    let first = Math.max(from, (before?.last ?? -1) + 1);
+    for (let place = placeFrom(fills, first); ; place++) {
+      const fill = fills[place];
+      if (fill === undefined || fill.first >= next.first) break;
+      if (place % RUNS_PER_SLICE === 0) await this.#pause();
+      yield* partsWithin(skipped, { first, last: fill.first - 1 });
+      yield* this.#inRun(series, fill, from, steadyTime);
+      first = fill.last + 1;
+    }
+    yield* partsWithin(skipped, { first, last: next.first - 1 });
+  }
+
+  /** What was passed over between two runs, from a counter on. */
+  async *#skipped(series: Series, next: Segment, before: Segment | undefined, from: number): AsyncGenerator<Stretch> {
+    const first = Math.max(from, before === undefined ? 0 : before.last + 1);
+    const last = next.first - 1;
+    if (first > last) return;
+    const passed = await this.#lives.passedBy(series, { first: before === undefined ? 0 : before.last + 1, last });
+    if (passed.length === 0 && (await this.#lives.isOlder(series.prefix))) {
+      const skipped = skippedBefore(next, before ?? this.#start(series));
+      if (skipped !== undefined) yield* skippedFrom(skipped, from);
+    }
+    for (const { record, ...slots } of passed) yield* skippedFrom(slots, from, record);
+  }
+
+  /** The last run that begins at the counter or before it; the first one if there is none. */
+  #runBefore(series: Series, counter: number): number {
+    let low = 0;
+    let high = series.sealedSegments;
+    while (low < high) {
+      const middle = (low + high + 1) >>> 1;
+      if ((this.#run(series, middle)?.first ?? Number.POSITIVE_INFINITY) <= counter) low = middle;
+      else high = middle - 1;
+    }
+    return low;
+  }
+
+  #run(series: Series, ordinal: number): Segment | undefined {
+    return ordinal === series.sealedSegments ? series.segment : this.#machine.tables.sealedSegment(series, ordinal);
+  }
+
+  #runAt(series: Series, ordinal: number): Segment | undefined {
+    return ordinal < 0 ? undefined : this.#run(series, ordinal);
+  }
+
+  /** Stands before the first slot, as if it had been drawn. */
+  #start(series: Series): Segment | undefined {
+    const definition = this.#machine.tables.sequence(series.prefix)?.definition;
+    // After a reset by force the epoch begins behind it, and what is below belongs to the one before.
+    if (definition === undefined || series.epoch > 0) return undefined;
+    const { start, step } = definition;
+    return { first: start - step, last: start - step, step };
+  }
+
+  async *#inRun(series: Series, run: Segment, from: number, steadyTime: number): AsyncGenerator<Stretch> {
+    const { step } = run;
+    let next = from <= run.first ? run.first : run.first + Math.ceil((from - run.first) / step) * step;
+    for await (const mark of this.#marksFrom(series, run, next)) {
+      if (mark.first > run.last) break;
+      if (mark.last < next) continue;
+      if (mark.first > next) yield { first: next, last: mark.first - step, step, state: "issued", mark: undefined };
+      const [first, last] = [Math.max(next, mark.first), Math.min(mark.last, run.last)];
+      yield { first, last, step, state: stateOf(mark, steadyTime), mark };
+      next = last + step;
+    }
+    if (next <= run.last) yield { first: next, last: run.last, step, state: "issued", mark: undefined };
+  }
+
+  async *#marksFrom(series: Series, run: Segment, counter: number): AsyncGenerator<SlotMark> {
+    const few = marksOfShortRun(this.#machine.tables, series, run);
+    if (few !== undefined) {
+      // Apply changes them in place meanwhile.
+      yield* [...few];
+      return;
+    }
+    // The row before may reach as far.
+    const upTo = marksRangeUpTo(series, series.epoch, counter);
+    const [row] = await scanRows(this.#state, { ...upTo, limit: 1, reverse: true });
+    const gte = row?.key ?? marksKey(series, counter);
+    const range = { ...marksRangeFrom(series), gte, limit: ROWS_PER_SCAN };
+    for await (const { value } of eachRow(this.#state, range, this.#pause)) yield* decodeMarks(value);
+  }
+}
+
+const NUMBERS_SHOWN = 5;
+
+function repeatedText({ numbers, mayBeMore }: RepeatedNumbers): string {
+  const shown = numbers.slice(0, NUMBERS_SHOWN).map(({ fullNumber }) => fullNumber);
+  const rest = numbers.length - shown.length;
+  const more = rest === 0 ? "" : ` and ${rest} more`;
+  const verb = numbers.length === 1 ? "was" : "were";
+  const doubt = mayBeMore ? "; there may be others" : "";
+  return `${shown.join(", ")}${more} ${verb} issued twice without a release in between${doubt}`;
+}
+
+/** Where a page begins in the series. */
+function counterAfter(after: GapPlace | undefined, { period, scopeKey, epoch }: Series): number {
+  return after?.period === period && after.scopeKey === scopeKey && after.epoch === epoch ? after.counter + 1 : 0;
+}
+
+/** Slots between two runs; undefined if there are none. */
+function skippedBefore({ first, step }: Segment, before: Segment | undefined): SlotRange | undefined {
+  if (before === undefined || before.last + step >= first) return undefined;
+  const [from, to] = [before.last + step, first - step];
+  return { first: from, last: to - ((to - from) % step), step };
+}
+
+function* skippedFrom({ first, last, step }: SlotRange, from: number, passing?: AuditRecord): Generator<Stretch> {
+  const begin = first >= from ? first : first + Math.ceil((from - first) / step) * step;
+  if (begin <= last) yield { first: begin, last, step, state: "skipped", mark: undefined, passing };
+}
+
+function* partsWithin(stretches: readonly Stretch[], bounds: NumberRange): Generator<Stretch> {
+  for (let place = placeFrom(stretches, bounds.first); ; place++) {
+    const stretch = stretches[place];
+    if (stretch === undefined || stretch.first > bounds.last) return;
+    const part = within(stretch, bounds);
+    if (part !== undefined) yield { ...stretch, ...part };
+  }
+}

@@ -1,0 +1,170 @@
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type NumberSlot, readNumber, slotsOfNumber } from "../../format/parse.js";
+import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../query.js";
+import type { SlotState } from "../../state/slot-states.js";
+import type { Pause } from "../audit/reader.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import { type SlotLife, SlotLives } from "./slot-history.js";
+
+/** A deleted sequence doesn't record which versions issued numbers, so the last ones are tried. */
+const FORMER_VERSIONS_MAX = 100;
+const ANY_WIDTH = { widthLeast: 1, widthMost: 16 };
+
+/** What belongs to one caller's question: the pause fails once the caller has gone. */
+export interface SlotReading {
+  readonly lives: SlotLives;
+  readonly pause: Pause;
+}
+
+/**
+ * Finds the draws of a full number: the text names its series and counter (sequence/format/parse.ts), whose lives are returned. Among all
+ * sequences one number is looked for at a time, in slices. In a known one it takes a few reads, and calls that change a number begin with
+ * them: those that came together go on together, so that one log entry holds their commands.
+ */
+export class NumberSearch {
+  readonly #machine: SequenceMachine;
+  readonly #state: StateStore;
+  readonly #pause: Pause;
+  /** Settles when the search before has ended, whatever became of it. */
+  #turn: Promise<unknown> = Promise.resolve();
+  /** Concurrent lookups in known sequences share what they read. */
+  #looking = 0;
+  #shared: SlotLives | undefined;
+
+  constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#pause = pause;
+  }
+
+  /** @throws StorageFailure when the state cannot be read */
+  find(query: NumberQuery, steadyTime: number, pause: Pause): Promise<readonly FoundNumber[]> {
+    if (query.prefix !== undefined)
+      return this.#look(pause, (lives) => this.#find(query, steadyTime, { lives, pause }));
+    // Skip the search if the caller has left by its turn.
+    const found = this.#turn
+      .then(pause)
+      .then(() => this.#find(query, steadyTime, { lives: new SlotLives(this.#state, this.#machine, pause), pause }));
+    this.#turn = found.catch(() => undefined);
+    return found;
+  }
+
+  /** Whatever was drawn there. @throws StorageFailure when the state cannot be read */
+  findSlot(
+    { prefix, drawsMost }: Pick<CounterQuery, "prefix" | "drawsMost">,
+    slot: NumberSlot,
+    steadyTime: number,
+    pause: Pause,
+  ): Promise<readonly FoundNumber[]> {
+    return this.#look(pause, (lives) => this.numbersAt(lives, prefix, slot, steadyTime, drawsMost));
+  }
+
+  async #look(pause: Pause, look: (lives: SlotLives) => Promise<readonly FoundNumber[]>) {
+    this.#shared ??= new SlotLives(this.#state, this.#machine, this.#pause);
+    this.#looking++;
+    try {
+      await pause();
+      return await look(this.#shared);
+    } finally {
+      this.#looking--;
+      if (this.#looking === 0) this.#shared = undefined;
+    }
+  }
+
+  async #find(
+    { fullNumber, prefix, drawsMost }: NumberQuery,
+    steadyTime: number,
+    { lives, pause }: SlotReading,
+  ): Promise<readonly FoundNumber[]> {
+    const numbers: FoundNumber[] = [];
+    // Numbers hold composed texts, but for those from before texts that look equal were equal.
+    for (const text of new Set([fullNumber, fullNumber.normalize("NFC")])) {
+      const prefixes = prefix === undefined ? await this.#machine.knownNumbers.writersOf(text, pause) : [prefix];
+      for (const one of prefixes) {
+        numbers.push(...(await this.#findIn(lives, { prefix: one, fullNumber: text, drawsMost }, steadyTime)));
+        await pause();
+      }
+    }
+    return numbers;
+  }
+
+  async #findIn(
+    lives: SlotLives,
+    { prefix, fullNumber, drawsMost }: { prefix: string; fullNumber: string; drawsMost: number | undefined },
+    steadyTime: number,
+  ): Promise<readonly FoundNumber[]> {
+    const found = new Map<string, FoundNumber>();
+    for (const slot of this.#slots(prefix, fullNumber)) {
+      let numbers = await this.numbersAt(lives, prefix, slot, steadyTime, drawsMost);
+      // The newest may be written otherwise, since the definition was changed.
+      const isOther = numbers.some((number) => number.fullNumber !== fullNumber);
+      if (isOther && drawsMost !== undefined) numbers = await this.numbersAt(lives, prefix, slot, steadyTime);
+      for (const number of numbers) {
+        if (number.fullNumber === fullNumber) found.set(number.draw.messageId, number);
+      }
+    }
+    return [...found.values()].sort((one, other) => compareIds(one.draw.messageId, other.draw.messageId));
+  }
+
+  async numbersAt(
+    slotLives: SlotLives,
+    prefix: string,
+    slot: NumberSlot,
+    steadyTime: number,
+    drawsMost?: number,
+  ): Promise<readonly FoundNumber[]> {
+    const { counter } = slot;
+    const lives = await slotLives.of(prefix, slot, drawsMost);
+    const series = this.#machine.tables.series(prefix, slot.period, slot.scopeKey);
+    return lives.map((life, place) => {
+      const { definition, date, scope, draw, changes } = life;
+      const next = lives[place + 1];
+      const isOver = next !== undefined && next.epoch === life.epoch;
+      return {
+        fullNumber: this.#machine.history.renderers.renderer(definition, date, scope)(counter),
+        ...slot,
+        state: isOver ? "released" : stateOf(life, steadyTime),
+        date,
+        isCurrent: next === undefined && life.epoch === series?.epoch,
+        draw,
+        changes,
+      };
+    });
+  }
+
+  #slots(prefix: string, fullNumber: string): readonly NumberSlot[] {
+    const { tables } = this.#machine;
+    const sequence = tables.sequence(prefix);
+    const versionOf = tables.definitionVersion.bind(tables);
+    const slots = sequence === undefined ? [] : [...slotsOfNumber(sequence, versionOf, fullNumber)];
+    const last = tables.formerSequence(prefix)?.version ?? 0;
+    for (let version = last; version > Math.max(0, last - FORMER_VERSIONS_MAX); version--) {
+      const slot = readNumber(versionOf(prefix, version), fullNumber, ANY_WIDTH);
+      if (slot !== undefined) slots.push(slot);
+    }
+    return slots;
+  }
+}
+
+/** @param steadyTime decides whether a reservation has run out */
+function stateOf({ draw, changes, freeAt }: SlotLife, steadyTime: number): SlotState {
+  const { kind } = changes.at(-1) ?? draw;
+  if (kind === "reserved") return freeAt <= steadyTime ? "released" : "reserved";
+  return STATES[kind] ?? "issued";
+}
+
+/** What a slot is after a command of that result. */
+const STATES: { readonly [Kind in AuditRecord["kind"]]?: SlotState } = {
+  confirmed: "confirmed",
+  released: "released",
+  voided: "void",
+};
+
+function compareIds(one: string, other: string): number {
+  const [[index = 0, ordinal = 0], [otherIndex = 0, otherOrdinal = 0]] = [numbersIn(one), numbersIn(other)];
+  return index - otherIndex || ordinal - otherOrdinal;
+}
+
+function numbersIn(messageId: string): readonly number[] {
+  return messageId.split("-").map(Number);
+}

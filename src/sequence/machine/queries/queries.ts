@@ -1,0 +1,384 @@
+import { NEWEST_LEVEL } from "../../../raft/state-machine/feature-levels.js";
+import { journalKey, linksOfBlock } from "../../../raft/state-machine/journal.js";
+import { scanRows } from "../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
+import { isClosedForGood } from "../../definition/closed-periods.js";
+import { NumbersInUse, type SharedNumber } from "../../definition/overlap-index.js";
+import { periodOf, periodStartDays } from "../../definition/period.js";
+import type { ScopeValues } from "../../definition/template/template.js";
+import { localDate } from "../../definition/time-zone.js";
+import { numbersOfDocument } from "../../draws/replay.js";
+import { dateProblem, scopeProblem, validityProblem } from "../../draws/select-series.js";
+import { reachedElsewhere } from "../../draws/series-spellings.js";
+import type { NumberRenderers } from "../../format/render.js";
+import type {
+  AuditQuery,
+  ChainHead,
+  CheckpointsAnswer,
+  CheckpointsQuery,
+  CounterQuery,
+  DefinitionsQuery,
+  EventsQuery,
+  ExportQuery,
+  Query,
+  QueryAnswer,
+  RehearsalQuery,
+  SharedNumbersQuery,
+  TakeOverRehearsalQuery,
+} from "../../query.js";
+import { lowestFree, poolCounts } from "../../slots/pool.js";
+import { type ReuseLimits, reuseLimits } from "../../slots/reuse-limits.js";
+import { floorFor, type Sequence } from "../../state/ledger.js";
+import { equalScope, normalForms } from "../../state/normalize.js";
+import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/series.js";
+import { scopeKeyOf } from "../../state/series-identity.js";
+import { DEFAULT_SETTINGS } from "../../state/settings.js";
+import { type AuditChain, chainHead } from "../audit/chain.js";
+import { EventCursors } from "../audit/event-cursors.js";
+import { EventNumbers } from "../audit/event-numbers.js";
+import { AuditExport } from "../audit/export.js";
+import { AuditReader, type Pause, type ReadingNode } from "../audit/reader.js";
+import { definitionRange } from "../codec/row-keys.js";
+import { decodeDefinition } from "../codec/rows.js";
+import { rehearse, rehearseTakeOver } from "../dry-run.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import type { KnownNumbers } from "../tables/overlap-cache.js";
+import type { SequenceTables } from "../tables/tables.js";
+import { SlotSurvey } from "./gap-scan.js";
+import { NumberSearch } from "./number-search.js";
+import { SlotLives } from "./slot-history.js";
+
+/** A series as it stands now, for a status or a preview. */
+interface Standing {
+  readonly sequence: Sequence;
+  readonly date: CivilDate;
+  readonly period: string;
+  readonly scope: ScopeValues;
+  readonly series: Series | undefined;
+  readonly floor: number;
+  readonly limits: ReuseLimits;
+  /** undefined: the maximum is reached. */
+  readonly next: number | undefined;
+}
+
+/** What is asked of one sequence, and is answered where it is there. */
+type SequenceQuery = Exclude<
+  Query,
+  | { readonly kind: "definitions" | "rehearsal" | "sharedNumbers" | "keyHolders" | "number" | "events" }
+  | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" }
+>;
+
+/** Stands in for what a draw would name, where only the look of the numbers is asked for. */
+const SOME_SCOPE: ScopeValues = { site: "SITE", partition: "PARTITION", documentType: "TYPE" };
+const REHEARSED_NUMBERS = 3;
+/** From this level on cursors say which journal they are of. */
+const CURSOR_LEVEL = 4;
+
+/** Reads one node's applied state. What does not page is answered from the very moment of the call. */
+export class SequenceQueries {
+  readonly #state: StateStore;
+  readonly #tables: SequenceTables;
+  readonly #renderers: NumberRenderers;
+  readonly #audit: AuditReader;
+  readonly #export: AuditExport;
+  readonly #chain: AuditChain;
+  readonly #knownNumbers: KnownNumbers;
+  readonly #numbers: NumberSearch;
+  /** A separate reader, so that a long audit search doesn't delay the event feed. */
+  readonly #events: AuditReader;
+  readonly #eventNumbers: EventNumbers;
+  readonly #cursors: EventCursors;
+  readonly #node: ReadingNode;
+  readonly #machine: SequenceMachine;
+
+  constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
+    this.#state = state;
+    this.#node = node;
+    this.#tables = machine.tables;
+    this.#renderers = machine.history.renderers;
+    this.#audit = new AuditReader(state, machine, node);
+    this.#export = new AuditExport(state, machine, node);
+    this.#chain = machine.chain;
+    this.#knownNumbers = machine.knownNumbers;
+    this.#events = new AuditReader(state, machine, node);
+    this.#eventNumbers = new EventNumbers(state, machine);
+    this.#cursors = new EventCursors(state);
+    this.#numbers = new NumberSearch(state, machine, node.pause);
+    this.#machine = machine;
+  }
+
+  get pause(): Pause {
+    return this.#node.pause;
+  }
+
+  /**
+   * @param now ms since the epoch: which day it is, for what a draw would get now
+   * @param level what draws go by (src/raft/state-machine/feature-levels.ts)
+   * @param pause lets the node do what else is due; what it throws ends the reading, since its caller has gone
+   * @throws StorageFailure when the state cannot be read
+   */
+  async run(
+    query: Query,
+    now: number,
+    level: number = NEWEST_LEVEL,
+    pause: Pause = this.#node.pause,
+  ): Promise<QueryAnswer> {
+    if (query.kind === "definitions") return this.#definitions(query);
+    if (query.kind === "rehearsal") return this.#rehearsal(query, now);
+    if (query.kind === "sharedNumbers") return this.#sharedNumbers(query);
+    if (query.kind === "keyHolders") return { kind: "keyHolders", holders: this.#tables.keyRing().holders };
+    if (query.kind === "number") {
+      return {
+        kind: "number",
+        numbers: await this.#numbers.find(query, this.#steadyTime(now), pause),
+      };
+    }
+    if (query.kind === "counterSearch") {
+      return { kind: "number", numbers: await this.#survey(pause).withCounter(query, this.#steadyTime(now)) };
+    }
+    if (query.kind === "events") return this.#newEvents(query, level, pause);
+    if (query.kind === "audit") return this.#auditTrail(query, pause);
+    if (query.kind === "export") return this.#exported(query, pause);
+    if (query.kind === "checkpoints") return this.#checkpoints(query);
+    return this.#ofSequence(query, now, level, pause);
+  }
+
+  async #ofSequence(query: SequenceQuery, now: number, level: number, pause: Pause): Promise<QueryAnswer> {
+    const { prefix } = query;
+    const sequence = prefix === undefined ? undefined : this.#tables.sequence(prefix);
+    if (query.kind === "validation" && (prefix === undefined || sequence !== undefined)) {
+      return this.#survey(pause).validate(query, this.#steadyTime(now));
+    }
+    if (sequence === undefined || query.kind === "validation") {
+      return this.#absent(prefix ?? "");
+    }
+    switch (query.kind) {
+      case "status":
+        return this.#status(this.#standing(sequence, query.scope, now, level), this.#steadyTime(now));
+      case "preview":
+        return this.#preview(this.#standing(sequence, query.scope, now, level), query.count, this.#steadyTime(now));
+      case "takeOverRehearsal":
+        return this.#takeOverRehearsal(query, now);
+      case "document":
+        return { kind: "document", drawn: numbersOfDocument(this.#tables, query, level) };
+      case "definition":
+        return { kind: "definition", definition: sequence.definition };
+      case "closings":
+        return { kind: "closings", closings: sequence.closings };
+      case "gaps":
+        return this.#survey(pause).gaps(query, this.#steadyTime(now));
+      case "counter":
+        return this.#numberAt(sequence, query, { now, level, pause });
+    }
+  }
+
+  #absent(prefix: string): QueryAnswer {
+    const wasDeleted = this.#tables.formerSequence(prefix) !== undefined;
+    const { autoCreate } = this.#tables.settings() ?? DEFAULT_SETTINGS;
+    return {
+      kind: "absent",
+      ...(wasDeleted ? { wasDeleted } : {}),
+      ...(autoCreate ? {} : { needsDefinition: true }),
+    };
+  }
+
+  /** What reservations run out by. */
+  #steadyTime(now: number): number {
+    return now + this.#node.setBackMs();
+  }
+
+  #survey(pause: Pause): SlotSurvey {
+    return new SlotSurvey(this.#state, this.#machine, this.#numbers, {
+      lives: new SlotLives(this.#state, this.#machine, pause),
+      pause,
+    });
+  }
+
+  async #numberAt(
+    { definition }: Sequence,
+    query: CounterQuery,
+    { now, level, pause }: { readonly now: number; readonly level: number; readonly pause: Pause },
+  ): Promise<QueryAnswer> {
+    const { counter, scope } = query;
+    const isCurrent = query.period === "" && query.scopeKey === undefined;
+    const period = isCurrent ? periodOf(localDate(now, definition.zoneTransitions), definition) : query.period;
+    const scopeKey =
+      query.scopeKey ?? scopeKeyOf(definition.scope, equalScope({ scope, ...normalForms(scope, "") }, level));
+    const slot = { period, scopeKey, counter };
+    return { kind: "number", numbers: await this.#numbers.findSlot(query, slot, this.#steadyTime(now), pause) };
+  }
+
+  /** Also of a deleted sequence. */
+  async #auditTrail(query: AuditQuery, pause: Pause): Promise<QueryAnswer> {
+    const { prefix } = query;
+    if (prefix !== undefined && !this.#wasUsed(prefix)) return { kind: "absent" };
+    const { records, next } = await this.#audit.page(query, pause);
+    return { kind: "audit", records, next };
+  }
+
+  #wasUsed(prefix: string): boolean {
+    return this.#tables.sequence(prefix) !== undefined || this.#tables.formerSequence(prefix) !== undefined;
+  }
+
+  async #exported(query: ExportQuery, pause: Pause): Promise<QueryAnswer> {
+    return this.#wasUsed(query.prefix) ? this.#export.page(query, pause) : { kind: "absent" };
+  }
+
+  async #checkpoints({ prefix, after, limit }: CheckpointsQuery): Promise<QueryAnswer> {
+    if (prefix !== undefined) {
+      if (!this.#wasUsed(prefix)) return { kind: "absent" };
+      const head = this.#chain.head(prefix);
+      return this.#withEarlier(head === undefined ? [] : [chainHead(prefix, head)], { next: undefined });
+    }
+    const heads = await this.#chain.heads(after, limit + 1);
+    const page = heads.slice(0, limit);
+    const next = heads.length > limit ? page.at(-1)?.prefix : undefined;
+    return this.#withEarlier(page, { next, journal: after === "" ? await this.#journalHead() : undefined });
+  }
+
+  async #withEarlier(
+    heads: readonly ChainHead[],
+    more: Pick<CheckpointsAnswer, "next" | "journal">,
+  ): Promise<CheckpointsAnswer> {
+    const earlier: ChainHead[] = [];
+    for (const { prefix } of heads) earlier.push(await this.#export.earlier(prefix));
+    return { kind: "checkpoints", heads, earlier, ...more };
+  }
+
+  async #journalHead(): Promise<ChainHead | undefined> {
+    const range = { gte: journalKey(0), lt: journalKey(Number.MAX_SAFE_INTEGER), limit: 1, reverse: true };
+    const [row] = await scanRows(this.#state, range);
+    if (row === undefined) return undefined;
+    const { index, link } = linksOfBlock(row.value);
+    return { prefix: "", record: index, link };
+  }
+
+  async #newEvents(asked: EventsQuery, level: number, pause: Pause): Promise<QueryAnswer> {
+    const after = this.#cursors.messageIdOf(asked.after, this.#node.appliedIndex());
+    if (after === undefined) return { kind: "foreignCursor" };
+    const query = { ...asked, after };
+    const read = (part: EventsQuery) => this.#events.page(part, pause);
+    const page = query.expand === true ? this.#eventNumbers.page(query, read) : read(query);
+    const { records, next, reached, appliedIndex } = await page;
+    // Members of an earlier version take none but message ids.
+    const cursorOf = (messageId: string) => (level < CURSOR_LEVEL ? messageId : this.#cursors.write(messageId));
+    return {
+      kind: "events",
+      records: records.map((record) => ({ ...record, cursor: cursorOf(record.messageId) })),
+      next: cursorOf(reached),
+      isMore: next !== undefined,
+      appliedIndex,
+    };
+  }
+
+  #rehearsal({ commands, level }: RehearsalQuery, time: number): QueryAnswer {
+    // Frequently changed state only becomes rows when it is flushed.
+    this.#tables.flush();
+    const steadyTime = this.#steadyTime(time);
+    const outcomes = rehearse(this.#state, commands, { time, steadyTime, level }, (tables, sequence) =>
+      this.#write(this.#standing(sequence, SOME_SCOPE, time, level, tables), REHEARSED_NUMBERS, steadyTime, tables),
+    );
+    return { kind: "rehearsal", outcomes };
+  }
+
+  async #sharedNumbers({ definitions }: SharedNumbersQuery): Promise<QueryAnswer> {
+    const numbers = new NumbersInUse(await this.#knownNumbers.read(this.#node.pause));
+    const shared: (SharedNumber | undefined)[] = [];
+    for (const definition of definitions) {
+      shared.push(await numbers.sharedBy(definition, this.#node.pause));
+      numbers.add(definition);
+      // Each is held against all others: the node has other things to do meanwhile.
+      if (definitions.length > 1) await this.#node.pause();
+    }
+    return { kind: "sharedNumbers", shared };
+  }
+
+  #takeOverRehearsal({ commands, level }: TakeOverRehearsalQuery, time: number): QueryAnswer {
+    this.#tables.flush();
+    return {
+      kind: "takeOverRehearsal",
+      results: rehearseTakeOver(this.#state, commands, { time, steadyTime: this.#steadyTime(time), level }),
+    };
+  }
+
+  #standing(sequence: Sequence, asked: ScopeValues, now: number, level: number, tables = this.#tables): Standing {
+    const { definition, ledger } = sequence;
+    const date = localDate(now, definition.zoneTransitions);
+    const period = periodOf(date, definition);
+    const given = { scope: asked, ...normalForms(asked, "") };
+    const scope = equalScope(given, level);
+    const series = tables.series(definition.prefix, period, scopeKeyOf(definition.scope, scope));
+    const place = { definition, place: { period }, scope, found: series };
+    const floor = Math.max(
+      floorFor(ledger, series, periodStartDays(date, definition)),
+      reachedElsewhere(tables, place, given, level),
+    );
+    const next = nextCounter(definition, series?.current, floor);
+    return { sequence, date, period, scope, series, floor, next, limits: reuseLimits(sequence, date, level) };
+  }
+
+  #status(standing: Standing, steadyTime: number): QueryAnswer {
+    const { sequence, period, series, floor, next } = standing;
+    const { definition, ledger } = sequence;
+    return {
+      kind: "status",
+      definition,
+      period,
+      epoch: series?.epoch ?? 0,
+      currentCounter: currentCounter(definition, series, floor),
+      nextCounter: releasedNumbers(this.#tables, standing, 1, steadyTime)[0] ?? next,
+      nextFullNumber: this.#write(standing, 1, steadyTime)[0],
+      totalGenerated: ledger.issued,
+      lastGenerated: ledger.lastGenerated,
+      ...(series === undefined ? { released: 0, reserved: 0 } : poolCounts(this.#tables, series, steadyTime)),
+    };
+  }
+
+  #preview(standing: Standing, count: number, steadyTime: number): QueryAnswer {
+    return { kind: "preview", fullNumbers: this.#write(standing, count, steadyTime), period: standing.period };
+  }
+
+  /** As many of the next numbers as there are, in the order of single draws; none where a draw would be refused. */
+  #write(standing: Standing, count: number, steadyTime: number, tables = this.#tables): string[] {
+    const { sequence, date, scope, next } = standing;
+    const { definition, template } = sequence;
+    const refusal = dateProblem(definition, template, date) ?? scopeProblem(template, scope);
+    if (refusal !== undefined || isShut(sequence, date)) return [];
+    const { step } = definition;
+    const released = releasedNumbers(tables, standing, count, steadyTime);
+    const left = count - released.length;
+    const length = next === undefined ? 0 : Math.min(left, roomFrom(definition, next));
+    const fresh = Array.from({ length }, (_, place) => (next ?? 0) + place * step);
+    return [...released, ...fresh].map(this.#renderers.renderer(definition, date, scope));
+  }
+
+  async #definitions({ after, limit, start }: DefinitionsQuery): Promise<QueryAnswer> {
+    const rows = await scanRows(this.#state, { ...definitionRange(after, start), limit: limit + 1 });
+    const definitions = rows.slice(0, limit).map(({ value }) => decodeDefinition(value));
+    const next = rows.length > limit ? definitions.at(-1)?.prefix : undefined;
+    return { kind: "definitions", definitions, next };
+  }
+}
+
+/** Whether no number can be drawn for this date, whatever the format. */
+function isShut({ definition, closings }: Sequence, date: CivilDate): boolean {
+  const day = daysFromCivil(date);
+  const isClosed = isClosedForGood(closings, { first: day, last: day });
+  return !definition.isActive || isClosed || validityProblem(definition, date) !== undefined;
+}
+
+/** Released numbers, which are drawn before new ones. */
+function releasedNumbers(
+  tables: SequenceTables,
+  { sequence: { definition }, series, limits }: Standing,
+  count: number,
+  steadyTime: number,
+): readonly number[] {
+  if (series === undefined || definition.gapPolicy !== "reuse") return [];
+  const { step } = definition;
+  const { ranges = [] } = lowestFree(tables, series, { count, step, steadyTime, limits }) ?? {};
+  return ranges.flatMap(({ first, last }) =>
+    Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
+  );
+}

@@ -1,0 +1,190 @@
+import { type JournalEntry, type JournaledCommand, readJournal } from "../../../raft/state-machine/journal.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { CommandPlace } from "../../apply-context.js";
+import type { CommandResult } from "../../command.js";
+import type { CivilDate } from "../../definition/civil-date.js";
+import type { Definition } from "../../definition/definition.js";
+import type { ScopeValues } from "../../definition/template/template.js";
+import type { AuditRecord } from "../../query.js";
+import type { NumberRange } from "../../result.js";
+import type { ChangePlace, LastChange } from "../../slots/slots.js";
+import type { SlotRange } from "../../state/slot-ranges.js";
+import type { Pause } from "../audit/reader.js";
+import { auditRecord } from "../audit/record.js";
+import { prefixOfCommand } from "../codec/commands.js";
+import { decodeResult } from "../codec/results.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+
+/** What a command did to slots. */
+export interface SlotEvent {
+  readonly record: AuditRecord;
+  /** What it drew, whatever became of it. */
+  readonly taking: Taking | undefined;
+  /** What had changed the slots before that it did not draw for the first time. */
+  readonly earlier: readonly LastChange[];
+  /** What it passed over. */
+  readonly skipped: SlotRange | undefined;
+}
+
+export interface Taking {
+  readonly epoch: number;
+  readonly definition: Definition;
+  readonly date: CivilDate;
+  readonly scope: ScopeValues;
+  readonly period: string;
+  readonly ranges: readonly NumberRange[];
+  readonly reused: readonly LastChange[];
+}
+
+interface ReadEntry {
+  readonly entry: JournalEntry;
+  /** By ordinal; null: the command has no record. */
+  readonly events: (SlotEvent | null | undefined)[];
+  /** By prefix. */
+  readonly ranges: Map<string, readonly RangeNamed[]>;
+}
+
+/** Slots that a command's record names. */
+interface RangeNamed extends NumberRange {
+  readonly command: JournaledCommand;
+  readonly as: "drawn" | "skipped";
+}
+
+/** Commands decoded without a pause, some tenths of a millisecond. */
+const COMMANDS_PER_SLICE = 64;
+/** Commands of the entries that are kept, some tens of megabytes at most. */
+const COMMANDS_KEPT = 20_000;
+
+/** For one query, which may ask for thousands of slots of the same entries: each command is decoded once. */
+export class SlotEvents {
+  readonly #state: StateStore;
+  readonly #machine: SequenceMachine;
+  readonly #pause: Pause;
+  /** The one that was asked for longest ago comes first. */
+  readonly #entries = new Map<number, ReadEntry>();
+  #kept = 0;
+  #sincePause = 0;
+
+  constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#pause = pause;
+  }
+
+  /** The commands of an entry that drew, or passed over, some of these slots of a sequence, in whichever series. Only they are decoded whole. */
+  async naming(index: number, prefix: string, as: RangeNamed["as"], slots: NumberRange): Promise<readonly SlotEvent[]> {
+    const read = this.#read(index);
+    if (read === undefined) return [];
+    let ranges = read.ranges.get(prefix);
+    if (ranges === undefined) {
+      ranges = read.entry.commands.filter((command) => this.#isOf(command, prefix)).flatMap(rangesNamed);
+      read.ranges.set(prefix, ranges);
+    }
+    const commands: SlotEvent[] = [];
+    for (const range of ranges) {
+      if (range.as !== as || range.first > slots.last || range.last < slots.first) continue;
+      const event = await this.#eventOf(read, range.command);
+      if (event !== undefined) commands.push(event);
+    }
+    return commands;
+  }
+
+  #isOf({ machine, payload, record }: JournaledCommand, prefix: string): boolean {
+    return machine === this.#machine.id && record.length > 0 && prefixOfCommand(payload) === prefix;
+  }
+
+  async at({ index, ordinal }: ChangePlace): Promise<SlotEvent | undefined> {
+    const read = this.#read(index);
+    const command = read?.entry.commands[ordinal];
+    return read && command && this.#eventOf(read, command);
+  }
+
+  #read(index: number): ReadEntry | undefined {
+    const known = this.#entries.get(index);
+    if (known !== undefined) {
+      this.#entries.delete(index);
+      this.#entries.set(index, known);
+      return known;
+    }
+    const entry = readJournal(this.#state, index);
+    if (entry === undefined) return undefined;
+    this.#kept += entry.commands.length;
+    for (const [other, { entry: oldest }] of this.#entries) {
+      if (this.#kept <= COMMANDS_KEPT) break;
+      this.#entries.delete(other);
+      this.#kept -= oldest.commands.length;
+    }
+    const read = { entry, events: [], ranges: new Map() };
+    this.#entries.set(index, read);
+    return read;
+  }
+
+  async #eventOf({ entry, events }: ReadEntry, command: JournaledCommand): Promise<SlotEvent | undefined> {
+    const known = events[command.ordinal];
+    if (known !== undefined) return known ?? undefined;
+    const decoded = this.#decode(entry, command);
+    events[command.ordinal] = decoded ?? null;
+    if (++this.#sincePause >= COMMANDS_PER_SLICE) {
+      this.#sincePause = 0;
+      await this.#pause();
+    }
+    return decoded;
+  }
+
+  #decode(entry: JournalEntry, command: JournaledCommand): SlotEvent | undefined {
+    const { machine, payload, record, ordinal } = command;
+    if (machine !== this.#machine.id || record.length === 0) return undefined;
+    // Repeats leave no record.
+    const audited = auditRecord(command, entry, this.#machine.history);
+    if (audited === undefined) return undefined;
+    const place: CommandPlace = { index: entry.index, ordinal, time: entry.time };
+    const outcome = this.#machine.outcomeOf(payload, record, place);
+    const taking = takingOf(outcome);
+    const earlier = taking?.reused ?? ("earlier" in outcome ? outcome.earlier : []);
+    return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome) };
+  }
+
+  #skippedBy(outcome: CommandResult): SlotRange | undefined {
+    if (outcome.kind !== "reset" && outcome.kind !== "takenOver") return undefined;
+    const { skipped, prefix } = outcome;
+    if (skipped === undefined) return undefined;
+    if (outcome.kind === "takenOver") return { ...skipped, step: outcome.definition.step };
+    const { version = 0 } = outcome;
+    // Before level 3 a reset did not say which definition was in force.
+    return { ...skipped, step: version === 0 ? 1 : this.#machine.history.definitionVersion(prefix, version).step };
+  }
+}
+
+function rangesNamed(command: JournaledCommand): readonly RangeNamed[] {
+  const { $case, value } = decodeResult(command.record);
+  const named = (as: RangeNamed["as"], ranges: readonly (NumberRange | undefined)[]) =>
+    ranges.flatMap((range) => (range === undefined ? [] : [{ first: range.first, last: range.last, as, command }]));
+  switch ($case) {
+    case "drawn":
+    case "reserved":
+    case "confirmed":
+      return named("drawn", value.ranges);
+    case "takenOver":
+      return [...named("drawn", [value.range]), ...named("skipped", [value.skipped])];
+    case "reset":
+      return named("skipped", [value.skipped]);
+    default:
+      return [];
+  }
+}
+
+function takingOf(outcome: CommandResult): Taking | undefined {
+  switch (outcome.kind) {
+    case "drawn":
+    case "reserved":
+      return { ...outcome, reused: outcome.reused ?? [] };
+    case "takenOver":
+      return { ...outcome, reused: [] };
+    case "confirmed": {
+      const { written, drawn } = outcome;
+      return drawn && written !== undefined ? { ...outcome, ...written, reused: [] } : undefined;
+    }
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,230 @@
+import { StoredSlotIndex } from "../../../generated/folio/sequence/v1/sequence.js";
+import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
+import type { StateRange, StateRow, StateStore } from "../../../raft/storage/state-store.js";
+import type { CivilDate } from "../../definition/civil-date.js";
+import type { Definition } from "../../definition/definition.js";
+import type { ScopeValues } from "../../definition/template/template.js";
+import type { NumberSlot } from "../../format/parse.js";
+import type { AuditRecord } from "../../query.js";
+import type { NumberRange } from "../../result.js";
+import { type ChangePlace, markOf } from "../../slots/slots.js";
+import type { Series } from "../../state/series.js";
+import { scopeKeyOf } from "../../state/series-identity.js";
+import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
+import type { Pause } from "../audit/reader.js";
+import {
+  auditRange,
+  epochOfRow,
+  filledSlotRangeUpTo,
+  marksRangeUpTo,
+  slotKey,
+  slotRange,
+  slotRangeUpTo,
+} from "../codec/row-keys.js";
+import { decodeMarks } from "../codec/slot-rows.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import { type SlotEvent, SlotEvents, type Taking } from "./slot-events.js";
+
+/** From the command that drew a number to the last one that changed it before the next draw. */
+export interface SlotLife {
+  readonly epoch: number;
+  readonly definition: Definition;
+  readonly date: CivilDate;
+  readonly scope: ScopeValues;
+  readonly draw: AuditRecord;
+  /** Oldest first. */
+  readonly changes: readonly AuditRecord[];
+  /** Of one that is only reserved: the steady time from which on it is released, ms. */
+  readonly freeAt: number;
+}
+
+/** Slots that a reset or the numbers of an old system passed over. */
+export interface PassedBy extends SlotRange {
+  readonly record: AuditRecord;
+}
+
+/** A counter that was forced back more often than that shows its newest draws only. */
+const EPOCHS_MAX = 100;
+/** Only this many of a number's newest changes are shown. */
+const CHANGES_MAX = 200;
+const BEFORE_ALL: ChangePlace = { index: 0, ordinal: 0 };
+const ROWS_PER_SCAN = 100;
+
+/**
+ * Tells all lives of a slot: the series' slot rows name the log entry that drew it first, its mark the command that changed it last,
+ * and each record in between the one before it. For one query: what it reads is read once.
+ */
+export class SlotLives {
+  readonly #state: StateStore;
+  readonly #machine: SequenceMachine;
+  readonly #pause: Pause;
+  readonly #entries: SlotEvents;
+  /** Slot rows read ahead, because callers usually continue with the next ones. */
+  #ahead: { readonly gte: string; readonly lt: string; readonly rows: readonly StateRow[] } = {
+    gte: "",
+    lt: "",
+    rows: [],
+  };
+
+  constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#pause = pause;
+    this.#entries = new SlotEvents(state, machine, pause);
+  }
+
+  /** Oldest first. @param most of the newest @throws StorageFailure when the state cannot be read */
+  async of(prefix: string, slot: NumberSlot, most = Number.POSITIVE_INFINITY): Promise<readonly SlotLife[]> {
+    const lives: SlotLife[] = [];
+    for (const index of await this.#entriesOf(prefix, slot)) {
+      for (const first of await this.#firstDraws(index, prefix, slot)) {
+        const { events, freeAt } = await this.#laterEvents(prefix, slot, first.taking.epoch, most);
+        lives.push(...livesOf([first, ...events], freeAt));
+      }
+    }
+    return lives.slice(-most);
+  }
+
+  /**
+   * What was passed over between two runs of the series, in order, by the last command that did. Whatever else lies there was never to be
+   * drawn: the definition made the series count on further up.
+   */
+  async passedBy(series: Series, { first, last }: NumberRange): Promise<readonly PassedBy[]> {
+    const passed: PassedBy[] = [];
+    for (const { value } of await this.#slotRows(series, { first, last })) {
+      const { index } = StoredSlotIndex.decode(value);
+      for (const { record, skipped } of await this.#entries.naming(index, series.prefix, "skipped", { first, last })) {
+        const { period, scopeKey, epoch } = record;
+        const isHere = period === series.period && scopeKey === series.scopeKey && epoch === series.epoch;
+        if (skipped === undefined || !isHere) continue;
+        const slots = within(skipped, { first, last });
+        if (slots !== undefined) replaceSlots(passed, slots, { ...slots, record }, () => false);
+      }
+    }
+    return passed;
+  }
+
+  async #slotRows(series: Series, { first, last }: NumberRange): Promise<readonly StateRow[]> {
+    const [gte, lt] = [slotKey(series, first), `${slotKey(series, last)}!`];
+    if (gte < this.#ahead.gte || lt > this.#ahead.lt) {
+      const end = slotKey(series, Number.MAX_SAFE_INTEGER);
+      const rows = await scanRows(this.#state, { gte, lt: end, limit: ROWS_PER_SCAN });
+      const next = rows.length < ROWS_PER_SCAN ? undefined : rows.at(-1);
+      this.#ahead = { gte, lt: next === undefined ? end : `${next.key}!`, rows };
+    }
+    const rows = this.#ahead.rows.filter(({ key }) => key >= gte && key < lt);
+    if (lt <= this.#ahead.lt) return rows;
+    const rest = { gte: this.#ahead.lt, lt, limit: ROWS_PER_SCAN };
+    for await (const row of eachRow(this.#state, rest, this.#pause)) rows.push(row);
+    return rows;
+  }
+
+  /** Its records of before level 3 tell of resets that no row names by their slots. */
+  async isOlder(prefix: string): Promise<boolean> {
+    const range = { ...auditRange(prefix, { first: 0, last: Number.MAX_SAFE_INTEGER - 1 }), limit: 1 };
+    const [row] = await scanRows(this.#state, range);
+    return row !== undefined && row.value.length === 0;
+  }
+
+  /**
+   * Entries that may have drawn the slot first, ascending. Within an epoch counters ascend, and an entry has one row for a series, under the
+   * first number that it drew: also where a reset in between began a new epoch. So the last row before each epoch counts, too.
+   */
+  async #entriesOf(prefix: string, { period, scopeKey, counter }: NumberSlot): Promise<readonly number[]> {
+    const series = { prefix, period, scopeKey };
+    const found = this.#machine.tables.series(prefix, period, scopeKey);
+    if (found?.epoch === 0 && !found.hasFills) {
+      const row = await this.#lastRow(slotRangeUpTo(series, 0, counter));
+      return row === undefined ? [] : [StoredSlotIndex.decode(row.value).index];
+    }
+    const entries = new Set<number>();
+    // Only the first epoch can have fills without a slot row.
+    const seen = new Set([0]);
+    let newest = await this.#lastRow(slotRange(series));
+    for (let epochs = 0; newest !== undefined && epochs < EPOCHS_MAX; epochs++) {
+      const epoch = epochOfRow(newest.key);
+      seen.add(epoch);
+      const nearest = await this.#lastRow(slotRangeUpTo(series, epoch, counter));
+      for (const row of [newest, nearest]) if (row !== undefined) entries.add(StoredSlotIndex.decode(row.value).index);
+      newest = await this.#lastRow(slotRangeUpTo(series, epoch));
+    }
+    for (const epoch of seen) {
+      const filled = await this.#lastRow(filledSlotRangeUpTo(series, epoch, counter));
+      if (filled !== undefined) entries.add(StoredSlotIndex.decode(filled.value).index);
+    }
+    return [...entries].sort((one, other) => one - other);
+  }
+
+  async #firstDraws(index: number, prefix: string, { period, scopeKey, counter }: NumberSlot) {
+    return (await this.#entries.naming(index, prefix, "drawn", { first: counter, last: counter })).flatMap((event) => {
+      const { taking } = event;
+      if (taking === undefined || rangeWith(taking.reused, counter) !== undefined || !holds(taking, counter)) return [];
+      const isHere = taking.period === period && scopeKeyOf(taking.definition.scope, taking.scope) === scopeKey;
+      return isHere ? [{ ...event, taking }] : [];
+    });
+  }
+
+  /** What happened to the slot after its first draw, oldest first. */
+  async #laterEvents(
+    prefix: string,
+    slot: NumberSlot,
+    epoch: number,
+    drawsMost: number,
+  ): Promise<{ readonly events: readonly SlotEvent[]; readonly freeAt: number }> {
+    const { counter } = slot;
+    const mark = await this.#markOf(prefix, slot, epoch);
+    const events: SlotEvent[] = [];
+    let isFirst = false;
+    let draws = 0;
+    const isEnough = () => events.length === CHANGES_MAX || draws === drawsMost;
+    for (let place: ChangePlace = mark?.change ?? BEFORE_ALL; place.index > 0 && !isEnough(); ) {
+      const event = await this.#entries.at(place);
+      if (event === undefined) break;
+      events.push(event);
+      if (event.taking !== undefined) draws++;
+      place = rangeWith(event.earlier, counter) ?? BEFORE_ALL;
+      // A draw that is also the last change has a mark only if there is more to record than "issued".
+      isFirst = event.taking !== undefined && place.index === 0;
+    }
+    if (isFirst) events.pop();
+    return { events: events.reverse(), freeAt: mark?.freeAt ?? 0 };
+  }
+
+  async #markOf(prefix: string, { period, scopeKey, counter }: NumberSlot, epoch: number) {
+    const { tables } = this.#machine;
+    const series = tables.series(prefix, period, scopeKey);
+    if (series?.epoch === epoch) return markOf(tables, series, counter);
+    // Frequently changed state only becomes rows when it is flushed.
+    tables.flush();
+    const row = await this.#lastRow(marksRangeUpTo({ prefix, period, scopeKey }, epoch, counter));
+    return row && rangeWith(decodeMarks(row.value), counter);
+  }
+
+  async #lastRow(range: Pick<StateRange, "gte" | "lt">): Promise<StateRow | undefined> {
+    const [row] = await scanRows(this.#state, { ...range, limit: 1, reverse: true });
+    return row;
+  }
+}
+
+function holds({ ranges, definition }: Taking, counter: number): boolean {
+  const range = rangeWith(ranges, counter);
+  return range !== undefined && (counter - range.first) % definition.step === 0;
+}
+
+function rangeWith<Range extends NumberRange>(ranges: readonly Range[], counter: number): Range | undefined {
+  return ranges.find(({ first, last }) => counter >= first && counter <= last);
+}
+
+/** @param events of one slot in one epoch; the first one drew it. @param freeAt of the last life */
+function livesOf(events: readonly SlotEvent[], freeAt: number): SlotLife[] {
+  const lives: (SlotLife & { readonly changes: AuditRecord[] })[] = [];
+  for (const { record, taking } of events) {
+    if (taking === undefined) {
+      lives.at(-1)?.changes.push(record);
+      continue;
+    }
+    const { epoch, definition, date, scope } = taking;
+    lives.push({ epoch, definition, date, scope, draw: record, changes: [], freeAt });
+  }
+  return lives;
+}

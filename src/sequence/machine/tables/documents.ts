@@ -1,0 +1,69 @@
+import { eachRow } from "../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
+import { NOWHERE } from "../../definition/template/template.js";
+import type { AuditFilter } from "../../query.js";
+import { EQUAL_TEXT_LEVEL, equalDocument, normalForms, otherSpellings } from "../../state/normalize.js";
+import { auditIndexOf, explanationRange, seriesRange } from "../codec/row-keys.js";
+import { seriesOfRow } from "../codec/rows.js";
+import { eachPrefix } from "./prefixes.js";
+import type { SequenceTables } from "./tables.js";
+
+const ROWS_PER_SCAN = 500;
+/** With more series than this, reading the journal is faster. */
+const SERIES_MAX = 10_000;
+/** What a document's memo tells where to find. */
+const REMEMBERED_KINDS: readonly AuditKind[] = ["drawn", "confirmed", "takenOver", "explained"];
+
+/**
+ * Finds the draws of a document without reading the journal: what a document has is remembered for ever, and with it where
+ * it was drawn. Only a draw that a release, a forced reset or a deletion let happen again took the place of an earlier one.
+ */
+export class DocumentEntries {
+  readonly #state: StateStore;
+  readonly #tables: SequenceTables;
+
+  constructor(state: StateStore, tables: SequenceTables) {
+    this.#state = state;
+    this.#tables = tables;
+  }
+
+  /** All entries that may hold a record for the filter's document, ascending; undefined: only the journal tells. */
+  async find(
+    prefix: string | undefined,
+    filter: AuditFilter,
+    pause: () => Promise<void>,
+  ): Promise<readonly number[] | undefined> {
+    const { documentRef, kinds = DOCUMENT_KINDS } = filter;
+    if (documentRef === undefined || documentRef === "") return undefined;
+    if (kinds.some((kind) => DOCUMENT_KINDS.includes(kind) && !REMEMBERED_KINDS.includes(kind))) return undefined;
+    const forms = normalForms(NOWHERE, documentRef);
+    const equal = equalDocument({ documentRef, ...forms }, EQUAL_TEXT_LEVEL);
+    const spellings = [equal, ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef)];
+    const entries = new Set<number>();
+    for await (const one of prefix === undefined ? eachPrefix(this.#state, this.#tables, pause) : [prefix]) {
+      const found = spellings.flatMap((text) => this.#tables.documentDraw(one, text) ?? []);
+      if (found.length > 0 && (await this.#hasBegunAnew(one, pause))) return undefined;
+      // What was reserved became the document's later.
+      for (const { place, confirmedIndex = place.index } of found) entries.add(confirmedIndex);
+    }
+    // Explanations are rare, so all are returned and the reader filters them by document.
+    const explanations = { ...explanationRange(prefix), limit: ROWS_PER_SCAN };
+    for await (const { key } of eachRow(this.#state, explanations, pause)) entries.add(auditIndexOf(key));
+    return [...entries].sort((a, b) => a - b);
+  }
+
+  async #hasBegunAnew(prefix: string, pause: () => Promise<void>): Promise<boolean> {
+    if (this.#tables.formerSequence(prefix) !== undefined) return true;
+    // Frequently changed state only becomes rows when it is flushed.
+    this.#tables.flush();
+    let count = 0;
+    const range = { ...seriesRange(prefix), limit: ROWS_PER_SCAN };
+    for await (const row of eachRow(this.#state, range, pause)) {
+      count++;
+      const { epoch, endedIndex } = seriesOfRow(row);
+      if (count > SERIES_MAX || epoch > 0 || endedIndex > 0) return true;
+    }
+    return false;
+  }
+}

@@ -1,0 +1,105 @@
+import { eachRow } from "../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type NumberLook, numberHead } from "../../definition/definition-template.js";
+import { NumbersInUse } from "../../definition/overlap-index.js";
+import { definitionKey, definitionRange, versionRange } from "../codec/row-keys.js";
+import { decodeLook } from "../codec/rows.js";
+import type { DefinitionListener } from "./tables.js";
+
+const ROWS_PER_SLICE = 250;
+/** Compared without a pause, some milliseconds. */
+const PREFIXES_PER_SLICE = 50_000;
+
+/**
+ * What the numbers of all sequences look like, in memory. Read from the state on first use; from then on apply reports
+ * every change, so it is always as new as the state.
+ */
+export class KnownNumbers implements DefinitionListener {
+  readonly #state: StateStore;
+  #numbers = new NumbersInUse();
+  /** With what its numbers began otherwise, in earlier versions of its definition or before it was deleted; most have none. */
+  #formerHeads = new Map<string, readonly string[]>();
+  /** Sequences deleted while the rows are being read, which may still contain them. */
+  #ended: Set<string> | undefined;
+  #reading: Promise<NumbersInUse> | undefined;
+
+  constructor(state: StateStore) {
+    this.#state = state;
+  }
+
+  defined(definition: NumberLook): void {
+    if (this.#reading === undefined) return;
+    const before = this.#numbers.headOf(definition.prefix);
+    this.#numbers.add(definition);
+    if (before !== undefined) this.#addFormerHead(definition.prefix, before);
+  }
+
+  ended(prefix: string): void {
+    if (this.#reading === undefined) return;
+    const before = this.#numbers.headOf(prefix);
+    this.#numbers.remove(prefix);
+    if (before !== undefined) this.#addFormerHead(prefix, before);
+    this.#ended?.add(prefix);
+  }
+
+  /** The store's content was replaced. */
+  reload(): void {
+    this.#numbers = new NumbersInUse();
+    this.#formerHeads = new Map();
+    this.#ended = undefined;
+    this.#reading = undefined;
+  }
+
+  /** @throws StorageFailure when the state cannot be read */
+  async read(pause: () => Promise<void>): Promise<NumbersInUse> {
+    for (;;) {
+      this.#reading ??= this.#readAll(this.#numbers, pause);
+      const reading = this.#reading;
+      const numbers = await reading.catch((error: unknown) => {
+        if (this.#reading === reading) this.reload();
+        throw error;
+      });
+      if (numbers === this.#numbers) return numbers;
+    }
+  }
+
+  /** The sequences that may have written the text, by prefix. @throws StorageFailure when the state cannot be read */
+  async writersOf(fullNumber: string, pause: () => Promise<void>): Promise<readonly string[]> {
+    const numbers = await this.read(pause);
+    const writers = new Set<string>();
+    let compared = 0;
+    for (const prefix of numbers.prefixes()) {
+      const head = numbers.headOf(prefix);
+      if (head !== undefined && fullNumber.startsWith(head)) writers.add(prefix);
+      if (++compared % PREFIXES_PER_SLICE === 0) await pause();
+    }
+    for (const [prefix, heads] of this.#formerHeads) {
+      if (heads.some((head) => fullNumber.startsWith(head))) writers.add(prefix);
+      if (++compared % PREFIXES_PER_SLICE === 0) await pause();
+    }
+    return [...writers].sort();
+  }
+
+  async #readAll(numbers: NumbersInUse, pause: () => Promise<void>): Promise<NumbersInUse> {
+    const ended = new Set<string>();
+    this.#ended = ended;
+    for (const range of [definitionRange(""), versionRange()]) {
+      for await (const { key, value } of eachRow(this.#state, { ...range, limit: ROWS_PER_SLICE }, pause)) {
+        // Its rows were replaced meanwhile: the caller reads the new ones.
+        if (numbers !== this.#numbers) return numbers;
+        const look = decodeLook(value);
+        const isInForce = key === definitionKey(look.prefix);
+        if (isInForce && !numbers.has(look.prefix) && !ended.has(look.prefix)) numbers.add(look);
+        else this.#addFormerHead(look.prefix, numberHead(look));
+      }
+    }
+    this.#ended = undefined;
+    return numbers;
+  }
+
+  #addFormerHead(prefix: string, head: string): void {
+    if (this.#numbers.headOf(prefix) === head) return;
+    const known = this.#formerHeads.get(prefix) ?? [];
+    if (!known.includes(head)) this.#formerHeads.set(prefix, [...known, head]);
+  }
+}

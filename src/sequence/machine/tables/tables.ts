@@ -1,0 +1,398 @@
+import {
+  StoredBackup,
+  StoredClock,
+  StoredFormerSequence,
+  StoredPrefix,
+  Segment as StoredSegment,
+  StoredSettings,
+  StoredSlotIndex,
+} from "../../../generated/folio/sequence/v1/sequence.js";
+import { invariant } from "../../../lib/assert.js";
+import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
+import { Table } from "../../../raft/state-machine/table.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { Definition } from "../../definition/definition.js";
+import { templateOf } from "../../definition/definition-template.js";
+import type { Template } from "../../definition/template/template.js";
+import type { Pool } from "../../slots/pool.js";
+import type { SlotMark } from "../../slots/slots.js";
+import type { KeyRing } from "../../state/api-keys.js";
+import { emptyKeyUsage, type KeyUsage } from "../../state/idempotency-key-usage.js";
+import type { DrawMemo, KeyScope } from "../../state/idempotency-record.js";
+import type { LastBackup } from "../../state/last-backup.js";
+import type { FormerSequence, Sequence } from "../../state/ledger.js";
+import type { Reservation } from "../../state/reservation.js";
+import { newSeries, type Segment, type Series } from "../../state/series.js";
+import type { Settings } from "../../state/settings.js";
+import type { SequenceState } from "../../state/state.js";
+import {
+  auditKey,
+  BACKUP_KEY,
+  CLOCK_KEY,
+  closingsKey,
+  definitionKey,
+  documentKey,
+  explanationKey,
+  formerKey,
+  KEY_RING_KEY,
+  KEY_USAGE_KEY,
+  keyedDrawKey,
+  ledgerKey,
+  letterCaseKey,
+  marksKey,
+  poolKey,
+  reservationKey,
+  SETTINGS_KEY,
+  segmentKey,
+  slotKey,
+  versionKey,
+} from "../codec/row-keys.js";
+import {
+  decodeClosings,
+  decodeKeyRing,
+  decodeKeyUsage,
+  decodeLedger,
+  decodeMemo,
+  encodeClosings,
+  encodeDefinition,
+  encodeKeyRing,
+  encodeKeyUsage,
+  encodeLedger,
+  encodeMemo,
+} from "../codec/rows.js";
+import {
+  decodeMarks,
+  decodePool,
+  decodeReservation,
+  encodeMarks,
+  encodePool,
+  encodeReservation,
+} from "../codec/slot-rows.js";
+import { FillTable } from "./fills.js";
+import { storedUnderKey } from "./keyed-table.js";
+import { LaneTable } from "./lanes.js";
+import { SeriesTable } from "./series.js";
+import { SharedZones } from "./zone-cache.js";
+
+const VERSIONS_KEPT = 1000;
+/** Rows of marks, of a thousand slots each. */
+const MARKS_KEPT = 500;
+const POOLS_KEPT = 200;
+const NOTHING = new Uint8Array(0);
+
+type Rows = Pick<StateStore, "get" | "put" | "delete">;
+
+/** The default: about 30 MB. */
+export const SEQUENCES_KEPT = 30_000;
+
+/** Hears of each definition that comes into force, and of each sequence that ends. */
+export interface DefinitionListener {
+  defined(definition: Definition): void;
+  ended(prefix: string): void;
+}
+
+/**
+ * The domain's state over a state store. Ledgers, series and the count of keys are hot: they stay
+ * decoded in memory and become rows in `flush`. Everything else is written as it happens.
+ */
+export class SequenceTables implements SequenceState {
+  readonly lanes: LaneTable;
+  readonly fills: FillTable;
+  readonly #state: Rows;
+  readonly #listener: DefinitionListener | undefined;
+  readonly #sequences: Table<Sequence>;
+  readonly #series: SeriesTable;
+  readonly #versions: Table<Definition>;
+  readonly #marks: Table<SlotMark[]>;
+  readonly #pools: Table<Pool>;
+  readonly #zones = new SharedZones();
+  /** Used again and again: empty between two rows. */
+  readonly #writer = new WireWriter();
+  /** The prefixes for which the current command has audit records. */
+  readonly #audited: string[] = [];
+  #settings: Settings | undefined;
+  /** undefined: not asked for yet. */
+  #keyRing: KeyRing | undefined;
+  #keyUsage: KeyUsage = emptyKeyUsage();
+  #keyUsageIsDirty = false;
+
+  /** @param sequencesKept so many stay decoded in memory, with a series of each */
+  constructor(state: Rows, listener?: DefinitionListener, sequencesKept = SEQUENCES_KEPT) {
+    this.#state = state;
+    this.#listener = listener;
+    this.fills = new FillTable(state);
+    this.#sequences = new Table({
+      capacity: sequencesKept,
+      load: (prefix) => this.#loadSequence(prefix),
+      store: (prefix, { ledger, series }) => {
+        state.put(ledgerKey(prefix), encodeLedger(ledger, this.#writer));
+        if (series !== undefined) this.#series.store(series);
+      },
+    });
+    this.#series = new SeriesTable(state, this.#sequences, sequencesKept);
+    this.#versions = storedUnderKey(state, VERSIONS_KEPT, (bytes) => this.#zones.decode(bytes), encodeDefinition);
+    this.#marks = storedUnderKey(state, MARKS_KEPT, decodeMarks, (marks) => encodeMarks(marks, this.#writer));
+    this.#pools = storedUnderKey(state, POOLS_KEPT, decodePool, (pool) => encodePool(pool, this.#writer));
+    this.lanes = new LaneTable(state);
+    this.#loadWhole();
+  }
+
+  /** Forgets every row: the store's content was replaced. What was not flushed belonged to the old one. */
+  reload(): void {
+    this.#sequences.clear();
+    this.#series.clear();
+    this.#versions.clear();
+    this.#marks.clear();
+    this.#pools.clear();
+    this.lanes.clear();
+    this.fills.clear();
+    this.#loadWhole();
+  }
+
+  /** What is in memory as a whole. */
+  #loadWhole(): void {
+    const settings = this.#state.get(SETTINGS_KEY);
+    this.#settings = settings && StoredSettings.decode(settings);
+    this.#keyRing = undefined;
+    const usage = this.#state.get(KEY_USAGE_KEY);
+    this.#keyUsage = usage === undefined ? emptyKeyUsage() : decodeKeyUsage(usage);
+    this.#keyUsageIsDirty = false;
+  }
+
+  flush(): void {
+    this.#sequences.flush();
+    this.#series.flush();
+    this.#marks.flush();
+    this.#pools.flush();
+    this.lanes.flush();
+    this.fills.flush();
+    if (!this.#keyUsageIsDirty) return;
+    this.#keyUsageIsDirty = false;
+    this.#state.put(KEY_USAGE_KEY, encodeKeyUsage(this.#keyUsage));
+  }
+
+  settings(): Settings | undefined {
+    return this.#settings;
+  }
+
+  putSettings(settings: Settings): void {
+    this.#settings = settings;
+    this.#state.put(
+      SETTINGS_KEY,
+      StoredSettings.encode({ ...settings, zoneTransitions: [...settings.zoneTransitions] }).finish(),
+    );
+  }
+
+  keyRing(): KeyRing {
+    this.#keyRing ??= decodeKeyRing(this.#state.get(KEY_RING_KEY));
+    return this.#keyRing;
+  }
+
+  putKeyRing(ring: KeyRing): void {
+    this.#keyRing = ring;
+    this.#state.put(KEY_RING_KEY, encodeKeyRing(ring));
+  }
+
+  sequence(prefix: string): Sequence | undefined {
+    return this.#sequences.get(prefix);
+  }
+
+  sequenceInOtherCase(prefix: string): string | undefined {
+    const indexed = this.#state.get(letterCaseKey(prefix));
+    const lower = prefix.toLowerCase();
+    // Those that were founded before there was an index are mostly written like this.
+    const others = [prefix.toUpperCase(), lower, lower.slice(0, 1).toUpperCase() + lower.slice(1)];
+    if (indexed !== undefined) others.unshift(StoredPrefix.decode(indexed).prefix);
+    return others.find((other) => other !== prefix && this.#sequences.get(other) !== undefined);
+  }
+
+  indexLetterCase(prefix: string): void {
+    this.#state.put(letterCaseKey(prefix), StoredPrefix.encode({ prefix }, this.#writer).finish());
+  }
+
+  putDefinition(sequence: Sequence): void {
+    const { definition } = sequence;
+    const { prefix, version } = definition;
+    const earlier = this.#state.get(definitionKey(prefix));
+    if (earlier !== undefined) this.#state.put(versionKey(prefix, version - 1), earlier);
+    this.#state.put(definitionKey(prefix), encodeDefinition(definition, this.#writer));
+    this.#sequences.put(prefix, sequence);
+    this.#listener?.defined(definition);
+  }
+
+  putLedger(sequence: Sequence): void {
+    this.#sequences.put(sequence.definition.prefix, sequence);
+  }
+
+  putClosings({ definition, closings }: Sequence): void {
+    const key = closingsKey(definition.prefix);
+    if (closings.length === 0) this.#state.delete(key);
+    else this.#state.put(key, encodeClosings(closings, this.#writer));
+  }
+
+  definitionVersion(prefix: string, version: number): Definition {
+    const current = this.#sequences.get(prefix)?.definition;
+    if (current?.version === version) return current;
+    const definition = this.#versions.get(versionKey(prefix, version));
+    invariant(definition !== undefined, () => `version ${version} of ${prefix} stays readable`);
+    return definition;
+  }
+
+  /** Of any version of a definition. */
+  templateOf(definition: Definition): Template {
+    const current = this.#sequences.get(definition.prefix);
+    return current?.definition === definition ? current.template : templateOf(definition);
+  }
+
+  endSequence(sequence: Sequence): void {
+    const { definition, ledger, closings } = sequence;
+    const { prefix, version } = definition;
+    if (closings.length > 0) this.#state.delete(closingsKey(prefix));
+    this.#state.put(versionKey(prefix, version), encodeDefinition(definition, this.#writer));
+    const former = { version, generation: ledger.floor.generation };
+    this.#state.put(formerKey(prefix), StoredFormerSequence.encode(former, this.#writer).finish());
+    this.#state.delete(definitionKey(prefix));
+    this.#state.delete(ledgerKey(prefix));
+    this.#sequences.remove(prefix);
+    this.#series.setApart(sequence);
+    this.#listener?.ended(prefix);
+  }
+
+  formerSequence(prefix: string): FormerSequence | undefined {
+    const bytes = this.#state.get(formerKey(prefix));
+    return bytes && StoredFormerSequence.decode(bytes);
+  }
+
+  series(prefix: string, period: string, scopeKey: string): Series | undefined {
+    const sequence = this.#sequences.get(prefix);
+    // A sequence that is only about to be founded has no series yet, whatever an ended one left.
+    if (sequence === undefined) return undefined;
+    const series = this.#series.get(sequence, { prefix, period, scopeKey });
+    return series === undefined || series.floorGeneration < sequence.ledger.firstGeneration ? undefined : series;
+  }
+
+  newSeries(prefix: string, period: string, scopeKey: string): Series {
+    const former = this.#series.get(this.#sequences.get(prefix), { prefix, period, scopeKey });
+    if (former === undefined) return newSeries(prefix, period, scopeKey);
+    if (former.segment !== undefined) this.sealSegment(former, former.segment);
+    return newSeries(prefix, period, scopeKey, former.epoch + 1);
+  }
+
+  putSeries(series: Series): void {
+    this.#series.put(series);
+  }
+
+  sealSegment(series: Series, segment: Segment): void {
+    this.#state.put(segmentKey(series), StoredSegment.encode(segment).finish());
+  }
+
+  sealedSegment(series: Series, ordinal: number): Segment {
+    const bytes = this.#state.get(segmentKey({ ...series, sealedSegments: ordinal }));
+    invariant(bytes !== undefined, () => `run ${ordinal} of ${series.prefix} stays readable`);
+    return StoredSegment.decode(bytes);
+  }
+
+  slotMarks(series: Series, first: number): SlotMark[] {
+    return this.#marks.get(marksKey(series, first)) ?? [];
+  }
+
+  putSlotMarks(series: Series, first: number, marks: SlotMark[]): void {
+    this.#marks.put(marksKey(series, first), marks);
+  }
+
+  pool(series: Series): Pool {
+    return this.#pools.get(poolKey(series)) ?? { ranges: [], earliest: undefined };
+  }
+
+  putPool(series: Series, pool: Pool): void {
+    this.#pools.put(poolKey(series), pool);
+  }
+
+  reservation(id: string): Reservation | undefined {
+    const bytes = this.#state.get(reservationKey(id));
+    return bytes && decodeReservation(bytes);
+  }
+
+  putReservation(id: string, reservation: Reservation): void {
+    this.#state.put(reservationKey(id), encodeReservation(reservation, this.#writer));
+  }
+
+  keyedDraw(scope: KeyScope): DrawMemo | undefined {
+    const bytes = this.#state.get(keyedDrawKey(scope));
+    return bytes && decodeMemo(bytes);
+  }
+
+  putKeyedDraw(scope: KeyScope, memo: DrawMemo): void {
+    this.#state.put(keyedDrawKey(scope), encodeMemo(memo, this.#writer));
+  }
+
+  keyUsage(): KeyUsage {
+    return this.#keyUsage;
+  }
+
+  putKeyUsage(usage: KeyUsage): void {
+    this.#keyUsage = usage;
+    this.#keyUsageIsDirty = true;
+  }
+
+  documentDraw(prefix: string, documentRef: string): DrawMemo | undefined {
+    const bytes = this.#state.get(documentKey(prefix, documentRef));
+    return bytes && decodeMemo(bytes);
+  }
+
+  putDocumentDraw(prefix: string, documentRef: string, memo: DrawMemo): void {
+    this.#state.put(documentKey(prefix, documentRef), encodeMemo(memo, this.#writer));
+  }
+
+  clockSetBackAt(): number {
+    const bytes = this.#state.get(CLOCK_KEY);
+    return bytes === undefined ? 0 : StoredClock.decode(bytes).setBackIndex;
+  }
+
+  putClockSetBack(setBackIndex: number): void {
+    this.#state.put(CLOCK_KEY, StoredClock.encode({ setBackIndex }).finish());
+  }
+
+  lastBackup(): LastBackup | undefined {
+    const bytes = this.#state.get(BACKUP_KEY);
+    return bytes && StoredBackup.decode(bytes);
+  }
+
+  putLastBackup(backup: LastBackup): void {
+    this.#state.put(BACKUP_KEY, StoredBackup.encode(backup, this.#writer).finish());
+  }
+
+  indexAudit(prefix: string): void {
+    this.#audited.push(prefix);
+  }
+
+  /**
+   * The command was applied: its audit records are indexed.
+   * @param linked undefined: none; of this one, the audit chain writes the row
+   */
+  endCommand(index: number, linked: string | undefined): void {
+    for (const prefix of this.#audited) {
+      if (prefix !== linked) this.#state.put(auditKey(prefix, index), NOTHING);
+    }
+    this.#audited.length = 0;
+  }
+
+  indexExplanation(prefix: string, index: number): void {
+    this.#state.put(explanationKey(prefix, index), NOTHING);
+  }
+
+  indexSlot(series: Series, first: number, index: number): void {
+    this.#state.put(slotKey(series, first), StoredSlotIndex.encode({ index }, this.#writer).finish());
+  }
+
+  #loadSequence(prefix: string): Sequence | undefined {
+    const definitionBytes = this.#state.get(definitionKey(prefix));
+    const ledgerBytes = this.#state.get(ledgerKey(prefix));
+    invariant((definitionBytes === undefined) === (ledgerBytes === undefined), "a stored definition has a ledger");
+    if (definitionBytes === undefined || ledgerBytes === undefined) return undefined;
+    const definition = this.#zones.decode(definitionBytes);
+    const closings = decodeClosings(this.#state.get(closingsKey(prefix)));
+    const ledger = decodeLedger(prefix, ledgerBytes);
+    return { definition, template: templateOf(definition), ledger, closings, series: undefined };
+  }
+}

@@ -1,0 +1,60 @@
+import type { CommandContext } from "../apply-context.js";
+import { NOWHERE } from "../definition/template/template.js";
+import { numbersOf } from "../draws/replay.js";
+import { numberRenderer } from "../format/render.js";
+import { invalid, type Refused, refused } from "../rejection.js";
+import { documentFingerprint } from "../state/idempotency-record.js";
+import { equalDocument, type NormalForms } from "../state/normalize.js";
+import type { SequenceState } from "../state/state.js";
+import type { Holder } from "./reservation.js";
+
+/** Before this level `document_required` applies to draws only. */
+const CONFIRM_NEEDS_DOCUMENT_LEVEL = 6;
+
+/** Why reserved numbers of the sequence cannot be confirmed without a document; undefined if they can. */
+export function missingDocument(state: SequenceState, prefix: string, level: number): Refused | undefined {
+  if (level < CONFIRM_NEEDS_DOCUMENT_LEVEL || !state.sequence(prefix)?.definition.documentRequired) return undefined;
+  return invalid("documentRef", `documentRef is required by ${prefix}: confirm the reservation with the document's id`);
+}
+
+/** The document for which a reservation is confirmed: its numbers are the document's, as if they had been drawn for it. */
+export function documentHolder(
+  state: SequenceState,
+  given: NormalForms & { readonly documentRef: string },
+  { level, index }: Pick<CommandContext, "level" | "index">,
+): Holder {
+  const documentRef = equalDocument(given, level);
+  const found = (prefix: string) =>
+    documentRef === "" ? undefined : numbersOf(state, { ...given, prefix, scope: NOWHERE }, level);
+  return {
+    documentRef,
+    has: ({ prefix, place, ranges }) => {
+      if (documentRef === "") return true;
+      const drawn = found(prefix);
+      const [first] = ranges;
+      return (
+        drawn?.messageId === `${place.index}-${place.ordinal}` &&
+        drawn.ranges.some((range) => first !== undefined && range.first <= first.first && first.last <= range.last)
+      );
+    },
+    problem: (prefix) => {
+      if (documentRef === "") return missingDocument(state, prefix, level);
+      const drawn = found(prefix);
+      if (drawn === undefined) return undefined;
+      const number = numberRenderer(drawn.definition, drawn.date, drawn.scope)(drawn.ranges[0]?.first ?? 0);
+      return refused("CONFLICT", "documentRef", `the document ${documentRef} has ${number} already`);
+    },
+    enter: ({ prefix, scope, documentDate, count, place, time, definitionVersion, epoch, ranges }) => {
+      if (documentRef === "") return;
+      state.putDocumentDraw(prefix, documentRef, {
+        fingerprint: documentFingerprint({ count, scope, documentDate }),
+        expiresAt: undefined,
+        place: { ...place, time },
+        definitionVersion,
+        epoch,
+        ranges,
+        confirmedIndex: index,
+      });
+    },
+  };
+}

@@ -1,0 +1,78 @@
+import type { CommandContext } from "../apply-context.js";
+import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
+import { enterAudit } from "../draws/allocate.js";
+import { invalid, type Refused, refused } from "../rejection.js";
+import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, stateOf, stretchesOf } from "../slots/slots.js";
+import { messageIdOf } from "../state/idempotency-record.js";
+import type { Series } from "../state/series.js";
+import type { SequenceState } from "../state/state.js";
+import { missingDocument } from "./document-holder.js";
+import type { Settlement } from "./result.js";
+import { type SettledState, settleSlots, settlingProblem } from "./transitions.js";
+
+/** One number of a series. */
+export interface NumberNamed {
+  readonly prefix: string;
+  readonly period: string;
+  /** As the series names what the scope chose. */
+  readonly scopeKey: string;
+  readonly counter?: number | undefined;
+  /** The formatted number, for the journal and error messages; "" if it wasn't looked up. */
+  readonly fullNumber: string;
+  /** The draw that it must belong to still; "": whichever it does. */
+  readonly messageId: string;
+}
+
+/** Confirms, releases or voids a number, regardless of which caller drew it. */
+export function settleNumber(
+  state: SequenceState,
+  named: NumberNamed & { readonly date?: string | undefined },
+  to: SettledState,
+  context: CommandContext,
+): Settlement | Refused {
+  const { prefix, period, scopeKey, counter } = named;
+  if (counter === undefined) return invalid("counter", "a counter or a full number says which number is meant");
+  const sequence = state.sequence(prefix);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  const name = named.fullNumber === "" ? `number ${counter} of ${prefix}` : named.fullNumber;
+  const series = state.series(prefix, period, scopeKey);
+  const run = series && runOf(state, series, counter);
+  if (series === undefined || run === undefined)
+    return refused("NOT_FOUND", "counter", neverDrawn(name, series, counter));
+  const stretches = [...stretchesOf(state, series, { first: counter, last: counter, step: run.step })];
+  const mark = stretches[0]?.mark;
+  if (mark !== undefined && isOthers(mark, named.messageId)) {
+    const detail = `${name} went on to another draw: it belongs to ${messageIdOf(mark.life)} now`;
+    return refused("CONFLICT", "messageId", detail);
+  }
+  const settlement = {
+    prefix,
+    period,
+    epoch: series.epoch,
+    scopeKey,
+    ranges: [{ first: counter, last: counter }],
+    written: undefined,
+    drawn: false,
+  };
+  if (stateOf(mark, context.steadyTime) === to) return { ...settlement, repeated: true, earlier: [] };
+  const date = parseCivilDate(named.date ?? "");
+  const slots = { sequence, series, stretches, day: date && daysFromCivil(date) };
+  const confirmsReserved = to === "confirmed" && mark?.state === "reserved";
+  const problem =
+    settlingProblem(state, slots, to, context, () => name) ??
+    (confirmsReserved ? missingDocument(state, prefix, context.level) : undefined);
+  if (problem !== undefined) return problem;
+  const change = settleSlots(state, slots, to, context);
+  enterAudit(state, sequence, context.index);
+  return { ...settlement, repeated: false, ...change };
+}
+
+function neverDrawn(name: string, series: Series | undefined, counter: number): string {
+  const isGap = series !== undefined && counter <= series.current;
+  return isGap ? `${name} was passed over: it is a gap already` : `${name} was never drawn`;
+}
+
+function isOthers(mark: SlotMark, messageId: string): boolean {
+  if (messageId === "" || isSamePlace(mark.life, FIRST_DRAW)) return false;
+  return messageIdOf(mark.life) !== messageId;
+}

@@ -1,0 +1,289 @@
+import { invariant } from "../../lib/assert.js";
+import type { CommandContext } from "../apply-context.js";
+import { type CivilDate, daysFromCivil } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { enterAudit, planTaking, takeNumbers } from "../draws/allocate.js";
+import { dateOf } from "../draws/select-series.js";
+import { numberRenderer } from "../format/render.js";
+import { invalid, type Refused, refused } from "../rejection.js";
+import { type ChangePlace, isSamePlace, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
+import type { Provenance } from "../state/provenance.js";
+import { type Reservation, type ReservedNumbers, reservedNumbers } from "../state/reservation.js";
+import type { NumberRange } from "../state/series.js";
+import type { SequenceState } from "../state/state.js";
+import type { Settlement } from "./result.js";
+import { type Slots, settleSlots, settlingProblem } from "./transitions.js";
+
+/** What a reservation's holder asks for. */
+export interface ReservationNamed {
+  readonly provenance: Provenance;
+  /** The sequence that it is of. */
+  readonly prefix: string;
+  /** The message id of the command that reserved. */
+  readonly reservation: string;
+  /** One of its numbers; absent, with `fullNumber` "": all that are reserved still. */
+  readonly counter?: number | undefined;
+  readonly fullNumber: string;
+}
+
+type Outcome = "confirmed" | "released";
+
+/** Numbers that a document gets, with what a repeated draw for it will have to answer. */
+export interface Confirmation extends ReservedNumbers {
+  readonly prefix: string;
+  readonly scope: Reservation["scope"];
+  readonly documentDate: string;
+  readonly count: number;
+}
+
+/** The document that gets the numbers. It may refuse, and changes nothing before `enter`. */
+export interface Holder {
+  readonly documentRef: string;
+  /** Whether it has these numbers already. */
+  has(numbers: Confirmation): boolean;
+  problem(prefix: string): Refused | undefined;
+  enter(numbers: Confirmation): void;
+}
+
+const NO_HOLDER: Holder = { documentRef: "", has: () => true, problem: () => undefined, enter: () => undefined };
+
+/** Confirms or releases what was reserved. Asked again, it answers the same. */
+export function settleReservation(
+  state: SequenceState,
+  named: ReservationNamed,
+  to: Outcome,
+  context: CommandContext,
+  holder: Holder = NO_HOLDER,
+): Settlement | Refused {
+  const id = named.reservation;
+  const reservation = state.reservation(id);
+  if (reservation === undefined || reservation.prefix !== named.prefix) {
+    return refused("NOT_FOUND", "reservation", `there is no reservation ${id} of ${named.prefix}`);
+  }
+  const { drawn, prefix, settled } = reservation;
+  const isWhole = named.counter === undefined && named.fullNumber === "";
+  if (isWhole && settled !== undefined) return settledBefore(state, id, reservation, to, holder);
+  const sequence = state.sequence(prefix);
+  if (sequence === undefined) return refused("CONFLICT", "reservation", `the sequence ${prefix} was deleted since`);
+  if (drawn === undefined) {
+    if (!isWhole) return invalid("counter", `the reservation ${id} has no numbers before it is confirmed`);
+    return to === "confirmed"
+      ? confirmLate(state, named, reservation, context, holder)
+      : returnTicket(state, id, reservation);
+  }
+  const series = state.series(prefix, drawn.period, drawn.scopeKey);
+  if (series === undefined || series.epoch !== drawn.epoch) {
+    return refused(
+      "CONFLICT",
+      "reservation",
+      `the counter of ${prefix} was reset by force since: its numbers begin anew`,
+    );
+  }
+  const held = { id, reservation, drawn, sequence, series, ...writtenAs(state, reservation, drawn) };
+  return isWhole ? settleWhole(state, held, to, context, holder) : settleOne(state, held, named, to, context, holder);
+}
+
+interface Held extends Omit<Slots, "stretches"> {
+  readonly id: string;
+  readonly reservation: Reservation;
+  readonly drawn: ReservedNumbers;
+  readonly definition: Definition;
+  readonly date: CivilDate;
+}
+
+function writtenAs(state: SequenceState, { prefix, documentDate }: Reservation, drawn: ReservedNumbers) {
+  const definition = state.definitionVersion(prefix, drawn.definitionVersion);
+  const date = dateOf(definition, documentDate, drawn.time);
+  invariant(date !== undefined, "numbers that were reserved have a date");
+  return { definition, date, day: daysFromCivil(date) };
+}
+
+function settlementOf(
+  { reservation, drawn, definition, date }: Pick<Held, "reservation" | "drawn" | "definition" | "date">,
+  ranges: readonly NumberRange[],
+): Settlement {
+  const { prefix, scope } = reservation;
+  const { period, epoch, scopeKey } = drawn;
+  const written = { definition, date, scope };
+  return { prefix, period, epoch, scopeKey, ranges, written, repeated: true, drawn: false, earlier: [] };
+}
+
+function settledBefore(
+  state: SequenceState,
+  id: string,
+  reservation: Reservation,
+  to: Outcome,
+  holder: Holder,
+): Settlement | Refused {
+  const { settled, drawn, prefix } = reservation;
+  invariant(settled !== undefined, "the reservation was settled");
+  if (settled.outcome !== to) {
+    const way = to === "released" ? ": declare its numbers void instead" : "";
+    return refused("CONFLICT", "reservation", `the reservation ${id} was ${settled.outcome} before${way}`);
+  }
+  if (to === "confirmed" && settled.documentRef !== holder.documentRef) {
+    const whose = settled.documentRef === "" ? "for no document" : `for the document ${settled.documentRef}`;
+    return refused("CONFLICT", "documentRef", `the reservation ${id} was confirmed ${whose} before`);
+  }
+  if (drawn === undefined) return noNumbers(prefix);
+  return settlementOf({ reservation, drawn, ...writtenAs(state, reservation, drawn) }, settled.ranges);
+}
+
+/** Of a ticket for which nothing was ever drawn. */
+function noNumbers(prefix: string): Settlement {
+  const nowhere = { period: "", epoch: 0, scopeKey: "", ranges: [], written: undefined };
+  return { prefix, ...nowhere, repeated: true, drawn: false, earlier: [] };
+}
+
+function returnTicket(state: SequenceState, id: string, reservation: Reservation): Settlement {
+  const settled = { outcome: "released", ranges: [], documentRef: "" } as const;
+  state.putReservation(id, { ...reservation, settled });
+  return noNumbers(reservation.prefix);
+}
+
+/** The numbers come now, behind all that were drawn so far: in the order of their days, and without a gap. */
+function confirmLate(
+  state: SequenceState,
+  { reservation: id, provenance }: ReservationNamed,
+  reservation: Reservation,
+  context: CommandContext,
+  holder: Holder,
+): Settlement | Refused {
+  const { prefix, count, scope, decomposed, freeAt } = reservation;
+  if (freeAt <= context.steadyTime) return ranOut(id, freeAt, context, "");
+  const problem = holder.problem(prefix);
+  if (problem !== undefined) return problem;
+  const wanted = { prefix, count, contiguous: true, scope, documentDate: "" };
+  const taking = planTaking(state, wanted, { scope, decomposed, provenance }, context);
+  if ("kind" in taking) return taking;
+  const taken = takeNumbers(state, taking, wanted, context, { state: "confirmed", freeAt: 0 });
+  const drawn = reservedNumbers(taken, context);
+  const { ranges } = drawn;
+  holder.enter({ ...drawn, prefix, scope, documentDate: "", count });
+  const settled = { outcome: "confirmed", ranges, documentRef: holder.documentRef } as const;
+  state.putReservation(id, { ...reservation, drawn, settled });
+  const { definition, date } = taken;
+  return { ...settlementOf({ reservation, drawn, definition, date }, ranges), repeated: false, drawn: true };
+}
+
+function settleWhole(
+  state: SequenceState,
+  held: Held,
+  to: Outcome,
+  context: CommandContext,
+  holder: Holder,
+): Settlement | Refused {
+  const { id, reservation, drawn, definition, sequence, series } = held;
+  const { freeAt } = reservation;
+  const hasRunOut = freeAt <= context.steadyTime;
+  if (hasRunOut && to === "confirmed") return ranOut(id, freeAt, context, goneOn(state, held));
+  const own = ownStretches(state, held, drawn.ranges);
+  const isOpen = ({ mark }: Stretch) => mark?.state === "reserved" && isSamePlace(mark.life, drawn.place);
+  const stretches = own.filter(isOpen);
+  const ranges = joined(stretches, definition.step);
+  const settled = { outcome: to, ranges, documentRef: holder.documentRef };
+  if (hasRunOut) {
+    state.putReservation(id, { ...reservation, settled });
+    return settlementOf(held, ranges);
+  }
+  if (ranges.length === 0) {
+    return refused("CONFLICT", "reservation", `the numbers of the reservation ${id} were settled one by one before`);
+  }
+  const problem = holder.problem(reservation.prefix);
+  if (problem !== undefined) return problem;
+  const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);
+  if (to === "confirmed") holder.enter(confirmationOf(held, ranges));
+  state.putReservation(id, { ...reservation, settled });
+  enterAudit(state, sequence, context.index);
+  return { ...settlementOf(held, ranges), repeated: false, ...change };
+}
+
+function settleOne(
+  state: SequenceState,
+  held: Held,
+  named: ReservationNamed,
+  to: Outcome,
+  context: CommandContext,
+  holder: Holder,
+): Settlement | Refused {
+  const { id, reservation, drawn, definition, date, sequence, series } = held;
+  const render = numberRenderer(definition, date, reservation.scope);
+  const counter = countersOf(drawn.ranges, definition.step).find(
+    (one) => one === (named.counter ?? one) && (named.fullNumber === "" || render(one) === named.fullNumber),
+  );
+  if (counter === undefined) {
+    const field = named.counter === undefined ? "fullNumber" : "counter";
+    return refused("NOT_FOUND", field, `${named.fullNumber || named.counter} is no number of the reservation ${id}`);
+  }
+  const ranges = [{ first: counter, last: counter }];
+  const stretches = ownStretches(state, held, ranges);
+  const mark = stretches[0]?.mark;
+  const isOwn = mark !== undefined && isSamePlace(mark.life, drawn.place);
+  const standing = isOwn ? stateOf(mark, context.steadyTime) : "released";
+  if (standing === to && (to === "released" || holder.has(confirmationOf(held, ranges)))) {
+    return settlementOf(held, ranges);
+  }
+  if (standing === to) {
+    return refused("CONFLICT", "documentRef", `${render(counter)} was confirmed before, and not for this document`);
+  }
+  if (standing === "released" && reservation.freeAt <= context.steadyTime) {
+    return ranOut(id, reservation.freeAt, context, isOwn ? "" : `, and ${render(counter)} went on to another draw`);
+  }
+  const slots = { sequence, series, stretches, day: held.day };
+  const problem =
+    standing === "released"
+      ? refused("CONFLICT", "counter", `${render(counter)} was released before`)
+      : (settlingProblem(state, slots, to, context, render) ?? holder.problem(reservation.prefix));
+  if (problem !== undefined) return problem;
+  const change = settleSlots(state, slots, to, context);
+  if (to === "confirmed") holder.enter(confirmationOf(held, ranges));
+  enterAudit(state, sequence, context.index);
+  return { ...settlementOf(held, ranges), repeated: false, ...change };
+}
+
+function confirmationOf({ reservation, drawn, definition }: Held, ranges: readonly NumberRange[]): Confirmation {
+  const { prefix, scope, documentDate } = reservation;
+  return { ...drawn, ranges, prefix, scope, documentDate, count: countersOf(ranges, definition.step).length };
+}
+
+function ownStretches(
+  state: SequenceState,
+  { series, definition }: Pick<Held, "series" | "definition">,
+  ranges: readonly NumberRange[],
+): Stretch[] {
+  return ranges.flatMap((range) => [...stretchesOf(state, series, { ...range, step: definition.step })]);
+}
+
+function countersOf(ranges: readonly NumberRange[], step: number): number[] {
+  return ranges.flatMap(({ first, last }) =>
+    Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
+  );
+}
+
+/** As ranges in steps of the definition. */
+function joined(stretches: readonly Stretch[], step: number): NumberRange[] {
+  const ranges: NumberRange[] = [];
+  for (const { first, last } of stretches) {
+    const before = ranges.at(-1);
+    if (before !== undefined && before.last + step === first) ranges[ranges.length - 1] = { ...before, last };
+    else ranges.push({ first, last });
+  }
+  return ranges;
+}
+
+/** Whether another caller has some of the numbers by now, in words. */
+function goneOn(state: SequenceState, held: Held): string {
+  const { drawn, definition, date, reservation } = held;
+  const gone = ownStretches(state, held, drawn.ranges).find(({ mark }) => !belongsTo(mark?.life, drawn.place));
+  if (gone === undefined) return "";
+  return `, and ${numberRenderer(definition, date, reservation.scope)(gone.first)} went on to another draw`;
+}
+
+function belongsTo(life: ChangePlace | undefined, place: ChangePlace): boolean {
+  return life !== undefined && isSamePlace(life, place);
+}
+
+function ranOut(id: string, freeAt: number, { steadyTime }: CommandContext, more: string): Refused {
+  const seconds = Math.floor((steadyTime - freeAt) / 1000);
+  return refused("CONFLICT", "reservation", `the time of the reservation ${id} was over ${seconds} s ago${more}`);
+}

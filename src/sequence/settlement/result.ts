@@ -1,0 +1,68 @@
+import type { Settled as SettledRecord } from "../../generated/folio/sequence/v1/sequence.js";
+import { invariant } from "../../lib/assert.js";
+import type { History } from "../command-kind.js";
+import { type CivilDate, formatCivilDate, parseCivilDate } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
+import type { LastChange } from "../slots/slots.js";
+import type { NumberRange } from "../state/series.js";
+
+/** What became of numbers that a caller confirmed, released or declared void. */
+export interface Settlement {
+  readonly prefix: string;
+  readonly period: string;
+  readonly epoch: number;
+  readonly scopeKey: string;
+  readonly ranges: readonly NumberRange[];
+  /** For a reservation: how its numbers are formatted. A caller that names a single number already knows. */
+  readonly written: Written | undefined;
+  /** It had been done before: the answer is the same, and nothing changed. */
+  readonly repeated: boolean;
+  /** They were drawn by the very command that confirmed them. */
+  readonly drawn: boolean;
+  readonly earlier: readonly LastChange[];
+  /** They would be reused, but their period is closed. */
+  readonly isClosed?: true;
+}
+
+export interface Written {
+  readonly definition: Definition;
+  readonly date: CivilDate;
+  readonly scope: ScopeValues;
+}
+
+export function settledRecord({ written, ranges, earlier, ...settlement }: Settlement): SettledRecord {
+  return {
+    ...settlement,
+    isClosed: settlement.isClosed === true,
+    ranges: [...ranges],
+    earlier: [...earlier],
+    definitionVersion: written?.definition.version ?? 0,
+    date: written === undefined ? "" : formatCivilDate(written.date),
+    scope: written && presentScope(written.scope),
+  };
+}
+
+export function settlementOf(record: SettledRecord, history: History): Settlement {
+  const { definitionVersion, date: day, scope = NOWHERE, isClosed, ...rest } = record;
+  const settlement = isClosed ? { ...rest, isClosed } : rest;
+  if (definitionVersion === 0) return { ...settlement, written: undefined };
+  const date = parseCivilDate(day);
+  invariant(date !== undefined, "numbers that are written have a date");
+  return {
+    ...settlement,
+    written: { definition: history.definitionVersion(record.prefix, definitionVersion), date, scope },
+  };
+}
+
+export const SETTLED_FIELDS = {
+  period: "text",
+  epoch: "integer",
+  scopeKey: "text",
+  ranges: "ranges",
+} as const;
+
+/** What the audit trail tells of each; undefined where nothing changed. */
+export function settlementDetails({ period, epoch, scopeKey, ranges, repeated }: SettledRecord) {
+  return repeated ? undefined : { period, epoch, scopeKey, ranges };
+}

@@ -1,0 +1,94 @@
+import type { CommandContext } from "../apply-context.js";
+import { type CivilDate, civilFromDays } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { dayOfPeriod } from "../definition/period.js";
+import { type Refused, refused } from "../rejection.js";
+import { isPoolFull, POOL_RANGES_MAX, putIntoPool, takeFromPool, tidyPool } from "../slots/pool.js";
+import { isClosedDay, NO_REUSE_LIMITS, pooledDay, type ReuseLimits, reuseLimits } from "../slots/reuse-limits.js";
+import { FIRST_DRAW, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
+import type { Sequence } from "../state/ledger.js";
+import type { Series } from "../state/series.js";
+import { sizeOf } from "../state/slot-ranges.js";
+import { mayBecome } from "../state/slot-states.js";
+import type { SequenceState } from "../state/state.js";
+import type { Settlement } from "./result.js";
+
+/** What callers do to numbers that were drawn. */
+export type SettledState = "confirmed" | "released" | "void";
+
+export interface Slots {
+  readonly sequence: Sequence;
+  readonly series: Series;
+  readonly stretches: readonly Stretch[];
+  /** The date that they were drawn for, in days since 1970-01-01; undefined: unknown. */
+  readonly day: number | undefined;
+}
+
+/** Why the slots cannot become that; undefined if they can. */
+export function settlingProblem(
+  state: SequenceState,
+  { sequence, series, stretches }: Slots,
+  to: SettledState,
+  { steadyTime, level }: CommandContext,
+  nameOf: (counter: number) => string,
+): Refused | undefined {
+  for (const { first, mark } of stretches) {
+    const from = stateOf(mark, steadyTime);
+    if (!mayBecome(from, to)) return refused("CONFLICT", "counter", `${nameOf(first)} is ${from}: ${REASONS[from]}`);
+  }
+  if (to !== "released" || !isPoolFull(state, series, steadyTime, limitsOf(sequence, series, level))) return undefined;
+  const detail = `${POOL_RANGES_MAX} released numbers of the series wait to be drawn again, which is as many as may be`;
+  return refused("NOT_EXECUTED", "", detail);
+}
+
+const REASONS = {
+  issued: "it was drawn for good",
+  reserved: "it waits to be confirmed",
+  confirmed: "it is in use for good, and may only be declared void",
+  released: "it belongs to nobody",
+  void: "it stays a gap for good",
+} as const;
+
+/** The caller has checked the transition. */
+export function settleSlots(
+  state: SequenceState,
+  { sequence, series, stretches, day }: Slots,
+  to: SettledState,
+  { index, ordinal, steadyTime, level }: CommandContext,
+): Pick<Settlement, "earlier" | "isClosed"> {
+  const change = { index, ordinal };
+  const earlier: LastChange[] = [];
+  const limits = limitsOf(sequence, series, level);
+  const isReusable = to === "released" && sequence.definition.gapPolicy === "reuse";
+  if (series.pooled >= POOL_RANGES_MAX) tidyPool(state, series, steadyTime, limits);
+  for (const { mark, ...slots } of stretches) {
+    const { first, last } = slots;
+    earlier.push({ first, last, ...(mark?.change ?? FIRST_DRAW) });
+    if (mark?.state === "reserved" || mark?.state === "released") {
+      // What was released and is in no pool stayed a gap.
+      series.gaps -= sizeOf(slots) - takeFromPool(state, series, slots);
+    }
+    if (to === "released") {
+      if (isReusable && first > limits.floor) {
+        putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, level) });
+      } else series.gaps += sizeOf(slots);
+    }
+    markSlots(state, series, { ...slots, state: to, life: mark?.life ?? FIRST_DRAW, change, freeAt: 0 });
+  }
+  if (to !== "confirmed") series.endedIndex = index;
+  state.putSeries(series);
+  return isReusable && isClosedDay(limits, day) ? { earlier, isClosed: true } : { earlier };
+}
+
+function limitsOf(sequence: Sequence, { period }: Series, level: number): ReuseLimits {
+  const date = dayIn(period, sequence.definition);
+  return date === undefined
+    ? { ...NO_REUSE_LIMITS, floor: Number.POSITIVE_INFINITY }
+    : reuseLimits(sequence, date, level);
+}
+
+/** undefined: the definition has no such periods any more. */
+function dayIn(period: string, definition: Definition): CivilDate | undefined {
+  if (definition.resetRule === "never") return period === "" ? civilFromDays(0) : undefined;
+  return dayOfPeriod(period, definition);
+}

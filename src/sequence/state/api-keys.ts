@@ -1,0 +1,140 @@
+import type { Refused } from "../rejection.js";
+import { invalid, refused } from "../rejection.js";
+
+/** One of a caller's keys. Only its digest is stored. */
+export interface HeldKey {
+  /** SHA-256, in hexadecimal. */
+  readonly digest: string;
+  /** ms since the epoch. */
+  readonly madeAt: number;
+  /** By the time that never goes back; undefined: it does not end by itself. */
+  readonly endsAt?: number | undefined;
+}
+
+export interface KeyLimits {
+  /** Of the sequences that it may change and read; none: of all. */
+  readonly prefixes: readonly string[];
+  /** The sites that it may change; empty: all, including draws without a site. */
+  readonly sites: readonly string[];
+  /** Per node, enforced by the edges. 0: the default limit. */
+  readonly callsPerMinute: number;
+}
+
+export const NO_LIMITS: KeyLimits = { prefixes: [], sites: [], callsPerMinute: 0 };
+
+/** The one role whose keys leave draws without a key open. */
+export const ADMINISTRATOR = "administrator";
+
+/** Why these limits can't be enforced for a key of this role. */
+export function limitsProblem(role: string, { prefixes = [], sites = [] }: Partial<KeyLimits>): Refused | undefined {
+  if (role === ADMINISTRATOR && prefixes.length + sites.length > 0) {
+    const field = prefixes.length > 0 ? "prefixes" : "sites";
+    return invalid(field, `${field} must be left out for an administrator, who makes keys and backups of everything`);
+  }
+  if (role !== "reader" || sites.length === 0) return undefined;
+  return invalid("sites", "sites must be left out for a reader: they restrict what a key changes, not what it reads");
+}
+
+/** A caller that has keys. It stays the same one whatever it is called, and whichever it sends. */
+export interface KeyHolder {
+  readonly name: string;
+  /** Enforced by the edges. */
+  readonly role: string;
+  readonly limits: KeyLimits;
+  readonly formerNames: readonly string[];
+  readonly keys: readonly HeldKey[];
+  readonly changedAt: number;
+  readonly changedBy: string;
+}
+
+/** All of them. */
+export interface KeyHoldersAnswer {
+  readonly kind: "keyHolders";
+  readonly holders: readonly KeyHolder[];
+}
+
+export interface Held {
+  readonly holder: KeyHolder;
+  readonly key: HeldKey;
+}
+
+const ID_DIGITS = 16;
+
+/** By which commands name the key that they came with. */
+export function keyIdOf(digest: string): string {
+  return digest.slice(0, ID_DIGITS);
+}
+
+/** All keys that the cluster holds. Never changed: another one takes its place. */
+export class KeyRing {
+  readonly holders: readonly KeyHolder[];
+  readonly roles: ReadonlySet<string>;
+  /** API keys are mandatory. This stays true even if all keys are revoked. */
+  readonly isClosed: boolean;
+  readonly #byId = new Map<string, Held>();
+
+  constructor(holders: readonly KeyHolder[], isClosed: boolean) {
+    this.isClosed = isClosed;
+    this.holders = holders;
+    this.roles = new Set(holders.map(({ role }) => role));
+    for (const holder of holders) for (const key of holder.keys) this.#byId.set(keyIdOf(key.digest), { holder, key });
+  }
+
+  /** @param time by which keys end */
+  key(id: string, time: number): Held | undefined {
+    const held = this.#byId.get(id);
+    return held === undefined || hasEnded(held.key, time) ? undefined : held;
+  }
+
+  /** The client with this current or former name. Names are never reused, so that clients can't be confused. */
+  named(name: string): KeyHolder | undefined {
+    return this.holders.find((holder) => holder.name === name || holder.formerNames.includes(name));
+  }
+}
+
+export function hasEnded({ endsAt }: HeldKey, time: number): boolean {
+  return endsAt !== undefined && endsAt <= time;
+}
+
+/** The principal of a caller without a key. */
+const ANONYMOUS = "anonymous";
+
+/** Why a command is not carried out that came without a key: the node that took it may not have known yet that all need one. */
+export function keylessProblem(ring: KeyRing, principal: string): Refused | undefined {
+  if (!ring.isClosed || principal !== ANONYMOUS) return undefined;
+  return refused("UNAUTHENTICATED", "", "this call needs a key in X-API-Key");
+}
+
+/**
+ * Why a command is not carried out that came with a key of the ring: the node that took it may not have known yet that the
+ * key has ended.
+ * @param about the sequence that it changes, and for which site
+ */
+export function keyProblem(
+  ring: KeyRing,
+  id: string,
+  about: {
+    readonly prefix: string | undefined;
+    readonly site: () => string;
+    /** Where no sequence is meant: it changes what all of them depend on. */
+    readonly isOfCluster?: boolean;
+  },
+  time: number,
+): Refused | undefined {
+  const held = ring.key(id, time);
+  if (held === undefined) return refused("UNAUTHENTICATED", "", "the key of this call has ended");
+  const { name, limits } = held.holder;
+  const { prefix } = about;
+  if (prefix === undefined) {
+    if (about.isOfCluster !== true || limits.prefixes.length + limits.sites.length === 0) return undefined;
+    const own = [...limits.prefixes, ...limits.sites].join(", ");
+    return refused("FORBIDDEN", "", `the key of ${name} is held to ${own}, and changes nothing of the cluster itself`);
+  }
+  if (limits.prefixes.length > 0 && !limits.prefixes.includes(prefix)) {
+    const detail = `the key of ${name} is held to ${limits.prefixes.join(", ")}, and may change nothing of ${prefix}`;
+    return refused("FORBIDDEN", "prefix", detail);
+  }
+  if (limits.sites.length === 0 || limits.sites.includes(about.site())) return undefined;
+  const whose = about.site() === "" ? "what is of no site" : `what is of site ${about.site()}`;
+  return refused("FORBIDDEN", "site", `the key of ${name} is held to site ${limits.sites.join(", ")}, not to ${whose}`);
+}

@@ -1,0 +1,79 @@
+import { randomUUID } from "node:crypto";
+import type { HTTPMethods } from "fastify";
+import type { Logger } from "pino";
+import { portApp } from "../../../api/plugin-app.js";
+import { whenDue } from "../../../api/rest/scheduler.js";
+import type { RestApp } from "../../../api/rest/types.js";
+import { refuseStrayQueries, strayValidator } from "../../../api/rest/validator.js";
+import { invalidFields } from "../../../api/schema/problem.js";
+import { strayLog } from "../../../api/schema/unknown-fields.js";
+import { JSON_TYPE } from "./replies.js";
+
+/** What the ports of the centre and of stores have in common, as callers of the old system know them. */
+
+/** A call for events may wait a minute. */
+const SILENCE_MS = 90_000;
+const PARAMETER_LENGTH_MAX = 1000;
+
+/** Takes any JSON, and checks it by the schemas of its routes. */
+export function plainApp(logger?: Pick<Logger, "info">): RestApp {
+  const app = portApp({
+    silenceMs: SILENCE_MS,
+    notFound: "404 page not found\n",
+    routerOptions: { maxParamLength: PARAMETER_LENGTH_MAX },
+    genReqId: () => randomUUID(),
+  });
+  app.setValidatorCompiler(
+    strayValidator(strayLog(logger), (invalid, strays) => invalidFields([...invalid, ...strays])),
+  );
+  refuseStrayQueries(app);
+  acceptAnyJson(app);
+  // The framework adds a charset, which callers that compare the whole type do not expect.
+  app.addHook("onSend", (_request, reply, _payload, done) => {
+    if (String(reply.getHeader("content-type")).startsWith(JSON_TYPE)) reply.header("content-type", JSON_TYPE);
+    done();
+  });
+  return app;
+}
+
+/** Whatever its type says, as callers that send forms' types with JSON in them are used to; null is as good as absent. */
+function acceptAnyJson(app: RestApp): void {
+  const parse = app.getDefaultJsonParser("remove", "remove");
+  app.removeAllContentTypeParsers();
+  app.addContentTypeParser<string>("*", { parseAs: "string" }, (request, text, done) => {
+    const parsed = (error: Error | null, value: unknown) =>
+      done(error, text.includes("null") ? withoutNulls(value) : value);
+    if (text === "") done(null, undefined);
+    else whenDue(text.length, () => void parse(request, text, parsed));
+  });
+}
+
+function withoutNulls(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutNulls);
+  if (typeof value !== "object" || value === null) return value;
+  const given = Object.entries(value).filter(([, member]) => member !== null);
+  return Object.fromEntries(given.map(([name, member]) => [name, withoutNulls(member)]));
+}
+
+type Methods = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** A GET of this path reads the product with the id `updates`. */
+const READ_AS_PRODUCT = "/v1/inventory/updates";
+
+/** 405 with nothing in it, and neither limits nor keys. */
+export function refuseOtherMethods(app: RestApp, calls: Methods): void {
+  for (const [url, methods] of [...calls]) {
+    const known = new Set([...methods, ...(url === READ_AS_PRODUCT ? ["GET", "HEAD"] : [])]);
+    const others = app.supportedMethods.filter((method) => !known.has(method));
+    app.route({
+      method: others as HTTPMethods[],
+      url,
+      exposeHeadRoute: false,
+      schema: { hide: true },
+      onRequest: (_request, reply) => {
+        reply.code(405).send();
+      },
+      handler: () => undefined,
+    });
+  }
+}

@@ -1,0 +1,29 @@
+import type { FastifyReply } from "fastify";
+import { versionTag } from "../../../api/rest/etag.js";
+import { Problem } from "../../../api/schema/problem.js";
+import type { Order } from "../../domain/orders/state.js";
+import type { Found } from "../users/directory.js";
+import { sendData } from "../wire/envelope.js";
+import type { OrdersPort } from "./backend.js";
+import type { Dialect } from "./dialects.js";
+
+interface Shown {
+  readonly order: Order | undefined;
+  readonly dialect: Dialect;
+  /** Its user; undefined: it is shown without. */
+  readonly found?: Found;
+}
+
+/** One order, with its version. */
+export function sendOrder(reply: FastifyReply, status: number, { order, dialect, found }: Shown): FastifyReply {
+  if (order === undefined) throw new Error("a command for an order ends with one");
+  const user = found?.kind === "known" ? { user: dialect.userOfOrder(found.user) } : {};
+  return sendData(reply.header("etag", versionTag(order.revision)), status, { ...dialect.order(order), ...user });
+}
+
+/** @throws Problem */
+export async function existingOrder(orders: OrdersPort, id: number): Promise<Order> {
+  const order = await orders.order(id);
+  if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
+  return order;
+}

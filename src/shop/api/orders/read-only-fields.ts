@@ -1,0 +1,63 @@
+import { Problem } from "../../../api/schema/problem.js";
+import { lostChanges } from "../../../api/schema/unknown-fields.js";
+import type { Dialect } from "./dialects.js";
+
+/** Callers read a record, change one field and send all of it back. These fields must then be as they were read. */
+const FIXED = {
+  user: ["id", "email", "created_at", "created_by"],
+  order: [
+    ...["id", "user_id", "product_id", "quantity", "total_price", "invoice_number", "created_at", "created_by"],
+    ...["lines", "currency", "taxes_included", "billing_address", "held_until"],
+  ],
+};
+/** These change by themselves, so they may be outdated. */
+const VOLATILE = { user: ["updated_at", "updated_by"], order: ["updated_at", "updated_by", "user"] };
+const SYNONYMS = { user: [], order: ["status state", "idempotency_key key"] };
+const ELSEWHERE = {
+  hold_seconds: "only a new order with lines is held",
+  idempotency_key: "only a new order takes a key",
+};
+
+export function strayRules(kind: keyof typeof FIXED, dialect: Dialect) {
+  const [synonyms, instead] = [SYNONYMS[kind], { ...ELSEWHERE, ...dialect.instead[kind] }];
+  const sentBack = [...FIXED[kind], ...VOLATILE[kind], ...Object.keys(dialect.starts[kind])];
+  const reason = "a reason belongs to a change of an order";
+  return {
+    created: { older: { synonyms, instead: { ...instead, reason } }, sentBack },
+    cart: { sentBack },
+    changed: { older: { synonyms, instead }, sentBack },
+  };
+}
+
+/** @throws Problem if the call would lose a change */
+export async function requireSentBack(kind: keyof typeof FIXED, given: object, read: () => Promise<object>) {
+  if (!FIXED[kind].some((field) => field in given)) return;
+  const stored = comparable(await read());
+  const lost = lostChanges(comparable(given), stored, FIXED[kind]).filter(({ field }) => field in stored);
+  if (lost.length > 0) throw new Problem("VALIDATION_ERROR", lost.map(({ message }) => message).join("; "));
+}
+
+/** Programs write an instant in their own way: with or without fractions of a second, in UTC or not. */
+function comparable(record: object): Readonly<Record<string, unknown>> {
+  const { created_at: time } = record as { readonly created_at?: unknown };
+  const instant = typeof time === "string" ? Date.parse(time) : Number.NaN;
+  return Number.isNaN(instant) ? { ...record } : { ...record, created_at: Math.floor(instant / 1000) };
+}
+
+/** What a program sends that has no value for a field. */
+const NOTHING: readonly unknown[] = [undefined, null, 0, ""];
+
+/**
+ * A new record begins with some values, whatever its caller sends.
+ * @param start by field; undefined: this call chooses it
+ * @throws Problem VALIDATION_ERROR
+ */
+export function requireStart(given: object, start: Readonly<Record<string, unknown>>): void {
+  const sent: Readonly<Record<string, unknown>> = { ...given };
+  const lost = Object.entries(start).filter(
+    ([field, first]) => !NOTHING.includes(sent[field]) && sent[field] !== first,
+  );
+  if (lost.length === 0) return;
+  const words = lost.map(([field, first]) => `${field}: expected ${first === undefined ? "" : `${first}, or `}nothing`);
+  throw new Problem("VALIDATION_ERROR", words.join("; "));
+}

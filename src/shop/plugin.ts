@@ -1,0 +1,62 @@
+import type { Exposure, Guest, Host, OpenGuest, Risk } from "../node/plugins/plugin.js";
+import { systemClock, systemPause } from "../raft/system-clock.js";
+import { stockProtocol, stockService } from "./api/grpc/stock-rpcs.js";
+import { shopRoutes } from "./api/rest-scope.js";
+import { OrdersBackend } from "./backend/orders-backend.js";
+import { StockBackend } from "./backend/stock-backend.js";
+import { InventoryQueries } from "./domain/inventory/machine/queries.js";
+import { AuditTrail } from "./domain/orders/machine/audit-trail.js";
+import { OrdersQueries } from "./domain/orders/machine/queries.js";
+import { servicePorts, userDirectoryOf } from "./node/service-ports.js";
+import { inventoryPorts, openStore } from "./node/stock-ports.js";
+import type { ShopConfig } from "./settings/settings.js";
+import { shopMachines } from "./state-machines.js";
+
+/** Stock, users and orders. */
+export const shop: Guest = {
+  protocols: [stockProtocol],
+  risks,
+  mount: (state, senderProblem) => {
+    const machines = shopMachines(state, senderProblem);
+    return { machines: Object.values(machines), open: (host) => open(host, machines) };
+  },
+};
+
+async function open(host: Host, machines: ReturnType<typeof shopMachines>): Promise<OpenGuest> {
+  const { config, replica, numbers } = host;
+  const { state } = host.stores;
+  const log = { replica, requestDeadlineMs: config.requestDeadlineMs, prepareDraws: () => numbers.prepareDraws() };
+  const products = new InventoryQueries(state, machines.inventory, systemPause);
+  const queries = new OrdersQueries(state, machines.orders, systemPause);
+  const stock = new StockBackend({ ...log, machine: machines.inventory, queries: products, orders: queries });
+  const orders = new OrdersBackend({
+    ...log,
+    ...config.orders,
+    queries,
+    trail: new AuditTrail(state, systemPause),
+    products,
+    numbers,
+    steadyNow: () => systemClock.wall() + replica.setBackMs,
+  });
+  const store = await openStore(host, stock);
+  return {
+    routes: config.orders.atRest
+      ? [shopRoutes({ orders, stock, directory: await userDirectoryOf(config.orders) })]
+      : [],
+    services: [stockService(stock)],
+    ports: [...(await inventoryPorts(host, stock)), ...store.ports, ...(await servicePorts(host, orders))],
+    work: store.work,
+  };
+}
+
+function risks({ stock, store, orders }: ShopConfig, { isOpen, anyone }: Exposure): readonly Risk[] {
+  const found: Risk[] = [];
+  if (isOpen && (stock ?? store) !== undefined) {
+    found.push(["stock", `${anyone} can change stock with the built-in key demo`, "set API_KEYS"]);
+  }
+  if ((orders.users ?? orders.orders) !== undefined && orders.login === undefined) {
+    const problem = `${anyone} can change users and orders at USERS_PORT and ORDERS_PORT without logging in`;
+    found.push(["orders", problem, "set AUTH_JWT_SECRET and AUTH_CLIENT_SECRET"]);
+  }
+  return found;
+}

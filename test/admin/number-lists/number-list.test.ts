@@ -1,0 +1,177 @@
+import { readFile } from "node:fs/promises";
+import t from "tap";
+import { seriesLists } from "../../../src/admin/import/group-by-series.js";
+import type { ListOptions } from "../../../src/admin/number-lists/number-list.js";
+import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { DN, faultOf, INV, placed, told } from "./placed.js";
+import { workbook } from "./workbook.js";
+
+const SAMPLES = new URL("../../../../test/admin/number-lists/samples/", import.meta.url);
+const LIST = `Rechnungsnummer;Datum;Auftrag
+INV2025-0001;07.01.2025;Größe 1
+INV2025-0002;09.01.2025;"a ""b""; c"
+`;
+const NUMBERS = ["INV2025-0001 Größe 1", 'INV2025-0002 a "b"; c'];
+
+t.test("a list is the same however it was saved", async (t) => {
+  const rows = [
+    ["Rechnungsnummer", "Datum", "Auftrag"],
+    ["INV2025-0001", new Date("2025-01-07"), "Größe 1"],
+    ["INV2025-0002", new Date("2025-01-09"), 'a "b"; c'],
+  ];
+  const files: Record<string, string | Buffer> = {
+    "as it is": LIST,
+    "a byte-order mark": `\ufeff${LIST}`,
+    "lines of Windows": LIST.replaceAll("\n", "\r\n"),
+    "lines of old Macs": LIST.replaceAll("\n", "\r"),
+    "UTF-16": Buffer.from(`\ufeff${LIST}`, "utf16le"),
+    "UTF-16 without a mark": Buffer.from(LIST, "utf16le").swap16(),
+    "Windows-1252": Buffer.from(LIST, "latin1"),
+    "Excel's own line": `sep=;\r\n${LIST}`,
+    "a title, and blank lines": `Rechnungen Januar\n\n${LIST.replaceAll("\n", "\n\n")};;\n`,
+    "a sum below": `${LIST}Summe;;12\n`,
+    tabs: LIST.replace('"a ""b""; c"', 'a "b"; c').replace(/(INV[^;]*|Rechnungsnummer);([^;\n]*);/g, "$1\t$2\t"),
+    "no names": LIST.slice(LIST.indexOf("\n") + 1),
+    xlsx: workbook({ Rechnungen: rows }),
+    "xlsx with a title": workbook({ Rechnungen: [["Rechnungen Januar"], [], ...rows], Kunden: [["Kunde"]] }),
+    "xlsx with the list behind another sheet": workbook({ Kunden: [["Kunde"], ["Müller"]], Rechnungen: rows }),
+    NDJSON:
+      '{"full_number":"INV2025-0001","document_ref":"Größe 1"}\n\n{"document_ref":"a \\"b\\"; c","full_number":"INV2025-0002"}',
+    JSON: '[{"full_number":"INV2025-0001","document_ref":"Größe 1"},\n{"document_ref":"a \\"b\\"; c","full_number":"INV2025-0002"}]',
+  };
+  for (const [how, file] of Object.entries(files)) {
+    const list = await placed(INV, file, how === "no names" ? { named: { document: "C" } } : {});
+    t.same(told(list), NUMBERS, how);
+    t.same(list.misfits, [], how);
+    t.equal(list.assumedEncoding, how === "Windows-1252" ? "windows-1252" : undefined, how);
+  }
+});
+
+t.test("columns are found by their names in several languages, and by what stands in them", async (t) => {
+  for (const [number, document] of [
+    ["Invoice No.", "Order number"],
+    ["Belegnr.", "Auftragsnr."],
+    ["N° de facture", "Référence"],
+    ["Número de factura", "Pedido"],
+    ["Numero fattura", "Ordine"],
+    ["Numer faktury", "Zamówienie"],
+    ["Bezeichnung", "document_ref"],
+  ]) {
+    const list = await placed(INV, `Text,${document},${number}\nx,order-1,INV2025-0001\ny,order-2,INV2025-0002\n`);
+    t.same(told(list), ["INV2025-0001 order-1", "INV2025-0002 order-2"], String(number));
+    t.match(list.columns, { number, document });
+  }
+  const twice = "Rechnung,Storno zu\nINV2025-0001,\nINV2025-0002,INV2025-0001\n";
+  t.same(told(await placed(INV, twice)), ["INV2025-0001", "INV2025-0002"]);
+  t.same(told(await placed(INV, twice, { named: { number: "Storno zu" } })), ["INV2025-0001"]);
+  t.match(
+    await faultOf(INV, twice, { named: { number: "Beleg" } }),
+    /no column Beleg; it has the columns Rechnung, Storno zu/,
+  );
+  t.match(await faultOf(INV, "Name,Stadt\nEva,Ulm\n"), /no column holds numbers such as INV2025-0001.*--number-column/);
+});
+
+t.test("counters with a date and a site tell their numbers", async (t) => {
+  const file = await readFile(new URL("delivery-notes.csv", SAMPLES));
+  t.same(told(await placed(DN, file)), [
+    "DN-SIN-2025-0001",
+    "DN-SIN-2025-0002",
+    "DN-MUC-2025-0001",
+    "DN-SIN-2025-0003",
+  ]);
+  t.match(await faultOf(DN, "Counter;Site\n1;SIN\n"), /need a date each.*--date-column/);
+  const { misfits } = await placed(DN, "Counter;Site;Date\n1;;2025-01-01\n1.25;SIN;2025-01-01\n");
+  t.match(misfits, [
+    { line: 2, reason: /the site is missing/ },
+    { line: 3, reason: /no whole number/ },
+  ]);
+});
+
+t.test("the whole column tells in which order days are written, and otherwise the user is asked", async (t) => {
+  const list = (...dates: string[]) =>
+    `Counter,Date\n${dates.map((date, place) => `${place + 1},${date}`).join("\n")}\n`;
+  const daily = { ...INV, template: "{PREFIX}{YYYY}{MM}{DD}-{SEQ:4}", resetRule: "daily" as const };
+  const days = async (file: string, options: Partial<ListOptions> = {}) =>
+    (await placed(daily, file, options)).numbers.map(({ place }) => place.date);
+  t.same(await days(list("01/02/2025", "13/02/2025")), ["2025-02-01", "2025-02-13"]);
+  t.same(await days(list("01/02/2025", "02/13/2025")), ["2025-01-02", "2025-02-13"]);
+  t.same(await days(list("02/02/2025")), ["2025-02-02"], "either way the same day");
+  t.same(await days(list("25-12-30", "25-12-31")), ["2025-12-30", "2025-12-31"]);
+  t.same(await days(list("1.2.25", "3. März 2025", "4-Mar-25", '"Mar 5, 2025"', "2025-03-06T00:00:00Z", "20250307")), [
+    "2025-02-01",
+    "2025-03-03",
+    "2025-03-04",
+    "2025-03-05",
+    "2025-03-06",
+    "2025-03-07",
+  ]);
+  const ambiguous = list("01/02/2025", "03/04/2025");
+  t.match(
+    await faultOf(daily, ambiguous),
+    /line 2: "01\/02\/2025" may be two days.*--date-order dmy \(2025-02-01\) or --date-order mdy/,
+  );
+  t.same(await days(ambiguous, { dateOrder: "mdy" }), ["2025-01-02", "2025-03-04"]);
+  t.match(
+    await faultOf(daily, list("13/02/2025", "02/13/2025")),
+    /different orders: line 3 has "02\/13\/2025", and line 2 "13\/02\/2025"/,
+  );
+  t.match(await faultOf(daily, list("31.02.2025")), /line 2: "31.02.2025" is no date/);
+  t.match(await faultOf(daily, list("45992")), /line 2: "45992" is how a spreadsheet counts days/);
+});
+
+t.test("what a spreadsheet made of a number is told by name", async (t) => {
+  const plain: Definition = { ...defaultDefinition("1", 0), template: "{SEQ:12}" };
+  const hyphens: Definition = { ...defaultDefinition("3", 0), template: "{SEQ:1}-{YY}", resetRule: "yearly" };
+  const reasons = async (definition: Definition, ...numbers: string[]) => {
+    const { misfits } = await placed(definition, `Number\n${numbers.join("\n")}\n`, { separator: ";" });
+    return misfits.map(({ line, reason }) => `${line}: ${reason}`);
+  };
+  t.match(await reasons(plain, "000000000001", "1,23E+11", "1.23457E+11", "42", "00x"), [
+    /^3: a spreadsheet shortened it/,
+    /^4: a spreadsheet shortened it/,
+    /^6: it does not fit the format/,
+  ]);
+  t.match(await reasons(hyphens, "3-25", "03. Dez", "12. Mrz", "Dec-03", "2025-12-03"), [
+    /^3: a spreadsheet took it for a date/,
+    /^4: .*date/,
+    /^5: .*date/,
+    /^6: .*date/,
+  ]);
+  const digits = workbook({ List: [["Number"], [1234567890123456]] });
+  t.match((await placed({ ...plain, template: "{SEQ:16}" }, digits)).misfits, [{ line: 2, reason: /shortened it/ }]);
+});
+
+t.test("a file that is no list says what it is", async (t) => {
+  for (const [file, message] of [
+    ["", /it is empty/],
+    [Buffer.from([0xd0, 0xcf, 0x11, 0xe0, 0, 0]), /a workbook of Excel 97 to 2003, or one with a password/],
+    ["%PDF-1.7", /a PDF file/],
+    ["<html><table><tr><td>INV2025-0001", /a web page or XML/],
+    [Buffer.from([1, 0, 0, 0, 5, 0, 0, 0]), /zero bytes, which no text has: expected CSV, xlsx or NDJSON/],
+    [workbook({ List: [["Number"]] }).subarray(0, 700), /a damaged Excel workbook/],
+    ['{"full_number":"INV2025-0001"}\n{', /line 2: expected one JSON object a line/],
+    ['Number,Note\nINV2025-0001,"open\nINV2025-0002,x\n', /a quote begins a value there or before, and is not closed/],
+    [Buffer.concat([Buffer.from(LIST), Buffer.from([0xe9, 10])]), /line 4: it is text in UTF-8, but for a character/],
+  ] as const) {
+    t.match(await faultOf(INV, file as string), message);
+  }
+  t.match(await faultOf(INV, LIST, { encoding: "latein" }), /latein is no encoding/);
+  t.match(await faultOf(INV, LIST, { separator: "--" }), /-- separates no columns/);
+  t.match(await faultOf(INV, workbook({ List: [["Number"]] }), { sheets: ["Other"] }), /Other.*List/);
+});
+
+t.test("each series has its numbers once, with what is missing and what stands there twice", async (t) => {
+  const { numbers } = await placed(INV, await readFile(new URL("invoices.csv", SAMPLES)));
+  t.match(seriesLists(numbers, 1), [
+    {
+      period: "2025",
+      numbers: [{ counter: 1 }, { counter: 2 }, { counter: 3, line: 4 }, { counter: 5 }],
+      twice: [{ fullNumber: "INV2025-0003", lines: [4, 5] }],
+      missing: 1,
+      missingCounters: [4],
+    },
+    { period: "2026", numbers: [{ counter: 1 }], twice: [], missing: 0 },
+  ]);
+  const disputed = await placed(INV, "number,order\nINV2025-0001,a\nINV2025-0001,b\n");
+  t.match(seriesLists(disputed.numbers, 1), [{ disputed: [{ fullNumber: "INV2025-0001", lines: [2, 3] }] }]);
+});

@@ -1,0 +1,208 @@
+import t from "tap";
+import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { ADMIN, call, startEdge } from "../../api/harness/rest.js";
+import { faultOf, INV, placed, told } from "./placed.js";
+import { workbook } from "./workbook.js";
+
+const digits = (template: string): Definition => ({ ...defaultDefinition("R", 0), template });
+const SEQ = digits("{SEQ}");
+const SEQ7 = digits("{SEQ:7}");
+
+t.test("all sheets with the list are read, however the program writes them", async (t) => {
+  const names = ["Invoice no.", "Order"];
+  const year = {
+    Notes: [["Printed on 2025-03-31"]],
+    Jan: [names, ["INV2025-0001", "a"]],
+    Feb: [names, ["INV2025-0002", "b"], ["INV2025-0003", "c"]],
+    Mar: [["INV2025-0004", "d"]],
+    Printed: [["2025-04-01 by Eva"]],
+  };
+  for (const program of [undefined, "LibreOffice"] as const) {
+    const list = await placed(INV, workbook(year, { hidden: ["Jan"], ...(program && { program }) }));
+    t.same(told(list), ["INV2025-0001 a", "INV2025-0002 b", "INV2025-0003 c", "INV2025-0004 d"]);
+    t.same(
+      list.numbers.map(({ line }) => line),
+      ["Jan!2", "Feb!2", "Feb!3", "Mar!1"],
+    );
+    t.match(list.sheets, [
+      { name: "Notes", isRead: false },
+      { name: "Jan", isRead: true, isHidden: true },
+      { name: "Feb", isRead: true, isHidden: false },
+      { name: "Mar", isRead: true },
+      { name: "Printed", isRead: false },
+    ]);
+  }
+  t.same(told(await placed(INV, workbook(year), { sheets: ["feb"] })), ["INV2025-0002 b", "INV2025-0003 c"]);
+  t.match(
+    await faultOf(INV, workbook(year), { sheets: ["Apr"] }),
+    /no sheet Apr; it has Notes, Jan, Feb, Mar, Printed/,
+  );
+});
+
+t.test("where sheets have such numbers in different columns, the user says which have the list", async (t) => {
+  const books = workbook({
+    Invoices: [
+      ["Invoice no.", "Customer"],
+      ["INV2025-0001", "Birch"],
+    ],
+    Payments: [
+      ["Paid on", "For", "Amount"],
+      ["2025-02-01", "INV2025-0001", 12],
+    ],
+  });
+  t.match(await faultOf(INV, books), /Invoices \(INV2025-0001\) and Payments \(INV2025-0001\).*--sheet/);
+  t.same(told(await placed(INV, books, { sheets: ["Invoices"] })), ["INV2025-0001"]);
+  const customers = workbook({
+    Customers: [
+      ["Id", "Name"],
+      [17, "Birch"],
+    ],
+    Invoices: [
+      ["Id", "Invoice no."],
+      [1, 1001],
+      [2, 1002],
+    ],
+  });
+  t.same(told(await placed(SEQ, customers)), ["1001", "1002"]);
+});
+
+t.test("the column's name decides where several may hold the numbers", async (t) => {
+  for (const [list, numbers] of [
+    ["Num,Customer,Amount\n1001,Birch,120\n,deposit,75\n1002,Ostra,60", ["1001", "1002"]],
+    ["Nr.;Rechnungsnummer\n1;1001\n2;1002", ["1001", "1002"]],
+    ["#,Invoice #\n1,1001\n2,1002", ["1001", "1002"]],
+    ["Date,Num,Payee,Debit,Credit,Balance\n2025-01-02,1001,Birch,120,,880\n2025-01-03,ATM,,40,,840", ["1001"]],
+    ["Kundennummer,Betrag,Beleg\n501,100,17\n502,200,18", ["17", "18"]],
+    ["2025\n\nInvoice,Amount\n17,100\n18,200", ["17", "18"]],
+    ["17\n18", ["17", "18"]],
+  ] as const) {
+    t.same(
+      (await placed(SEQ, list)).numbers.map(({ fullNumber }) => fullNumber),
+      numbers,
+      list,
+    );
+  }
+  t.match(
+    await faultOf(SEQ, "Id,Order Number\n1,1001\n2,1002"),
+    /several columns.*Id \(1, 2\) and Order Number \(1001, 1002\).*--number-column/,
+  );
+  t.match(await faultOf(SEQ, "1001,Birch,120\n1002,Ostra,60"), /column 1 \(1001, 1002\) and column 3 \(120, 60\)/);
+  t.match(await faultOf(INV, "Invoice no,Order\n,order-1"), /no column holds numbers.*Invoice no, Order/);
+  t.match(await faultOf(SEQ, "Date,Amount\n2025-01-02,120"), /no column holds numbers.*Date, Amount/);
+  const four = await placed(digits("{SEQ:4}"), "Invoice no,Amount\n17,1200\n18,1350");
+  t.same(told(four), ["0017", "0018"], "an amount that fits is no invoice");
+  t.match(four, { columns: { number: "Invoice no" }, examples: { number: ["17", "18"] } });
+});
+
+t.test("numbers that a row names by the first and the last are all there", async (t) => {
+  const books = await placed(SEQ7, "Book,From,To\nA,0000101,0000103\nB,0000151,0000151\nC,160,\n");
+  t.same(told(books), ["0000101", "0000102", "0000103", "0000151", "0000160"]);
+  t.same(told(await placed(INV, "Nr. von;Nr. bis\nINV2025-0009;INV2025-0011")), [
+    "INV2025-0009",
+    "INV2025-0010",
+    "INV2025-0011",
+  ]);
+  for (const names of ["Invoice no. from,Invoice no. to", "Numéro de début,Numéro de fin", "Range start,Range end"]) {
+    t.same(told(await placed(SEQ, `${names}\n351,352`)), ["351", "352"], names);
+  }
+  const named = { named: { number: "A", last: "B" } };
+  t.equal((await placed(INV, "x,y\nINV2025-0001,INV2025-0002", named)).numbers.length, 2);
+  const body = '{"full_number":"INV2025-0001","count":3}\n{"full_number":"INV2025-0009"}';
+  t.equal((await placed(INV, body)).numbers.length, 4, "as calls that import take it");
+  const { misfits } = await placed(INV, "From,To\nINV2025-0003,INV2025-0001\nINV2025-0001,INV2026-0002");
+  t.match(misfits, [{ reason: /INV2025-0001 does not follow/ }, { reason: /INV2026-0002 does not follow/ }]);
+});
+
+t.test("Folio's own exports tell all numbers, in batches, reserved and reused", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const post = (url: string, payload: object = {}) =>
+    call(app, { method: "POST", url: `/api/v1${url}`, payload, headers: ADMIN });
+  await post("/config/INV", { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly", gap_policy: "reuse" });
+  await post("/batch", { prefix: "INV", count: 4 });
+  const { status } = await post("/release", { prefix: "INV", full_number: "INV2026-0002", reason: "typo" });
+  t.equal(status, 200);
+  await post("/reservations", { prefix: "INV", ttl_seconds: 900 });
+  await post("/next", { prefix: "INV", document_ref: "a" });
+  for (const format of ["csv", "ndjson"]) {
+    const exported = await app.inject({ url: `/api/v1/export/INV?format=${format}`, headers: ADMIN });
+    const list = await placed(INV, exported.rawPayload);
+    const numbers = [...new Set(list.numbers.map(({ fullNumber }) => fullNumber))].sort();
+    t.same(
+      numbers,
+      [1, 2, 3, 4, 5].map((counter) => `INV2026-000${counter}`),
+      format,
+    );
+    t.same(list.misfits, []);
+  }
+});
+
+t.test("an export of several sequences has those of the others told by name", async (t) => {
+  const record = { time: "2025-02-03T08:00:00.000Z", period: "2025", ranges: [{ first_counter: 1, last_counter: 2 }] };
+  const drawn = { ...record, kind: "drawn", prefix: "INV", first_full_number: "INV2025-0001" };
+  const reserved = { ...record, kind: "reserved", prefix: "CN" };
+  const list = await placed(INV, JSON.stringify([drawn, reserved]));
+  t.same(told(list), ["INV2025-0001", "INV2025-0002"]);
+  t.match(list.misfits, [{ line: 2, reason: "it is one of CN" }]);
+});
+
+t.test("numbers are read as a spreadsheet wrote them, where they can be one only", async (t) => {
+  for (const [text, number] of [
+    ["1234", "0001234"],
+    ["1234.00", "0001234"],
+    ["'0001234", "0001234"],
+    ["\u200b0001234\u200b", "0001234"],
+    ['"=HYPERLINK(""https://erp/1234"",""0001234"")"', "0001234"],
+    ["1'234", "0001234"],
+    ['"1,234"', "0001234"],
+    ["1.234", "0001234"],
+    ['"12,345,678"', "12345678"],
+  ] as const) {
+    t.same(told(await placed(SEQ7, `Receipt No,Amount\n${text},10.00`)), [number], text);
+  }
+  t.same(told(await placed(SEQ, "No\n999\n1.000\n1.001")), ["999", "1000", "1001"]);
+  t.match((await placed(SEQ, "No\n1.000")).misfits, [{ reason: /one or a thousand/ }]);
+  t.match((await placed(INV, "Invoice no,Date\n17,2025-01-02")).misfits, [{ reason: /--counter-column/ }]);
+  const years = { ...INV, template: "{YYYY}{SEQ:4}" };
+  t.match((await placed(years, "Invoice\n20250001\n250002")).misfits, [{ text: "250002" }], "no year 25");
+  const cells = workbook({
+    List: [
+      ["Invoice"],
+      [{ formula: 'HYPERLINK("https://erp/1","INV2025-0001")', value: "INV2025-0001" }],
+      [{ formula: 'HYPERLINK("https://erp/2","INV2025-0002")' }],
+      [{ format: '"INV2025-"0000', value: 3 }],
+    ],
+  });
+  t.same(told(await placed(INV, cells)), ["INV2025-0001", "INV2025-0002", "INV2025-0003"]);
+});
+
+t.test("a day is the one that the sheet shows", async (t) => {
+  const days = [[new Date("2025-12-31")], [{ day: "2026-01-01T00:00:00" }], [{ day: "2026-01-02" }]] as const;
+  const rows = [["Counter", "Date"], ...days.map((day, place) => [place + 1, ...day])];
+  const zone = process.env["TZ"];
+  t.teardown(() => {
+    if (zone === undefined) delete process.env["TZ"];
+    else process.env["TZ"] = zone;
+  });
+  for (const TZ of ["UTC", "Europe/Berlin", "America/New_York"]) {
+    process.env["TZ"] = TZ;
+    for (const date1904 of [false, true]) {
+      const file = workbook({ List: rows }, { date1904, program: "LibreOffice" });
+      t.same(told(await placed(INV, file)), ["INV2025-0001", "INV2026-0002", "INV2026-0003"], `${TZ} ${date1904}`);
+    }
+  }
+});
+
+t.test("a workbook is read piece by piece, and one that unpacks to gigabytes is not", async (t) => {
+  const numbers = Array.from({ length: 20_000 }, (_, place) => [`INV2025-${String(place + 1).padStart(4, "0")}`, "Ü€"]);
+  const list = await placed(INV, workbook({ List: [["Invoice", "Order"], ...numbers] }, { program: "LibreOffice" }));
+  t.equal(list.numbers.length, 20_000);
+  t.ok(list.numbers.every(({ documentRef }) => documentRef === "Ü€"));
+  t.match(list.numbers.at(-1), { fullNumber: "INV2025-20000", line: 20_001 });
+  const file = workbook({ List: [["Invoice"], ["INV2025-0001"]] });
+  // What each file inside says of its size, in the directory at the end.
+  for (let at = file.indexOf("PK\x01\x02"); at !== -1; at = file.indexOf("PK\x01\x02", at + 4)) {
+    file.writeUInt32LE(0x7fffffff, at + 24);
+  }
+  t.match(await faultOf(INV, file), /damaged Excel workbook/);
+});

@@ -1,0 +1,82 @@
+import t from "tap";
+import { type Issue, Reconciliation } from "../../../src/admin/import/reconcile.js";
+import { readNumberList } from "../../../src/admin/number-lists/number-list.js";
+import { civilFromDays } from "../../../src/sequence/definition/civil-date.js";
+import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { placeReader } from "../../../src/sequence/draws/locate-number.js";
+import { numberRenderer } from "../../../src/sequence/format/render.js";
+
+const PLAIN: Definition = defaultDefinition("INV", 0);
+const YEARLY: Definition = { ...PLAIN, template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" };
+const CHECKED: Definition = { ...PLAIN, template: "{PREFIX}{SEQ:4}-{CHECK:mod97}", step: 10 };
+const BY_SITE: Definition = { ...YEARLY, template: "{PREFIX}-{SITE}-{YYYY}-{SEQ:4}", scope: "site" };
+
+async function reconciliation(forms: readonly Definition[], list: string): Promise<Reconciliation> {
+  const fits = (text: string) => forms.some((form) => placeReader(form)(text) !== undefined);
+  const question = { fits, example: "", named: {}, countersNeedDates: forms[0]?.resetRule !== "never" };
+  return new Reconciliation(forms, await readNumberList(Buffer.from(list), question));
+}
+
+function issue(definition: Definition, first: number, last = first, { date = "2025-07-01", site = "" } = {}): Issue {
+  const render = numberRenderer(definition, civilFromDays(Date.parse(date) / 86_400_000), {
+    site,
+    partition: "",
+    documentType: "",
+  });
+  return {
+    period: definition.resetRule === "never" ? "" : date.slice(0, 4),
+    scopeKey: definition.scope === "global" ? "" : `site=${site}`,
+    ranges: [{ first, last }],
+    firstFullNumber: render(first),
+    lastFullNumber: render(last),
+    count: (last - first) / definition.step + 1,
+    documentRef: "",
+    time: "2025-07-01T08:00:00.000Z",
+  };
+}
+
+function told(held: Reconciliation): readonly string[] {
+  return held.findings().map(({ kind, firstFullNumber, lastFullNumber, count }) => {
+    return `${kind} ${firstFullNumber}${count > 1 ? ` to ${lastFullNumber}` : ""}`;
+  });
+}
+
+t.test("numbers are known in every form that the sequence has written", async (t) => {
+  const held = await reconciliation([YEARLY, PLAIN], "Invoice\nINV000001\nINV000003\nINV2025-0004\nINV2025-0006\n");
+  held.issue(issue(PLAIN, 1, 3));
+  held.issue(issue(YEARLY, 4, 7));
+  t.same(told(held), ["absent INV000002", "absent INV2025-0005", "absent INV2025-0007"]);
+});
+
+t.test("a list of counters agrees whatever the format was", async (t) => {
+  const held = await reconciliation([YEARLY, PLAIN], "Counter,Date\n1,2025-01-01\n2,2025-12-31\n4,2025-12-31\n");
+  held.issue(issue(PLAIN, 1));
+  held.issue(issue(YEARLY, 2, 3));
+  t.same(told(held), ["absent INV2025-0003", "unknown INV2025-0004"]);
+});
+
+t.test("each number has its own check digits and step", async (t) => {
+  const text = (counter: number) => issue(CHECKED, counter).firstFullNumber;
+  const held = await reconciliation([CHECKED], `Invoice\n${text(11)}\n${text(31)}\n`);
+  held.issue(issue(CHECKED, 1, 51));
+  t.same(told(held), [`absent ${text(1)}`, `absent ${text(21)}`, `absent ${text(41)} to ${text(51)}`]);
+  t.equal(held.numbersIssued, 6);
+});
+
+t.test("a list of some years and sites need not have the others", async (t) => {
+  const held = await reconciliation([BY_SITE], "Invoice\nINV-SIN-2024-0001\nINV-SIN-2026-0001\n");
+  for (const date of ["2023-01-01", "2024-01-01", "2025-01-01", "2026-01-01", "2027-01-01"]) {
+    for (const site of ["MUC", "SIN"]) held.issue(issue(BY_SITE, 1, 1, { date, site }));
+  }
+  t.same(told(held), ["absent INV-SIN-2025-0001"]);
+});
+
+t.test("any number of rows may name one number, and a range stands for all of its numbers", async (t) => {
+  const rows = Array.from({ length: 30_000 }, (_, place) => `INV000001,order-${place}`);
+  const held = await reconciliation([PLAIN], `Invoice,Order\n${rows.join("\n")}`);
+  held.issue({ ...issue(PLAIN, 1), documentRef: "order-29999" });
+  t.match(held.findings(), [{ kind: "twice", lines: { length: 30_000 } }]);
+  const books = await reconciliation([PLAIN], "From,To\nINV000001,INV000003\nINV000005,INV000006");
+  books.issue(issue(PLAIN, 1, 5));
+  t.same(told(books), ["absent INV000004", "unknown INV000006"]);
+});

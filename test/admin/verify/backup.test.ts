@@ -1,0 +1,39 @@
+import t from "tap";
+import { JournalCheck } from "../../../src/admin/verify/backup.js";
+import { linksOfBlock } from "../../../src/raft/state-machine/journal.js";
+import { draw, World } from "../../sequence/world.js";
+
+t.test("an entry of the journal that was altered, removed, added or moved is found", async (t) => {
+  const world = new World();
+  for (let count = 0; count < 6; count++) world.entry([draw("A"), draw("B")]);
+  const rows: Row[] = (await world.scan("j/", "j0")).map(({ key, value }) => ({ key, value }));
+  t.equal(rows.length, 6);
+  const { index, link } = linksOfBlock(rows[4]?.value ?? new Uint8Array(0));
+  const checkpoint = { clusterId: "", prefix: "", record: index, link, time: "", publicKey: "" };
+  const check = (changed: readonly Row[]) => {
+    const found = new JournalCheck([checkpoint]);
+    for (const row of changed) found.read(row);
+    return found.end();
+  };
+  t.match(check([{ key: "m1/d/A", value: Buffer.from("x") }, ...rows]), {
+    entries: 6,
+    last: 6,
+    provenTo: 5,
+    faults: [],
+  });
+  const [one, two, three, four, five, six] = rows as [Row, Row, Row, Row, Row, Row];
+  const altered = Buffer.from(three.value);
+  altered[altered.length - 1] = (altered.at(-1) ?? 0) ^ 1;
+  t.match(check([one, two, { ...three, value: altered }, four, five, six]).faults, [/entry 4 does not follow entry 3/]);
+  const broken = check([one, two, { ...three, value: Buffer.from("no block") }, four, five, six]);
+  t.match(broken.faults, [/^j\/0+3 is no entry/, /entry 4 does not follow entry 2/]);
+  t.match(check([one, two, four, five, six]).faults, [/entry 4 does not follow entry 2/]);
+  t.match(check([one, two, three, three, four, five, six]).faults, [/entry 3 does not follow entry 3/]);
+  t.match(check([one, three, two, four, five, six]).faults, [/entry 3/, /entry 2/, /entry 4/]);
+  t.match(check([one, two, three, four]).faults, [/at entry 5, which is not there/]);
+});
+
+interface Row {
+  readonly key: string;
+  readonly value: Uint8Array;
+}

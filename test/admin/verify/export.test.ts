@@ -1,0 +1,184 @@
+import { deepStrictEqual as deepEqual, notDeepStrictEqual as notDeepEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import type { SignedCheckpoint } from "../../../src/admin/verify/checkpoint.js";
+import { ExportCheck, type ExportReport } from "../../../src/admin/verify/export.js";
+import { nextLink, withLinks, withoutLinks } from "../../../src/sequence/machine/audit/hash-link.js";
+import { type ArbitraryEntry, arbitraryEntry } from "../../sequence/arbitrary-entries.js";
+import { World } from "../../sequence/world.js";
+
+const entries = fc.array(arbitraryEntry, { minLength: 5, maxLength: 30, size: "max" });
+
+function worldOf(history: readonly ArbitraryEntry[]): World {
+  return goOn(new World(), history);
+}
+
+function goOn(world: World, history: readonly ArbitraryEntry[]): World {
+  for (const { commands, waitMs } of history) {
+    world.time += waitMs;
+    world.entry(commands);
+  }
+  return world;
+}
+
+async function exported(world: World, prefix: string, times: { from?: number; to?: number } = {}): Promise<string[]> {
+  const lines: string[] = [];
+  for (let after: number | undefined = 0; after !== undefined; ) {
+    const page = await world.query({ kind: "export", prefix, ...times, after, until: 0 });
+    if (page.kind !== "export") return lines;
+    lines.push(...page.lines);
+    after = page.next;
+  }
+  return lines;
+}
+
+async function checkpointOf(world: World, prefix: string): Promise<SignedCheckpoint[]> {
+  const answer = await world.query({ kind: "checkpoints", prefix, after: "", limit: 1 });
+  const heads = answer.kind === "checkpoints" ? answer.heads : [];
+  const earlier = answer.kind === "checkpoints" ? answer.earlier : [];
+  return heads.map((head, place) => ({ ...head, clusterId: "c", time: "", publicKey: "", earlier: earlier[place] }));
+}
+
+function check(lines: readonly string[], checkpoints: readonly SignedCheckpoint[] = [], isPart = false): ExportReport {
+  const found = new ExportCheck(checkpoints, isPart);
+  for (const line of lines) found.read(line);
+  return found.end();
+}
+
+t.test("whatever happened to a sequence, its export is whole and accounts for every number", async (t) => {
+  let long = 0;
+  const property = fc.asyncProperty(entries, async (history) => {
+    const world = worldOf(history);
+    const lines = await exported(world, "A");
+    const report = check(lines, await checkpointOf(world, "A"));
+    deepEqual(report.faults, []);
+    deepEqual(
+      report.accounts.filter(({ missing }) => missing.length > 0),
+      [],
+    );
+    deepEqual([report.records, report.provenTo], lines.length === 0 ? [0, undefined] : [lines.length, lines.length]);
+    if (lines.length > 10) long++;
+  });
+  await fc.assert(property, { numRuns: 300 });
+  t.ok(long > 20, "there was something to check");
+});
+
+t.test("a part of the time is a part of the records, and whole in itself", async () => {
+  const property = fc.asyncProperty(entries, fc.nat(100), fc.nat(100), async (history, begin, length) => {
+    const world = worldOf(history);
+    const start = world.time - history.reduce((sum, { waitMs }) => sum + waitMs, 0);
+    const from = start + ((world.time - start) * begin) / 100;
+    const to = from + ((world.time - start) * length) / 100;
+    const all = await exported(world, "A");
+    const part = await exported(world, "A", { from, to });
+    const within = all.filter((line) => {
+      const time = Date.parse(JSON.parse(line).time);
+      return time >= from && time < to;
+    });
+    deepEqual(part, within);
+    deepEqual(check(part, [], true).faults, []);
+  });
+  await fc.assert(property, { numRuns: 60 });
+});
+
+t.test("no change of an export goes unnoticed by a checkpoint", async (t) => {
+  const found = new Set<string>();
+  const change = fc.tuple(fc.constantFrom("alter", "remove", "insert", "swap"), fc.nat(), fc.nat());
+  const changes = fc.array(change, { minLength: 10, maxLength: 10 });
+  const property = fc.asyncProperty(entries, changes, async (history, list) => {
+    const world = worldOf(history);
+    const lines = await exported(world, "A");
+    fc.pre(lines.length > 1);
+    for (const [how, one, other] of list) {
+      const [place, second] = [one % lines.length, other % lines.length];
+      const line = lines[place] ?? "";
+      const changed = [...lines];
+      if (how === "alter") {
+        const at = other % line.length;
+        changed[place] = `${line.slice(0, at)}${line[at] === "1" ? "2" : "1"}${line.slice(at + 1)}`;
+      } else if (how === "remove") changed.splice(place, 1);
+      else if (how === "insert") changed.splice(second, 0, line);
+      else [changed[place], changed[second]] = [lines[second] ?? "", line];
+      if (changed.join("\n") === lines.join("\n")) continue;
+      const { faults } = check(changed, await checkpointOf(world, "A"));
+      notDeepEqual(faults, []);
+      for (const { kind } of faults) found.add(kind);
+    }
+  });
+  await fc.assert(property, { numRuns: 40 });
+  t.same([...found].sort(), ["altered", "checkpoint", "inserted", "missing", "moved"]);
+});
+
+/** What a forger does with the lines of a file. */
+const edit = fc.record({
+  how: fc.constantFrom("alter", "remove", "copy", "swap", "cut", "copyToFront"),
+  at: fc.nat(),
+  to: fc.nat(),
+});
+
+function edited(lines: readonly string[], { how, at, to }: { how: string; at: number; to: number }): string[] {
+  const [place, other] = [at % lines.length, to % lines.length];
+  const line = lines[place] ?? "";
+  if (how === "remove" && lines.length > 1) return lines.toSpliced(place, 1);
+  if (how === "copy") return lines.toSpliced(other, 0, line);
+  if (how === "cut") return lines.slice(0, Math.max(place, 1));
+  if (how === "swap") return lines.with(place, lines[other] ?? "").with(other, line);
+  if (how === "copyToFront") {
+    return [withoutLinks(line).record.replace(/"record":\d+/, '"record":0'), ...lines];
+  }
+  return lines.with(place, line.replace(/(?<="time":"20)\d\d/, "19"));
+}
+
+/** Numbers and links as if nobody had touched it: there is no secret in them. */
+function linkedAnew(lines: readonly string[]): string[] {
+  let record = 0;
+  let previous = "";
+  return lines.map((line) => {
+    const { record: text } = withoutLinks(line);
+    if (text.startsWith('{"record":0,')) return text;
+    const numbered = text.replace(/"record":\d+/, `"record":${++record}`);
+    const link = nextLink(previous, `${numbered}\n`);
+    const linked = withLinks(numbered, { previous, link });
+    previous = link;
+    return linked;
+  });
+}
+
+t.test("whatever is done to an export is found, or beyond what verify vouches for", async (t) => {
+  const [isOld, isNew] = [(line: string) => line.startsWith('{"record":0,'), (line: string) => !isOld(line)];
+  const seen = { found: 0, beyond: 0, old: 0 };
+  const some = fc.array(arbitraryEntry, { maxLength: 10, size: "max" });
+  const edits = fc.array(edit, { minLength: 1, maxLength: 3 });
+  const flags = fc.record({ isLinkedAnew: fc.boolean(), isOldCheckpoint: fc.boolean() });
+  const property = fc.asyncProperty(some, entries, some, edits, flags, async (first, then, last, changes, how) => {
+    const world = new World();
+    world.level = 2;
+    goOn(world, first);
+    world.level = 3;
+    const [checkpoint] = await checkpointOf(goOn(world, then), "A");
+    fc.pre(checkpoint !== undefined);
+    const lines = await exported(goOn(world, last), "A");
+    const kept = how.isOldCheckpoint ? { ...checkpoint, earlier: undefined } : checkpoint;
+    const whole = check(lines, [kept]);
+    deepEqual(whole.faults, []);
+    deepEqual([whole.unproven, whole.earlier].sort(), [0, lines.filter(isOld).length].sort());
+    if (lines.some(isOld)) seen.old++;
+
+    const tampered = changes.reduce(edited, lines);
+    const forged = how.isLinkedAnew ? linkedAnew(tampered) : tampered;
+    const { faults, provenTo = 0, unproven, isBeginningProven, records } = check(forged, [kept]);
+    if (faults.length > 0) {
+      seen.found++;
+      return;
+    }
+    deepEqual(provenTo, checkpoint.record);
+    deepEqual(forged.filter(isNew).slice(0, provenTo), lines.filter(isNew).slice(0, provenTo));
+    deepEqual(isBeginningProven, !how.isOldCheckpoint);
+    if (isBeginningProven) deepEqual(forged.filter(isOld), lines.filter(isOld));
+    else deepEqual(unproven, forged.filter(isOld).length);
+    deepEqual(records, forged.filter(isNew).length);
+    if (forged.join() !== lines.join()) seen.beyond++;
+  });
+  await fc.assert(property, { numRuns: 150, seed: 20_261_220 });
+  t.ok(Math.min(seen.found, seen.beyond, seen.old) > 0, JSON.stringify(seen));
+});

@@ -1,0 +1,114 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fastify } from "fastify";
+import t, { type Test } from "tap";
+import { ApiKeys } from "../../src/api/auth/api-keys.js";
+import { ROLES } from "../../src/api/auth/roles.js";
+import { EventFeed } from "../../src/api/events/feed.js";
+import { handlersOf, services } from "../../src/api/grpc-server.js";
+import { controlAccess } from "../../src/api/rest/hooks/auth.js";
+import type { RestOptions } from "../../src/api/rest/types.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
+import { shopRoutes } from "../../src/shop/api/rest-scope.js";
+import { root } from "../docs/page.js";
+import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { startServices } from "../shop/api/orders/services.js";
+import { call, startEdge } from "./harness/rest.js";
+import { ScriptedBackend } from "./harness/scripted-backend.js";
+import { ownSigner } from "./harness/signer.js";
+
+/** Who may make a call, and the call. */
+type Reach = readonly [who: string, call: string];
+
+interface Operation {
+  readonly security?: readonly Readonly<Record<string, readonly string[]>>[];
+}
+
+async function restReach(t: Test): Promise<readonly Reach[]> {
+  const { backend: orders, replica } = await startServices(t);
+  const usual = await restCalls(t, {
+    guests: [shopRoutes({ orders, stock: stockOf(replica) })],
+    keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },
+  });
+  const demo = await restCalls(t, { demo: { kill: () => undefined } });
+  return [...usual, ...demo.filter(([, one]) => one.includes(" /demo/"))];
+}
+
+async function restCalls(
+  t: Test,
+  options: Pick<RestOptions, "demo" | "guests" | "keyTokens">,
+): Promise<readonly Reach[]> {
+  const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
+  const { app } = await startEdge(t, { access, ...options });
+  const { body } = await call(app, { url: "/openapi.json" });
+  const paths = Object.entries(body["paths"] as Readonly<Record<string, Readonly<Record<string, Operation>>>>);
+  return paths.flatMap(([path, operations]) =>
+    Object.entries(operations).map(([method, { security = [] }]): Reach => {
+      const [who = "anybody"] = security.flatMap((locks) => Object.values(locks).flat());
+      const shown = path.replace("/api/v1", "").replaceAll(/\{(\w+)\}/g, ":$1");
+      return [who, `${method.toUpperCase()} ${shown}`];
+    }),
+  );
+}
+
+function grpcReach(): readonly Reach[] {
+  const backend = new ScriptedBackend();
+  const parts = {
+    backend,
+    feed: new EventFeed(backend),
+    guests: [stockService(stockOf(new LoneReplica(NEWEST_LEVEL)))],
+    signer: ownSigner(),
+  };
+  const { signal } = new AbortController();
+  const all = services({ ...parts, version: "1", leaving: signal }, signal);
+  return all.flatMap(([definition, rpcs]) =>
+    Object.entries(rpcs).map(([name, { access }]): Reach => {
+      const [, service = "", rpc = ""] = definition[name]?.path.split("/") ?? [];
+      return [access === "open" ? "anybody" : access, `${service.split(".")[0]}.${rpc}`];
+    }),
+  );
+}
+
+t.test("docs/reference/access.md says of every route and RPC who may call it", async (t) => {
+  const path = join(root, "docs/reference/access.md");
+  const page = readFileSync(path, "utf8");
+  const [rest, grpc] = [await restReach(t), grpcReach()];
+  t.ok(rest.length > 50 && grpc.length > 30, "they were found");
+  const rows = ["anybody", ...ROLES].map((role) => {
+    const calls = (reach: readonly Reach[]) =>
+      reach
+        .flatMap(([who, one]) => (who === role ? `\`${one}\`` : []))
+        .sort()
+        .join(", ");
+    return `| ${role} | ${calls(rest)} | ${calls(grpc)} |\n`;
+  });
+  const table = /(?:\| (?:anybody|reader|drawer|operator|administrator) \| `.*\n)+/;
+  // FOLIO_WRITE_DOCS=1 writes it.
+  if (process.env["FOLIO_WRITE_DOCS"] === "1") writeFileSync(path, page.replace(table, rows.join("")));
+  else
+    t.equal(
+      table.exec(page)?.[0],
+      rows.join(""),
+      "FOLIO_WRITE_DOCS=1 node dist/test/api/access-table.test.js writes the table",
+    );
+});
+
+t.test("a route that does not say who may call it stops the start", async (t) => {
+  const app = fastify();
+  t.teardown(() => app.close());
+  const access = new ApiKeys({ clients: [], admins: [] });
+  await app.register(async (api) => {
+    await controlAccess(api, { access, limiter: undefined });
+    t.throws(
+      () => api.get("/forgotten", async () => "open to everybody"),
+      /GET \/forgotten does not say who may call it/,
+    );
+  });
+});
+
+t.test("so does an RPC", (t) => {
+  const forgotten = { run: async () => ({}) };
+  t.throws(() => handlersOf([["forgotten", forgotten as never]], undefined as never), /forgotten does not say who may/);
+  t.end();
+});

@@ -1,0 +1,40 @@
+import t from "tap";
+import { RecordExports } from "../../../src/api/audit/export-pages.js";
+import { begun } from "../../../src/api/rest/primed-stream.js";
+import { until } from "../../cluster/harness/wait.js";
+import { batch, configure, World } from "../../sequence/world.js";
+import { garbageCollector } from "../../support/garbage-collector.js";
+import { domainBackend } from "../harness/domain-backend.js";
+
+function invoices(): World {
+  const world = new World();
+  world.apply(configure("INV", { template: "{PREFIX}{SEQ:4}" }));
+  world.apply(batch("INV", 3));
+  return world;
+}
+
+t.test("a node has so many exports under way, and refuses the next one at once", async (t) => {
+  const exports = new RecordExports(await domainBackend(t, invoices()));
+  const pages = () => exports.pages({ prefix: "INV" }, {}, ({ lines }) => lines);
+  const open = Array.from({ length: 16 }, pages);
+  for (const one of open) await one.next();
+  await t.rejects(pages().next(), { code: "NOT_EXECUTED" });
+  await open[0]?.return?.();
+  t.match(await pages().next(), { done: false });
+});
+
+t.test("a page is held by nobody while its reader stands still", async (t) => {
+  const collect = garbageCollector();
+  const exports = new RecordExports(await domainBackend(t, invoices()));
+  let held: WeakRef<object> | undefined;
+  const pages = exports.pages({ prefix: "INV" }, {}, ({ lines }) => {
+    held = new WeakRef(lines);
+    return "written";
+  });
+  const chunks = await begun(pages, (error) => t.fail(String(error)));
+  t.same(await chunks?.[Symbol.asyncIterator]().next(), { value: "written", done: false });
+  await until(() => {
+    collect();
+    return held !== undefined && held.deref() === undefined;
+  });
+});

@@ -1,0 +1,58 @@
+import t from "tap";
+import { batch, configure, draw, release, reserve, voided, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { call, startEdge } from "../harness/rest.js";
+
+async function invoices(t: Parameters<typeof startEdge>[0]) {
+  const world = new World();
+  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  world.apply(configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" }));
+  world.apply(batch("INV", 3, { documentDate: "2026-10-30" }));
+  world.time = Date.UTC(2026, 11, 2);
+  world.apply(batch("INV", 4, { documentDate: "2026-11-30" }));
+  world.apply(draw("INV"));
+  world.apply(voided("INV", 5, { period: "2026" }));
+  world.apply(release({ prefix: "INV", period: "2026", counter: 8 }));
+  return { app, world };
+}
+
+t.test("a summary counts by the months of the documents, whenever their numbers were drawn", async (t) => {
+  const { app, world } = await invoices(t);
+  world.apply(reserve("INV", 1000, { documentDate: "2026-12-01" }));
+  const summary = async (query = "") => (await call(app, { url: `/api/v1/summary/INV${query}` })).body["months"];
+  const november = {
+    month: "2026-11",
+    period: "2026",
+    scope_key: "",
+    first_full_number: "INV2026-0004",
+    last_full_number: "INV2026-0007",
+    first_counter: 4,
+    last_counter: 7,
+    total: 4,
+    cancelled: 1,
+  };
+  t.match(await summary(), [
+    { month: "2026-10", first_full_number: "INV2026-0001", last_full_number: "INV2026-0003", total: 3, cancelled: 0 },
+    november,
+    { month: "2026-12", first_full_number: "INV2026-0008" },
+  ]);
+  t.same(await summary("?period=2026-11"), [november]);
+  t.same(await summary("?period=2025"), []);
+  t.match(await call(app, { url: "/api/v1/summary/INV?period=2026-13" }), { status: 400 });
+  t.match(await call(app, { url: "/api/v1/summary/NONE" }), { status: 404 });
+});
+
+t.test(
+  "an export by the documents' period has what became of their numbers, and --period stays as it was",
+  async (t) => {
+    const { app } = await invoices(t);
+    const kinds = async (query: string) => {
+      const { body } = await app.inject({ method: "GET", url: `/api/v1/export/INV?${query}` });
+      return body.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line).kind]));
+    };
+    t.same(await kinds("document_period=2026-11"), ["drawn", "voided"]);
+    t.same(await kinds("period=2026-12"), ["drawn", "drawn", "voided", "released"]);
+    const both = await call(app, { url: "/api/v1/export/INV?period=2026&document_period=2026" });
+    t.match(both, { status: 400, body: { errors: [{ field: "document_period" }] } });
+  },
+);

@@ -1,0 +1,68 @@
+import t from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { neededKeys } from "../../../src/api/auth/startup-summary.js";
+
+t.test("a key has a name that is stable and does not hold the key", async (t) => {
+  const access = new ApiKeys({ clients: ["client-key", "other-key"], admins: ["admin-key"] });
+  const names = ["client-key", "other-key", "admin-key"].map((key) => access.authorise(key, "drawer"));
+  t.match(names, [
+    { ok: true, principal: /^key:[0-9a-f]{8}$/ },
+    { ok: true, principal: /^key:[0-9a-f]{8}$/ },
+    { ok: true, principal: /^key:[0-9a-f]{8}$/ },
+  ]);
+  t.equal(new Set(names.map((name) => (name.ok ? name.principal : ""))).size, 3);
+  const alone = new ApiKeys({ clients: [], admins: ["admin-key"] }).authorise("admin-key", "administrator");
+  t.equal(alone.ok && alone.principal, names[2]?.ok && names[2].principal);
+});
+
+t.test("an administrator's key names its caller even where client calls are open", async (t) => {
+  const access = new ApiKeys({ clients: [], admins: ["admin-key"] });
+  t.match(access.authorise("admin-key", "drawer"), { ok: true, principal: /^key:/ });
+  t.same(access.authorise("whatever", "drawer"), { ok: true, principal: "anonymous" });
+  t.same(access.authorise(undefined, "drawer"), { ok: true, principal: "anonymous" });
+});
+
+t.test("without administrator keys, administrator calls are refused with a sentence that says why", async (t) => {
+  const access = new ApiKeys({ clients: ["c"], admins: [] });
+  t.match(access.authorise("c", "administrator"), {
+    ok: false,
+    refusal: { code: "FORBIDDEN", detail: /ADMIN_API_KEYS/ },
+  });
+});
+
+t.test("an empty, a near and an enormous key are unknown", async (t) => {
+  const access = new ApiKeys({ clients: ["client-key"], admins: [] });
+  for (const key of ["", "client-ke", "client-key ", "Client-key", "k".repeat(100_000)]) {
+    t.match(access.authorise(key, "drawer"), { ok: false, refusal: { code: "UNAUTHENTICATED" } });
+  }
+});
+
+t.test("a caller keeps its name while its keys change, and is found by what it was called before", async (t) => {
+  const bare = new ApiKeys({ clients: ["old"], admins: [] }).authorise("old", "drawer");
+  const digest = bare.ok ? bare.principal : "";
+  t.match(bare, { earlierPrincipals: ["anonymous"] }, "as it was before there were keys");
+  const both = [
+    { name: "erp", key: "old" },
+    { name: "erp", key: "new" },
+  ];
+  const rotating = new ApiKeys({ clients: both, admins: [] });
+  const [old, anew] = ["old", "new"].map((key) => rotating.authorise(key, "drawer"));
+  t.match(old, { principal: "erp", earlierPrincipals: [digest, /^key:/, "anonymous"] });
+  t.match(anew, { principal: "erp", earlierPrincipals: [/^key:/, digest, "anonymous"] });
+  const open = new ApiKeys({ clients: [], admins: [{ name: "ops", key: "old" }] });
+  t.same(
+    open.authorise("old", "drawer"),
+    { ok: true, principal: "ops", isAdministrator: true, earlierPrincipals: [digest] },
+    "where others still call without a key, that was them",
+  );
+});
+
+t.test("a start says who needs what, also where no variable names a key", (t) => {
+  const none = { clients: [], admins: [] };
+  const closed = { roles: new Set(["drawer"]), isClosed: true };
+  const sentence = neededKeys(none, closed, true);
+  t.match(sentence, "client calls need a key that the cluster holds or a token (API_KEYS is empty)");
+  t.match(sentence, "administrator calls need a token (ADMIN_API_KEYS is empty)");
+  t.match(neededKeys(none, closed, false), "administrator calls are refused");
+  t.end();
+});

@@ -1,0 +1,192 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { Metadata } from "@grpc/grpc-js";
+import { exportJWK, generateKeyPair, type JWK, type JWTPayload, SignJWT } from "jose";
+import t, { type Test } from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { Tokens } from "../../../src/api/auth/jwt.js";
+import { GetNextRequest } from "../../../src/generated/sequentialid/sequential_id.js";
+import { responseOf, startEdge as startGrpcEdge } from "../harness/grpc.js";
+import { call, startEdge } from "../harness/rest.js";
+
+const ISSUER = "https://login.example";
+const AUDIENCE = "folio";
+const [old, next, stranger] = [
+  await generateKeyPair("ES256"),
+  await generateKeyPair("ES256"),
+  await generateKeyPair("ES256"),
+];
+const publicKeys = await Promise.all(
+  [old, next].map(async ({ publicKey }, place) => ({
+    ...(await exportJWK(publicKey)),
+    kid: `k${place}`,
+    alg: "ES256",
+  })),
+);
+
+interface Token {
+  readonly claims?: JWTPayload;
+  readonly key?: typeof old.privateKey | Uint8Array;
+  readonly header?: { readonly alg: string; readonly kid?: string; readonly typ?: string };
+  readonly audience?: string;
+  readonly expires?: string | undefined;
+}
+
+function token(wanted: Token = {}): Promise<string> {
+  const {
+    claims = {},
+    key = old.privateKey,
+    header = { alg: "ES256", kid: "k0", typ: "at+jwt" },
+    audience = AUDIENCE,
+  } = wanted;
+  const jwt = new SignJWT({ roles: ["drawer"], ...claims })
+    .setProtectedHeader(header)
+    .setIssuer(ISSUER)
+    .setSubject("shop");
+  jwt.setAudience(audience);
+  if (!("expires" in wanted)) jwt.setExpirationTime("5m");
+  else if (wanted.expires !== undefined) jwt.setExpirationTime(wanted.expires);
+  return jwt.sign(key);
+}
+
+/** An identity provider on this machine. */
+async function provider(t: Test) {
+  const state = { keys: publicKeys.slice(0, 1) as JWK[], asked: 0, isDown: false, isSilent: false, time: 0 };
+  const server = createServer((_request, response) => {
+    state.asked++;
+    if (state.isSilent) return;
+    response.writeHead(state.isDown ? 503 : 200, { "content-type": "application/json" });
+    response.end(JSON.stringify({ keys: state.keys }));
+  });
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.teardown(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+  const keysUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`;
+  const settings = { issuer: ISSUER, audience: AUDIENCE, keysUrl, rolesClaim: "roles" };
+  const timers: (() => Promise<void>)[] = [];
+  const tokens = new Tokens(settings, { now: () => state.time, repeat: (work) => timers.push(work) });
+  /** What happens by itself every few minutes. */
+  const refresh = () => Promise.all(timers.map((work) => work()));
+  return { state, settings, tokens, refresh };
+}
+
+t.test("only access tokens of the provider for Folio count, and they end", async (t) => {
+  const { tokens, settings } = await provider(t);
+  t.same(await tokens.bearer(await token()), { principal: "token:shop", role: "drawer" });
+  const faults: readonly (readonly [Token, RegExp])[] = [
+    [{ expires: undefined }, /exp/],
+    [{ expires: "-5m" }, /exp/],
+    [{ audience: "payroll" }, /aud/],
+    [{ claims: { nonce: "n" } }, /ID token/],
+    [{ claims: { nonce: "n", typ: "ID" } }, /ID token/],
+    [{ claims: { typ: "ID" } }, /ID token/],
+    [{ claims: { nonce: "n", typ: "Bearer", at_hash: "h" } }, /ID token/],
+    [{ header: { alg: "ES256", kid: "k0", typ: "logout+jwt" } }, /no access token/],
+    [{ key: stranger.privateKey }, /signature/],
+    [{ key: new Uint8Array(32), header: { alg: "HS256", kid: "k0" } }, /alg/i],
+    [{ claims: { roles: ["king"] } }, /roles has none of reader, drawer/],
+  ];
+  for (const [wanted, fault] of faults) t.match(await tokens.bearer(await token(wanted)), { fault }, String(fault));
+  for (const text of ["", "a.b.c", "x".repeat(9000)]) t.match(await tokens.bearer(text), { fault: String });
+  const nested = new Tokens({ ...settings, rolesClaim: "realm_access.roles" });
+  const claims = { realm_access: { roles: ["offline_access", "reader", "operator"] } };
+  t.match(await nested.bearer(await token({ claims })), { role: "operator" }, "the one that may do most");
+  const rolesClaim = "https://folio.example/roles";
+  const named = new Tokens({ ...settings, rolesClaim });
+  t.match(
+    await named.bearer(await token({ claims: { [rolesClaim]: ["reader"] } })),
+    { role: "reader" },
+    "its dots stay",
+  );
+});
+
+t.test("the provider changes its keys, and may be away; invented names of keys cause no flood", async (t) => {
+  const { state, tokens, refresh } = await provider(t);
+  const renewed = await token({ key: next.privateKey, header: { alg: "ES256", kid: "k1" } });
+  t.match(await tokens.bearer(await token()), { role: "drawer" });
+  for (let attempt = 0; attempt < 20; attempt++) t.match(await tokens.bearer(renewed), { fault: String });
+  t.equal(state.asked, 1, "within half a minute it is asked once");
+  state.keys = publicKeys;
+  state.time += 30_000;
+  t.match(await tokens.bearer(renewed), { role: "drawer" });
+  state.isDown = true;
+  await refresh();
+  t.match(await tokens.bearer(renewed), { role: "drawer" });
+  t.match(await tokens.bearer(await token()), { role: "drawer" });
+  t.equal(state.asked, 3);
+});
+
+t.test("keys that were taken back end with the next look at the provider, however quiet it was", async (t) => {
+  const { state, tokens, refresh } = await provider(t);
+  t.match(await tokens.bearer(await token()), { role: "drawer" });
+  state.keys = publicKeys.slice(1);
+  await refresh();
+  t.match(await tokens.bearer(await token()), { fault: String });
+});
+
+t.test("nobody waits while known keys are looked up again", async (t) => {
+  const { state, tokens, refresh } = await provider(t);
+  t.match(await tokens.bearer(await token()), { role: "drawer" });
+  state.isSilent = true;
+  const looking = refresh();
+  state.time += 3_600_000;
+  let isOver = false;
+  void looking.then(() => {
+    isOver = true;
+  });
+  t.match(await tokens.bearer(await token()), { role: "drawer" });
+  t.notOk(isOver, "the provider has not answered yet");
+});
+
+t.test("keys without a name are all tried, and looked up again where none fits", async (t) => {
+  const { state, tokens } = await provider(t);
+  const nameless = publicKeys.map(({ kid: _kid, ...key }) => key);
+  const header = { alg: "ES256", typ: "JWT" };
+  state.keys = nameless.slice(0, 1);
+  t.match(await tokens.bearer(await token({ header })), { role: "drawer" });
+  state.keys = nameless;
+  state.time += 30_000;
+  for (const { privateKey: key } of [next, old]) {
+    t.match(await tokens.bearer(await token({ key, header })), { role: "drawer" });
+  }
+  t.match(await tokens.bearer(await token({ key: stranger.privateKey, header })), { fault: /signature/ });
+  t.equal(state.asked, 2);
+});
+
+t.test("access tokens of older Keycloak versions count, which have a nonce", async (t) => {
+  const { tokens } = await provider(t);
+  const claims = { typ: "Bearer", nonce: "n", azp: "shop" };
+  t.match(await tokens.bearer(await token({ claims, header: { alg: "ES256", kid: "k0", typ: "JWT" } })), {
+    role: "drawer",
+  });
+});
+
+t.test("an answer without end is no set of keys", async (t) => {
+  const { state, tokens } = await provider(t);
+  state.keys = publicKeys.map((key) => ({ ...key, x5c: ["x".repeat(1_000_000)] }));
+  t.match(await tokens.bearer(await token()), { fault: /keys cannot be read/ });
+});
+
+t.test("both edges take tokens, and say what is missing", async (t) => {
+  const { tokens } = await provider(t);
+  const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, tokens);
+  const { app, backend } = await startEdge(t, { access });
+  const next = (headers: Record<string, string>, url = "/api/v1/next/SG") => call(app, { url, headers });
+  const authorization = `Bearer ${await token()}`;
+  t.equal((await next({ authorization })).status, 200);
+  t.match(backend.commands[0]?.provenance, { principal: "token:shop" });
+  t.equal((await next({})).status, 401, "nobody draws without a name any more");
+  t.match((await next({ authorization: "Bearer a.b.c" })).body, { code: "UNAUTHENTICATED", detail: /does not count/ });
+  t.match((await next({ authorization }, "/api/v1/cluster/backup")).body, {
+    detail: /needs the role administrator, and token:shop has/,
+  });
+  const grpc = await startGrpcEdge(t, { access });
+  const metadata = new Metadata();
+  metadata.set("authorization", authorization);
+  const request = GetNextRequest.fromPartial({ prefix: "SG" });
+  t.match(await responseOf((done) => grpc.client.getNext(request, metadata, done)), { fullNumber: "SG000001" });
+});

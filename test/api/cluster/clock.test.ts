@@ -1,0 +1,35 @@
+import t from "tap";
+import { folio } from "../../cli/harness/command-line.js";
+import { World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startEdge } from "../harness/rest.js";
+
+const YEAR_MS = 365 * 86_400_000;
+
+t.test("an administrator sets the cluster's clock back, and numbers are of the present again", async (t) => {
+  const world = new World();
+  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const post = (url: string, payload: object) =>
+    call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload });
+  await post("/config/INV", { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly" });
+  await post("/next", { prefix: "INV" });
+  world.time += YEAR_MS;
+  t.match((await post("/next", { prefix: "INV" })).body, { full_number: "INV2027-0001" });
+  world.aheadMs = YEAR_MS - 1000;
+
+  t.match(await post("/cluster/clock", {}), { status: 400, body: { errors: [{ field: "reason" }] } });
+  const { status, body } = await post("/cluster/clock", { reason: "a wrong time server", client_id: "ops" });
+  t.equal(status, 200);
+  t.same(body, {
+    message: "the cluster's clock was set back from 2027-11-20T08:30:00.000Z to 2026-11-20T08:30:01.000Z",
+    previous_time: "2027-11-20T08:30:00.000Z",
+    time: "2026-11-20T08:30:01.000Z",
+  });
+  t.match((await post("/next", { prefix: "INV" })).body, { full_number: "INV2026-0002" });
+
+  const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  const again = await folio(`clock set-back --reason slip -o table --api-key admin-key --server ${server}`);
+  t.equal(again.code, 0, again.stderr);
+  t.match(again.stdout, /^the cluster's clock is not ahead of the leader's: it stays at 2026-11-20/);
+  t.equal((await folio(`clock set-back --server ${server}`)).code, 2, "a reason is needed");
+});

@@ -1,0 +1,39 @@
+import t from "tap";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startEdge } from "../harness/rest.js";
+
+const demo = { kill: () => undefined };
+
+t.test("demonstrations tell what was drawn", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t), demo });
+  const show = async (path: string) => (await call(app, { method: "POST", url: `/api/v1/demo/${path}` })).body;
+  t.match(await show("basic"), {
+    name: "Basic Sequence Generation Demo",
+    success: true,
+    sequences: [1, 2, 3, 4, 5, 6],
+    steps: { length: 9 },
+    // Local time, as callers of the older service read it.
+    timestamp: /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}$/,
+  });
+  t.match(await show("concurrent"), { success: true, sequences: { length: 100 }, summary: /none twice, none missing/ });
+  const gaps = await show("gaps");
+  t.match(gaps, { success: true, sequences: [107, 108, 109, 110, 111, 112, 112, 113, 114] });
+  t.match(await show("load-test?totalRequests=300&concurrentThreads=7"), {
+    success: true,
+    sequences: { length: 300 },
+    summary: /^300 numbers at \d+ a second, none twice/,
+  });
+  t.match(await show("failover"), { code: "UNAUTHENTICATED" });
+});
+
+t.test("the leader is not killed where nobody could follow it", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t), demo });
+  const { body } = await call(app, { method: "POST", url: "/api/v1/demo/failover", headers: ADMIN });
+  t.match(body, { success: false, summary: /^It takes three nodes that run/ });
+});
+
+t.test("without DEMO_ENABLED there is nothing", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  t.equal((await call(app, { method: "POST", url: "/api/v1/demo/basic" })).status, 404);
+  t.equal((await call(app, { method: "POST", url: "/api/v1/demo/kill", headers: ADMIN })).status, 404);
+});

@@ -1,0 +1,74 @@
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import t from "tap";
+import { EventFeed } from "../../../src/api/events/feed.js";
+import { OperatingFailure } from "../../../src/lib/errors.js";
+import type { AuditRecord, EventsAnswer, EventsQuery } from "../../../src/sequence/query.js";
+import { until } from "../../cluster/harness/wait.js";
+import { garbageCollector } from "../../support/garbage-collector.js";
+import { call, ScriptedBackend, startEdge } from "../harness/rest.js";
+
+const query: EventsQuery = { kind: "events", after: "", limit: 100, filter: {} };
+const nothing: EventsAnswer = { kind: "events", records: [], next: "7-0", isMore: false, appliedIndex: 49 };
+const asRead = (page: EventsAnswer) => page;
+const patient = { quietMs: 60_000, signal: new AbortController().signal };
+
+t.test("who waits at a node that is cut off from the cluster is told so, and goes elsewhere", async (t) => {
+  const backend = new ScriptedBackend();
+  backend.answer = async () => nothing;
+  const pages = new EventFeed(backend).follow(query, { ...patient, quietMs: 1 }, asRead);
+  t.match((await pages.next()).value, nothing);
+  backend.answer = async () => {
+    throw new OperatingFailure("NOT_EXECUTED", "no leader", 1000);
+  };
+  await t.rejects(pages.next(), { message: "no leader" });
+  t.match(backend.queries, [{ consistency: "linearizable" }, { consistency: "linearizable", query: { after: "7-0" } }]);
+});
+
+t.test("a node has so many followers, and room again when one has gone", async (t) => {
+  const backend = new ScriptedBackend();
+  backend.answer = async () => nothing;
+  const feed = new EventFeed(backend);
+  const followers = Array.from({ length: 250 }, () => feed.follow(query, patient, asRead));
+  for (const follower of followers) await follower.next();
+  await t.rejects(feed.follow(query, patient, asRead).next(), { code: "NOT_EXECUTED", message: /^250 callers follow/ });
+  await followers[0]?.return();
+  t.match((await feed.follow(query, patient, asRead).next()).value, nothing);
+});
+
+t.test("a page is held by nobody while its reader stands still", async (t) => {
+  const collect = garbageCollector();
+  const backend = new ScriptedBackend();
+  let held: WeakRef<object> | undefined;
+  backend.answer = async () => {
+    const answer = { ...nothing };
+    held = new WeakRef(answer);
+    return answer;
+  };
+  const pages = new EventFeed(backend).follow(query, patient, ({ next }) => next);
+  t.match(await pages.next(), { value: "7-0" });
+  await until(() => {
+    collect();
+    return held !== undefined && held.deref() === undefined;
+  });
+  await pages.return();
+});
+
+t.test("nothing is read ahead of a reader that takes nothing", async (t) => {
+  const { app, backend } = await startEdge(t);
+  const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
+  const clientId = "x".repeat(10_000);
+  const large: AuditRecord = { messageId: "1-0", kind: "drawn", prefix: "SG", time: 0, ...who, clientId };
+  const megabyte = Array.from({ length: 100 }, () => large);
+  backend.answer = async ({ kind }) =>
+    kind === "events" ? { ...nothing, records: megabyte, isMore: true } : { kind: "absent" };
+  const origin = await app.listen({ host: "127.0.0.1", port: 0 });
+  const request = get(`${origin}/api/v1/events`, { headers: { accept: "text/event-stream" } });
+  t.teardown(() => request.destroy());
+  // An answer of which nobody reads the body.
+  const [response] = (await once(request, "response")) as [IncomingMessage];
+  t.equal(response.statusCode, 200);
+  for (let other = 0; other < 300; other++) await call(app, { url: "/api/v1/status/SG" });
+  const pages = backend.queries.filter(({ query: { kind } }) => kind === "events").length;
+  t.ok(pages < 30, `${pages} pages were read, which is what the connection holds`);
+});

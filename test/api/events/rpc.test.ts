@@ -1,0 +1,213 @@
+import { connect } from "node:http2";
+import { status } from "@grpc/grpc-js";
+import t, { type Test } from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import type { ProposeOptions } from "../../../src/api/backend.js";
+import { type EventsOptions, FolioClient, type FolioEvent } from "../../../src/client/index.js";
+import {
+  ExportRecordsRequest,
+  SequentialIDServiceService,
+  WatchRequest,
+} from "../../../src/generated/sequentialid/sequential_id.js";
+import type { AuditRecord } from "../../../src/sequence/query.js";
+import { until } from "../../cluster/harness/wait.js";
+import { World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { detailsOf, responseOf, startEdge } from "../harness/grpc.js";
+
+/** Two nodes of one state, as their clients see them. */
+async function nodesOf(t: Test) {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  const [one, other] = [await startEdge(t, { backend }), await startEdge(t, { backend })];
+  const folio = new FolioClient({ addresses: [one.address, other.address], deadlineMs: 5000 });
+  t.teardown(() => folio.close());
+  return { one, folio, world };
+}
+
+async function take(events: AsyncIterable<FolioEvent>, count: number): Promise<FolioEvent[]> {
+  const taken: FolioEvent[] = [];
+  for await (const event of events) if (taken.push(event) === count) break;
+  return taken;
+}
+
+t.test("the client's events go on at another node when one shuts down", async (t) => {
+  const { one, folio, world } = await nodesOf(t);
+  world.number("A", { documentRef: "order-1" });
+  const events = folio.events({ prefix: "A" });
+  t.match((await events.next()).value, { messageId: "1-0", kind: "drawn", firstFullNumber: "A000001", count: 1 });
+  const next = events.next();
+  await one.server.drain();
+  world.number("B");
+  world.number("A");
+  t.match((await next).value, { messageId: "3-0", ranges: [{ firstCounter: 2, lastCounter: 2 }] });
+  await events.return();
+});
+
+t.test("a stream ends with the key that it began with", async (t) => {
+  const world = new World();
+  const limits = { prefixes: [], sites: [], callsPerMinute: 0 };
+  const holder = { name: "erp", role: "reader", formerNames: [], limits };
+  let hasEnded = false;
+  const find = (digest: string) => (hasEnded ? undefined : { id: digest.slice(0, 16), holder, key: { digest } });
+  const access = new ApiKeys(
+    { clients: [], admins: [] },
+    { roles: new Set(["reader"]), isClosed: true, find, findById: find },
+  );
+  const { address } = await startEdge(t, { backend: await domainBackend(t, world), access });
+  const folio = new FolioClient({ addresses: [address], apiKey: "erp-key" });
+  t.teardown(() => folio.close());
+  world.number("A");
+  const events = folio.events();
+  t.match((await events.next()).value, { messageId: "1-0" });
+  const next = events.next();
+  hasEnded = true;
+  world.number("A");
+  await t.rejects(next, { code: "UNAUTHENTICATED" });
+});
+
+t.test("who is held to sequences reads and follows no other", async (t) => {
+  const world = new World();
+  const limits = { prefixes: ["A"], sites: [], callsPerMinute: 0 };
+  const holder = { name: "erp", role: "reader", formerNames: [], limits };
+  const find = (digest: string) => ({ id: digest.slice(0, 16), holder, key: { digest } });
+  const access = new ApiKeys(
+    { clients: [], admins: [] },
+    { roles: new Set(["reader"]), isClosed: true, find, findById: find },
+  );
+  const { address } = await startEdge(t, { backend: await domainBackend(t, world), access });
+  const folio = new FolioClient({ addresses: [address], apiKey: "erp-key" });
+  t.teardown(() => folio.close());
+  for (const prefix of ["A", "B"]) world.number(prefix);
+  t.match((await folio.events({ prefix: "A" }).next()).value, { messageId: "1-0" });
+  t.match(await folio.status("A"), { totalGenerated: 1 });
+  const refused = { code: "FORBIDDEN", message: /held to A/ };
+  await t.rejects(folio.events().next(), refused);
+  await t.rejects(folio.events({ prefix: "B" }).next(), refused);
+  await t.rejects(folio.status("B"), refused);
+});
+
+t.test("records of the cluster itself are for administrators", async (t) => {
+  const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
+  const { address } = await startEdge(t, { backend: await domainBackend(t, new World()), access });
+  const as = (apiKey: string) => new FolioClient({ addresses: [address], apiKey });
+  const [reader, administrator] = [as("client-key"), as("admin-key")] as const;
+  t.teardown(() => [reader, administrator].map((folio) => folio.close()));
+  for (const kind of ["cluster", "memberChanged"]) {
+    const refused = { code: "FORBIDDEN", message: /administrator's key/ };
+    await t.rejects(reader.audit({ kind }), refused);
+    await t.rejects(reader.events({ kind }).next(), refused);
+    t.match(await administrator.audit({ kind }), { records: [] });
+  }
+});
+
+t.test("filters reach the journal, and what else there is to tell stands in the details", async (t) => {
+  const { folio, world } = await nodesOf(t);
+  world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", padding: 3 });
+  world.number("S", { scope: { site: "HQ", partition: "", documentType: "" }, documentRef: "order-1" });
+  world.number("S", { scope: { site: "BR", partition: "", documentType: "" } });
+  const filters: readonly (readonly [EventsOptions, string])[] = [
+    [{ kind: "configured" }, "1-0"],
+    [{ site: "BR" }, "3-0"],
+    [{ documentRef: "order-1" }, "2-0"],
+    [{ after: "2-0", expand: true }, "3-0"],
+  ];
+  for (const [options, id] of filters) {
+    const [event] = await take(folio.events(options), 1);
+    t.equal(event?.messageId, id, JSON.stringify(options));
+  }
+  const [drawn] = await take(folio.events({ after: "2-0", expand: true }), 1);
+  t.same(drawn?.numbers, [{ counter: 1, fullNumber: "BR-001" }]);
+  const [configured] = await take(folio.events({ kind: "configured" }), 1);
+  t.match(configured, { details: { version: "1" } });
+  t.match(JSON.parse(configured?.details["change"] ?? ""), { padding_length: 3, scope: "site" });
+});
+
+t.test("an iteration ends when its signal says so, also while nothing happens", async (t) => {
+  const { folio } = await nodesOf(t);
+  const ending = new AbortController();
+  const events = folio.events({ after: "latest", signal: ending.signal });
+  const next = events.next();
+  ending.abort();
+  t.match(await next, { done: true });
+});
+
+t.test("what is wrong with a request ends the iteration, by the name of its field", async (t) => {
+  const { folio } = await nodesOf(t);
+  for (const [field, options] of Object.entries({
+    after: { after: "x" },
+    kind: { kind: "x" },
+    prefix: { prefix: ".x" },
+  })) {
+    await t.rejects(folio.events(options).next(), { code: "VALIDATION_ERROR", field });
+  }
+  await t.rejects(folio.events({ after: "9-0" }).next(), { code: "VALIDATION_ERROR", field: "after" });
+});
+
+t.test("a node that shuts down tells its callers to go on elsewhere", async (t) => {
+  const { one } = await nodesOf(t);
+  const call = one.client.watch(WatchRequest.fromPartial({ after: "latest" }));
+  const ended = new Promise<unknown>((resolve) => call.once("error", resolve));
+  await new Promise((resolve) => call.once("data", resolve));
+  await one.server.drain();
+  const error = (await ended) as Parameters<typeof detailsOf>[0] & { readonly code: number };
+  t.equal(error.code, status.UNAVAILABLE);
+  t.equal(detailsOf(error).reason, "NOT_EXECUTED");
+});
+
+t.test("nothing is read ahead of a caller that takes nothing", async (t) => {
+  const { backend, client, address } = await startEdge(t);
+  const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
+  const event: AuditRecord = {
+    messageId: "1-0",
+    kind: "drawn",
+    prefix: "SG",
+    time: 0,
+    ...who,
+    clientId: "x".repeat(10_000),
+  };
+  const records = Array.from({ length: 100 }, () => event);
+  const page = { kind: "events", records, next: "1-0", isMore: true, appliedIndex: 1 } as const;
+  backend.answer = async ({ kind }) => (kind === "events" ? page : { kind: "absent" });
+  const session = connect(`http://${address}`);
+  t.teardown(() => session.destroy());
+  const { path } = SequentialIDServiceService.watch;
+  const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" };
+  // An empty request, and nobody reads the answer.
+  session.request(headers).end(Buffer.alloc(5));
+  await until(() => backend.queries.length > 0);
+  for (let other = 0; other < 300; other++) await responseOf((done) => client.health({}, done));
+  const pages = backend.queries.filter(({ query }) => query.kind === "events").length;
+  t.ok(pages < 4, `${pages} pages were read`);
+});
+
+t.test("who leaves while a page is read gives up the place at once", async (t) => {
+  const { backend, client } = await startEdge(t);
+  backend.answer = async () => ({ kind: "export", lines: ["{}"], next: 5, until: 9 });
+  const request = ExportRecordsRequest.create({ prefix: "SG" });
+  const read = backend.query.bind(backend);
+  for (let exports = 0; exports < 16; exports++) {
+    const call = client.exportRecords(request).on("error", () => undefined);
+    const hasLeft = new Promise<void>((resolve) => {
+      backend.query = async (query, consistency, options?: ProposeOptions) => {
+        call.cancel();
+        await until(() => options?.hasLeft?.() === true);
+        resolve();
+        return read(query, consistency);
+      };
+    });
+    call.resume();
+    await hasLeft;
+  }
+  backend.query = read;
+  const isServed = () =>
+    new Promise<boolean>((resolve) => {
+      const call = client.exportRecords(request);
+      const end = (answer: boolean) => {
+        resolve(answer);
+        call.cancel();
+      };
+      call.on("error", () => end(false)).on("data", () => end(true));
+    });
+  await until(isServed);
+});

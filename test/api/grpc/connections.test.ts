@@ -1,0 +1,154 @@
+import { lookup } from "node:dns/promises";
+import { once } from "node:events";
+import { connect, constants } from "node:http2";
+import type { Socket } from "node:net";
+import { credentials } from "@grpc/grpc-js";
+import t, { type Test } from "tap";
+import { Listener } from "../../../src/api/grpc/listener.js";
+import { HealthRequest, SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
+import { until } from "../../cluster/harness/wait.js";
+import { silentConnection, stayingConnections, takesTwoConnections } from "../../support/silent-connection.js";
+import { responseOf, startEdge } from "../harness/grpc.js";
+
+/** With empty settings: all that a client says before its first call. */
+const HTTP2_PREFACE = Buffer.concat([
+  Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
+  Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
+]);
+
+function isHealthy(t: Test, address: string): Promise<boolean> {
+  const client = new SequentialIDServiceClient(address, credentials.createInsecure());
+  t.teardown(() => client.close());
+  return responseOf((done) => client.health(HealthRequest.fromPartial({}), done)).then(
+    () => true,
+    () => false,
+  );
+}
+
+t.test("the connection that was idle for longest makes room, and one line says so", async (t) => {
+  const { address, port, log } = await startEdge(t, { connectionsMax: 2 });
+  await takesTwoConnections(t, port);
+  t.match(
+    log.filter(({ connections_max }) => connections_max !== undefined),
+    [{ level: 40, connections_max: 2, dropped: 1, msg: /^the gRPC port has all the connections/ }],
+  );
+  t.ok(await isHealthy(t, address), "a new caller is served");
+});
+
+t.test("a connection stays while it has a call, and makes room afterwards", async (t) => {
+  const { address, port } = await startEdge(t, { connectionsMax: 1 });
+  const session = connect(`http://${address}`).on("error", () => undefined);
+  t.teardown(() => session.destroy());
+  const path = "/grpc.health.v1.Health/Watch";
+  const watch = session.request({ ":method": "POST", ":path": path, "content-type": "application/grpc" });
+  await once(watch.end(Buffer.alloc(5)), "data");
+  const refused = await silentConnection(t, port);
+  await until(() => refused.closed);
+  t.notOk(watch.closed);
+  watch.close(constants.NGHTTP2_CANCEL);
+  await until(() => isHealthy(t, address));
+  await until(() => session.destroyed);
+});
+
+t.test("connections that say nothing do not hold up draining", async (t) => {
+  const { port, server } = await startEdge(t, { drainMs: 1 });
+  const silent = await silentConnection(t, port);
+  const closed = once(silent, "close");
+  await server.drain();
+  await closed;
+  t.ok(silent.closed);
+});
+
+for (const [what, callerOf] of [
+  ["keeps its own half open", (t: Test, port: number) => silentConnection(t, port, { allowHalfOpen: true })],
+  ["stands still", async (t: Test, port: number) => (await silentConnection(t, port)).pause()],
+] as const) {
+  t.test(`a caller that ${what} when it is told to go does not hold up draining`, { timeout: 20_000 }, async (t) => {
+    const { port, server, client } = await startEdge(t, { drainMs: 1 });
+    (await callerOf(t, port)).write(HTTP2_PREFACE);
+    // It came later than what the other has sent, so that has been read as well.
+    await responseOf((done) => client.health(HealthRequest.fromPartial({}), done));
+    await server.drain();
+    t.pass("drained");
+  });
+}
+
+t.test("closing breaks every connection at once", { timeout: 20_000 }, async (t) => {
+  const { port, server, client } = await startEdge(t);
+  const caller = await silentConnection(t, port, { allowHalfOpen: true });
+  caller.write(HTTP2_PREFACE);
+  await responseOf((done) => client.health(HealthRequest.fromPartial({}), done));
+  let refused = false;
+  caller.once("error", () => {
+    refused = true;
+  });
+  server.close();
+  // Its own half is open still; only a connection that is gone at the other end breaks as it speaks.
+  await until(() => {
+    if (!refused) caller.write("more");
+    return refused;
+  });
+  t.ok(caller.destroyed);
+});
+
+t.test("a connection that says nothing for long gives its place up; one that speaks stays", async (t) => {
+  const taken: Socket[] = [];
+  const listener = new Listener({
+    take: (socket) => taken.push(socket.resume()),
+    cap: undefined,
+    lookup: undefined,
+    silentMsMax: 200,
+  });
+  const port = await listener.listen("127.0.0.1", 0);
+  t.teardown(() => listener.close(0));
+  const speaking = await silentConnection(t, port);
+  const answers = setInterval(() => speaking.write("."), 10);
+  t.teardown(() => clearInterval(answers));
+  // As one whose peer stands still, or keeps its own half open.
+  const silent = await silentConnection(t, port, { allowHalfOpen: true });
+  silent.write("once");
+  await until(() => taken.some(({ destroyed }) => destroyed));
+  t.same(
+    taken.map(({ destroyed }) => destroyed),
+    [false, true],
+  );
+});
+
+t.test("a name is listened on at all its addresses that this machine has", async (t) => {
+  const { server, log } = await startEdge(t, { connectionsMax: 2 });
+  const port = await server.listen("localhost", 0);
+  const reached: string[] = [];
+  for (const { address, family } of await lookup("localhost", { all: true })) {
+    const authority = family === 6 ? `[${address}]:${port}` : `${address}:${port}`;
+    if (await isHealthy(t, authority)) reached.push(address);
+  }
+  t.ok(reached.length > 0, reached.join(" "));
+  t.strictSame(log, []);
+});
+
+t.test(
+  "all addresses of a name share one limit, and one that cannot be listened at takes no part of it",
+  { timeout: 20_000 },
+  async (t) => {
+    const addresses = ["192.0.2.1", "127.0.0.1", "127.0.0.2"];
+    const { server } = await startEdge(t, {
+      connectionsMax: 2,
+      lookup: async (host) => (host === "several.test" ? addresses : [host]),
+    });
+    const port = await server.listen("several.test", 0);
+    t.equal(await stayingConnections(t, port, ["127.0.0.1", "127.0.0.2"]), 2);
+  },
+);
+
+t.test("an address of a name that nobody can listen at is left out, whatever the reason", async (t) => {
+  // A link-local address without its link, one of the documentation's, and one of this machine's.
+  const addresses = ["fe80::1", "192.0.2.1", "127.0.0.1"];
+  const { server } = await startEdge(t, { lookup: async (host) => (host === "several.test" ? addresses : [host]) });
+  const port = await server.listen("several.test", 0);
+  t.ok(await isHealthy(t, `127.0.0.1:${port}`));
+});
+
+t.test("a name that stands for no address is an error that names it", async (t) => {
+  const { server } = await startEdge(t);
+  await t.rejects(server.listen("nowhere.invalid", 7), { message: /^gRPC cannot listen on nowhere\.invalid:7: / });
+});

@@ -1,0 +1,32 @@
+import { Registry } from "prom-client";
+import t from "tap";
+import { RequestMetrics } from "../../../src/api/observability/request-metrics.js";
+import { GetNextRequest, ResetCounterRequest } from "../../../src/generated/sequentialid/sequential_id.js";
+import { errorOf, responseOf, startEdge } from "../harness/grpc.js";
+
+t.test("RPCs are counted by their outcome, and written down where it is asked for", async (t) => {
+  const registry = new Registry();
+  const { client, log } = await startEdge(t, { requestMetrics: new RequestMetrics(registry), logRequests: true });
+  const next = GetNextRequest.fromPartial({ prefix: "INV" });
+  await responseOf((done) => client.getNext(next, done));
+  await errorOf((done) => client.getNext({ ...next, prefix: "not one" }, done));
+  const lines = (await registry.metrics()).split("\n").filter((line) => /^(grpc_requests|requests_refused)/.test(line));
+  t.same(lines.sort(), [
+    'grpc_requests_total{method="GetNext",code="INVALID_ARGUMENT"} 1',
+    'grpc_requests_total{method="GetNext",code="OK"} 1',
+    'requests_refused_total{edge="grpc",reason="INTERNAL_ERROR"} 0',
+    'requests_refused_total{edge="grpc",reason="VALIDATION_ERROR"} 1',
+    'requests_refused_total{edge="rest",reason="INTERNAL_ERROR"} 0',
+  ]);
+  t.match(log, [
+    { edge: "grpc", method: "GetNext", status: "OK", ms: Number, request_id: String },
+    { edge: "grpc", method: "GetNext", status: "INVALID_ARGUMENT", code: "VALIDATION_ERROR" },
+  ]);
+});
+
+t.test("who may not make a change has a line that says what and why", async (t) => {
+  const { client, log } = await startEdge(t);
+  await errorOf((done) => client.resetCounter(ResetCounterRequest.fromPartial({ prefix: "INV" }), done));
+  const line = { level: 40, msg: "change refused", role: "operator", caller: "127.0.0.1", method: "ResetCounter" };
+  t.match(log, [{ ...line, code: "UNAUTHENTICATED", detail: /needs a key/ }]);
+});

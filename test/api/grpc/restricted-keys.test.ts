@@ -1,0 +1,92 @@
+import { Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
+import t, { type Test } from "tap";
+import { EventFeed } from "../../../src/api/events/feed.js";
+import { services } from "../../../src/api/grpc-server.js";
+import { stockService } from "../../../src/shop/api/grpc/stock-rpcs.js";
+import { LoneReplica, stockOf } from "../../shop/api/inventory/stock-edge.js";
+import { startEdge } from "../harness/grpc.js";
+import { keyedEdge } from "../harness/rest-with-keys.js";
+import { ownSigner } from "../harness/signer.js";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A message of that type that names the sequence wherever it can. */
+function about(prefix: string, { requestDeserialize }: MethodDefinition<unknown, unknown>): Fields {
+  const empty = requestDeserialize(Buffer.alloc(0)) as Fields;
+  const named: Fields = {
+    prefix,
+    numberSequence: prefix,
+    fullNumber: `${prefix}-4242`,
+    reason: "to see it",
+    ttlSeconds: 60n,
+    numbers: [{ fullNumber: `${prefix}-4243` }],
+    dryRun: true,
+    createIfNotExists: true,
+    config: { prefix, format: "X-%d" },
+    draws: [{ requestId: "1", request: { prefix }, timeoutMs: 0n }],
+  };
+  const counted = empty["count"] === 0 ? { count: 1 } : {};
+  return { ...empty, ...counted, ...Object.fromEntries(Object.entries(named).filter(([name]) => name in empty)) };
+}
+
+async function heldCaller(t: Test) {
+  const { backend, access, asked, make } = await keyedEdge(t);
+  for (const prefix of ["INV", "ZETA"]) {
+    await asked("POST", `/config/${prefix}`, { format_template: `${prefix}-{SEQ:4}` });
+    await asked("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
+    await asked("POST", "/next", { prefix });
+  }
+  const stock = stockOf(new LoneReplica(3));
+  const products = [{ productId: "MUG", name: "Mug", available: 5, price: 1, version: 0 }];
+  const author = { principal: "boss", requestId: "", storeId: "" };
+  await stock.change({ author, body: { $case: "create", value: { products } } });
+  const guests = [stockService(stock)];
+  const { raw } = await startEdge(t, { backend, access, guests });
+  const metadata = new Metadata();
+  metadata.set("x-api-key", await make("shop", "operator", { prefixes: ["INV"] }));
+  const { signal } = new AbortController();
+  const parts = { backend, feed: new EventFeed(backend), guests, signer: ownSigner() };
+  const methods = services({ ...parts, version: "1", leaving: signal }, signal).flatMap(([definition]) =>
+    Object.values(definition),
+  ) as readonly MethodDefinition<unknown, unknown>[];
+  /** The first answer, or the error. */
+  const answerTo = (method: MethodDefinition<unknown, unknown>, prefix: string) =>
+    new Promise<string>((resolve) => {
+      const { path, requestSerialize, responseDeserialize, requestStream, responseStream } = method;
+      const request = about(prefix, method);
+      const told = (answer: unknown) =>
+        resolve(JSON.stringify(answer, (_name, value) => (typeof value === "bigint" ? String(value) : value)) ?? "");
+      const failed = (error: ServiceError) => resolve(`${error.code}: ${error.details}`);
+      if (!responseStream) {
+        raw.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, (error, answer) =>
+          error === null ? told(answer) : failed(error),
+        );
+        return;
+      }
+      const open = () => raw.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
+      const stream = requestStream
+        ? open().end(request)
+        : raw.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata);
+      stream.once("data", (answer: unknown) => {
+        told(answer);
+        stream.cancel();
+      });
+      stream.on("error", failed);
+    });
+  return { methods, answerTo };
+}
+
+t.test("a key that is held to sequences learns nothing of another one by any RPC that there is", async (t) => {
+  const { methods, answerTo } = await heldCaller(t);
+  t.ok(methods.length > 30, "they were found");
+  for (const method of methods) {
+    const answer = await answerTo(method, "ZETA");
+    const isRefused = /held to (INV|sequences)/.test(answer);
+    if (!isRefused) t.notMatch(answer, /ZETA|424\d/, method.path);
+  }
+});
+
+t.test("nor is it refused what it may do by any of them", async (t) => {
+  const { methods, answerTo } = await heldCaller(t);
+  for (const method of methods) t.notMatch(await answerTo(method, "INV"), /held to INV/, method.path);
+});

@@ -1,0 +1,29 @@
+import type { Test } from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import type { RestOptions } from "../../../src/api/rest/types.js";
+import { HeldKeys } from "../../../src/node/cluster-keys.js";
+import { World } from "../../sequence/world.js";
+import { domainBackend } from "./domain-backend.js";
+import { ADMIN, call, startEdge } from "./rest.js";
+
+/** A node whose callers have the keys that the cluster holds, and one administrator whom its settings name. */
+export async function keyedEdge(t: Test, options: Partial<RestOptions> = {}) {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  const held = new HeldKeys(
+    () => world.machine.tables.keyRing(),
+    () => world.time,
+  );
+  const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, held);
+  const { app } = await startEdge(t, { backend, access, ...options });
+  const asked = async (method: "GET" | "POST" | "DELETE", url: string, payload?: object, key?: string) => {
+    const headers = key === undefined ? ADMIN : { "x-api-key": key };
+    return call(app, { method, url: `/api/v1${url}`, headers, ...(payload === undefined ? {} : { payload }) });
+  };
+  const make = async (name: string, role: string, more: object = {}) => {
+    const { status, body } = await asked("POST", "/keys", { name, role, ...more });
+    t.equal(status, 201, JSON.stringify(body));
+    return String(body["key"]);
+  };
+  return { world, backend, access, app, asked, make };
+}

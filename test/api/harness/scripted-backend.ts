@@ -1,0 +1,98 @@
+import type { Backend, ClusterView, Consistency, ProposeOptions, Reading } from "../../../src/api/backend.js";
+import type { Command } from "../../../src/sequence/command.js";
+import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import type { Query, QueryAnswer, StatusAnswer } from "../../../src/sequence/query.js";
+import type { CommandResult, Drawn, ResetDone } from "../../../src/sequence/result.js";
+
+export const definition: Definition = {
+  ...defaultDefinition("SG", 0),
+  template: "%s%06d",
+  explicit: true,
+  hasChosenZone: true,
+};
+
+export const drawn: Drawn = {
+  kind: "drawn",
+  prefix: "SG",
+  definition,
+  period: "",
+  epoch: 0,
+  date: { year: 2026, month: 11, day: 20 },
+  scope: { site: "", partition: "", documentType: "" },
+  ranges: [{ first: 1, last: 1 }],
+  count: 1,
+  time: Date.UTC(2026, 10, 20, 8, 30),
+  messageId: "17-0",
+  replayed: false,
+  created: false,
+};
+
+export const resetDone: ResetDone = {
+  kind: "reset",
+  prefix: "SG",
+  period: "",
+  epoch: 0,
+  oldValue: 1,
+  newValue: 50,
+  skipped: undefined,
+};
+
+export const statusAnswer: StatusAnswer = {
+  kind: "status",
+  definition,
+  period: "",
+  epoch: 0,
+  currentCounter: 12,
+  nextCounter: 13,
+  nextFullNumber: "SG000013",
+  totalGenerated: 12,
+  lastGenerated: Date.UTC(2026, 0, 1),
+  released: 0,
+  reserved: 0,
+};
+
+/** A backend that remembers what it was asked and says what the test wants. */
+export class ScriptedBackend implements Backend {
+  readonly commands: Command[] = [];
+  readonly proposeOptions: (ProposeOptions | undefined)[] = [];
+  readonly queries: { readonly query: Query; readonly consistency: Consistency }[] = [];
+  result: (command: Command) => Promise<CommandResult> = async () => drawn;
+  answer: (query: Query) => Promise<QueryAnswer> = async () => ({ kind: "absent" });
+  view: ClusterView = {
+    clusterId: "cluster-1",
+    nodeId: 2,
+    leaderId: 3,
+    term: 4,
+    level: 2,
+    commitIndex: 50,
+    appliedIndex: 49,
+    logEntries: 30,
+    logBytes: 3000,
+    nodes: [],
+    healthy: true,
+    ready: true,
+    reason: "",
+    timeAheadMs: 0,
+    warning: "",
+    timeZone: "",
+    lastBackup: undefined,
+  };
+
+  propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
+    this.commands.push(command);
+    this.proposeOptions.push(options);
+    return this.result(command);
+  }
+
+  async query(query: Query, consistency: Consistency): Promise<Reading> {
+    this.queries.push({ query, consistency });
+    // A definition is held against the others beside what a test is about.
+    const answer: QueryAnswer =
+      query.kind === "sharedNumbers" ? { kind: query.kind, shared: [] } : await this.answer(query);
+    return { answer, servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 1, clusterHealthy: true };
+  }
+
+  cluster(): ClusterView {
+    return this.view;
+  }
+}

@@ -1,0 +1,194 @@
+import { once } from "node:events";
+import { type ClientDuplexStream, Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import t from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
+import {
+  type StreamedAnswer,
+  StreamNextRequest,
+  type StreamNextResponse,
+} from "../../../src/generated/sequentialid/sequential_id.js";
+import { OperatingFailure } from "../../../src/lib/errors.js";
+import type { Command } from "../../../src/sequence/command.js";
+import type { CommandResult } from "../../../src/sequence/result.js";
+import { detailsOf, type Edge, startEdge } from "../harness/grpc.js";
+import { drawn } from "../harness/scripted-backend.js";
+
+type Stream = ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
+
+const drawOf = (requestId: string, prefix = "SG", more: object = {}) => ({ requestId, request: { prefix }, ...more });
+
+function send(stream: Stream, ...draws: ReturnType<typeof drawOf>[]): void {
+  stream.write(StreamNextRequest.fromPartial({ draws }));
+}
+
+/** What comes up to the end, and how it ends. */
+function outcomeOf(stream: Stream) {
+  const answers: StreamedAnswer[] = [];
+  stream.on("data", (message: StreamNextResponse) => answers.push(...message.answers));
+  return new Promise<{ answers: StreamedAnswer[]; code: status; reason: string }>((resolve) => {
+    stream.once("error", () => undefined);
+    stream.once("status", (ended: { readonly code: status; readonly metadata: Metadata }) => {
+      resolve({ answers, code: ended.code, reason: ended.code === status.OK ? "" : detailsOf(ended).reason });
+    });
+  });
+}
+
+async function answersOf({ client }: Edge, draws: ReturnType<typeof drawOf>[]) {
+  const stream = client.streamNext();
+  const outcome = outcomeOf(stream);
+  send(stream, ...draws);
+  stream.end();
+  return outcome;
+}
+
+/** A backend whose draws wait until the test answers them. */
+function held(edge: Edge) {
+  const answer: (() => void)[] = [];
+  edge.backend.result = () => new Promise<CommandResult>((resolve) => answer.push(() => resolve(drawn)));
+  return answer;
+}
+
+const until = async (holds: () => boolean): Promise<void> => {
+  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
+};
+
+t.test("each draw is answered as a GetNext, under the name that its caller gave it", async (t) => {
+  const edge = await startEdge(t);
+  const { answers, code } = await answersOf(edge, [drawOf("a"), drawOf("b", "SG", { timeoutMs: 5000n })]);
+  t.equal(code, status.OK);
+  t.match(answers, [
+    { requestId: "a", number: { fullNumber: "SG000001", counter: 1n, messageId: "17-0" }, failure: undefined },
+    { requestId: "b", number: { fullNumber: "SG000001" } },
+  ]);
+  t.match(edge.backend.commands, [{ provenance: { requestId: "a" } }, { provenance: { requestId: "b" } }]);
+  const [unlimited, limited] = edge.backend.proposeOptions;
+  t.equal(unlimited, undefined);
+  t.ok((limited?.deadlineMs ?? 0) > 3000 && (limited?.deadlineMs ?? 0) < 5000, "time for the way back is kept");
+});
+
+t.test("a draw that waits holds up no other", async (t) => {
+  const edge = await startEdge(t);
+  let answerSlow: (result: CommandResult) => void = () => undefined;
+  const slow = new Promise<CommandResult>((resolve) => {
+    answerSlow = resolve;
+  });
+  edge.backend.result = (command: Command) => ("prefix" in command && command.prefix === "SLOW" ? slow : drawnNow());
+  const stream = edge.client.streamNext();
+  send(stream, drawOf("slow", "SLOW"), drawOf("fast"));
+  const [first] = (await once(stream, "data")) as [StreamNextResponse];
+  t.match(first.answers, [{ requestId: "fast" }]);
+  const rest = outcomeOf(stream);
+  stream.end();
+  answerSlow(drawn);
+  t.match(await rest, { code: status.OK, answers: [{ requestId: "slow", number: { counter: 1n } }] });
+});
+
+async function drawnNow(): Promise<CommandResult> {
+  return drawn;
+}
+
+t.test("what is wrong with one draw is told to its caller only", async (t) => {
+  const edge = await startEdge(t);
+  edge.backend.result = async (command) => {
+    if ("prefix" in command && command.prefix === "LATE") throw new OperatingFailure("NOT_EXECUTED", "no leader", 2000);
+    return drawn;
+  };
+  const { answers, code } = await answersOf(edge, [
+    drawOf("good"),
+    drawOf("prefix", "."),
+    drawOf("two words"),
+    drawOf("negative", "SG", { timeoutMs: -1n }),
+    { requestId: "empty" } as ReturnType<typeof drawOf>,
+    drawOf("late", "LATE"),
+  ]);
+  t.equal(code, status.OK);
+  const told = new Map(answers.map(({ requestId, number, failure }) => [requestId, failure ?? number]));
+  t.equal(told.size, 6);
+  t.match(told.get("good"), { counter: 1n });
+  const invalid = { status: status.INVALID_ARGUMENT, code: "VALIDATION_ERROR" };
+  t.match(told.get("prefix"), { ...invalid, field: "prefix" });
+  t.match(told.get("two words"), { ...invalid, field: "request_id" });
+  t.match(told.get("negative"), { ...invalid, field: "timeout_ms" });
+  t.match(told.get("empty"), { ...invalid, field: "request" });
+  t.match(told.get("late"), { status: status.UNAVAILABLE, code: "NOT_EXECUTED", retryAfterSeconds: 2 });
+});
+
+t.test("a node that shuts down answers what it took, and takes no more", async (t) => {
+  const edge = await startEdge(t);
+  const waiting = held(edge);
+  const stream = edge.client.streamNext();
+  const outcome = outcomeOf(stream);
+  send(stream, drawOf("taken"));
+  await until(() => waiting.length === 1);
+  const drained = edge.server.drain();
+  send(stream, drawOf("late"));
+  waiting[0]?.();
+  t.match(await outcome, { code: status.UNAVAILABLE, reason: "NOT_EXECUTED", answers: [{ requestId: "taken" }] });
+  await drained;
+  t.equal(edge.backend.commands.length, 1);
+});
+
+t.test("a node that sends its callers away answers what it took, and ends the stream in good order", async (t) => {
+  const edge = await startEdge(t);
+  const waiting = held(edge);
+  const stream = edge.client.streamNext();
+  const outcome = outcomeOf(stream);
+  send(stream, drawOf("taken"));
+  await until(() => waiting.length === 1);
+  edge.server.sendAway();
+  send(stream, drawOf("late"));
+  waiting[0]?.();
+  t.match(await outcome, { code: status.OK, answers: [{ requestId: "taken" }] });
+  t.equal(edge.backend.commands.length, 1);
+});
+
+t.test("only so many draws are under way on a stream", async (t) => {
+  const edge = await startEdge(t);
+  const waiting = held(edge);
+  const stream = edge.client.streamNext();
+  const outcome = outcomeOf(stream);
+  for (let message = 0; message < 30; message++) {
+    send(stream, ...Array.from({ length: 1000 }, (_, place) => drawOf(`${message}-${place}`)));
+  }
+  stream.end();
+  await until(() => waiting.length >= 4096);
+  await new Promise((resolve) => setTimeout(resolve, 50));
+  t.equal(waiting.length, 5000, "the message that reached the limit was the last one");
+  edge.backend.result = drawnNow;
+  for (const answer of waiting) answer();
+  const { answers, code } = await outcome;
+  t.equal(code, status.OK);
+  t.equal(new Set(answers.map(({ requestId }) => requestId)).size, 30_000);
+});
+
+t.test("a key is needed where a GetNext needs one, and each draw spends from its budget", async (t) => {
+  const access = new ApiKeys({ clients: ["client-key"], admins: [] });
+  const limiter = new FixedWindowLimiter({ limit: 2, windowMs: 60_000, now: () => 0 });
+  const edge = await startEdge(t, { access, limiter });
+  t.match(await answersOf(edge, [drawOf("a")]), { code: status.UNAUTHENTICATED, answers: [] });
+  const metadata = new Metadata();
+  metadata.set("x-api-key", "client-key");
+  const stream = edge.client.streamNext(metadata);
+  const outcome = outcomeOf(stream);
+  send(stream, drawOf("a"), drawOf("b"), drawOf("c"));
+  stream.end();
+  const { answers } = await outcome;
+  const codes = new Map(answers.map(({ requestId, failure }) => [requestId, failure?.code]));
+  t.same([codes.get("a"), codes.get("b"), codes.get("c")], [undefined, undefined, "RATE_LIMIT_EXCEEDED"]);
+});
+
+t.test("a message that is none, or holds too much, ends the stream", async (t) => {
+  const edge = await startEdge(t);
+  const many = Array.from({ length: 1001 }, (_, place) => drawOf(String(place)));
+  t.match(await answersOf(edge, many), { code: status.INVALID_ARGUMENT, answers: [] });
+  // A draw of five bytes whose request has a zero tag before another request's prefix.
+  const hidden = Buffer.from([0x0a, 0x07, 0x12, 0x05, 0x00, 0x0a, 0x02, 0x53, 0x47]);
+  const same = (bytes: Buffer): Buffer => bytes;
+  const stream = edge.raw.makeBidiStreamRequest("/sequentialid.SequentialIDService/StreamNext", same, same);
+  stream.resume();
+  stream.write(hidden);
+  const code = await new Promise((resolve) => stream.once("error", (error: ServiceError) => resolve(error.code)));
+  t.equal(code, status.INVALID_ARGUMENT);
+  t.equal(edge.backend.commands.length, 0);
+});

@@ -1,0 +1,53 @@
+import t from "tap";
+import { domainBackend } from "../harness/domain-backend.js";
+import { call, startEdge } from "../harness/rest.js";
+
+t.test("the numbers of a document are found, and finding draws nothing", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
+  await get("/next/INV?document_ref=order-7&document_date=2026-11-10");
+  await call(app, {
+    method: "POST",
+    url: "/api/v1/batch",
+    payload: { prefix: "INV", count: 3, document_ref: "import" },
+  });
+  t.match(await get("/numbers?prefix=INV&document_ref=order-7"), {
+    status: 200,
+    body: { count: 1, first_counter: 1, full_numbers: ["INV000001"] },
+  });
+  t.match(await get("/numbers?prefix=INV&document_ref=import%20"), {
+    body: { count: 3, full_numbers: ["INV000002", "INV000003", "INV000004"] },
+  });
+  const unknown = await get("/numbers?prefix=INV&document_ref=order-8");
+  t.match(unknown, { status: 404, body: { detail: "the document order-8 has no number from INV" } });
+  t.match(await get("/numbers?prefix=NEW&document_ref=order-8"), { status: 404 });
+  t.match(await get("/numbers?prefix=INV"), { status: 400, body: { errors: [{ field: "document_ref" }] } });
+  t.match((await get("/status/INV")).body, { current_counter: 4 });
+});
+
+t.test("a full number tells who drew it, when and for which document", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
+  const drawn = await get("/next/INV?document_ref=order-7&generated_by=maria");
+  const found = await get("/numbers?full_number=INV000001");
+  t.match(found, {
+    status: 200,
+    body: {
+      full_number: "INV000001",
+      numbers: [{ prefix: "INV", counter: 1, document_ref: "order-7", generated_by: "maria", principal: "anonymous" }],
+    },
+  });
+  const { message_id, generated_at } = drawn.body as Record<string, string>;
+  t.match(found.body, { numbers: [{ message_id, generated_at }] });
+  t.match(await get("/numbers?full_number=INV000001&prefix=INV"), { status: 200 });
+  t.match(await get("/numbers?full_number=INV000002"), {
+    status: 404,
+    body: { detail: "the number INV000002 was never drawn" },
+  });
+  t.match(await get("/numbers?full_number=INV000001&document_ref=order-7&prefix=INV"), {
+    status: 400,
+    body: { errors: [{ field: "document_ref" }] },
+  });
+  t.match(await get("/numbers?document_ref=order-7"), { status: 400, body: { errors: [{ field: "prefix" }] } });
+  t.match(await get("/numbers?full_number="), { status: 400, body: { errors: [{ field: "full_number" }] } });
+});

@@ -1,0 +1,41 @@
+import t, { type Test } from "tap";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startEdge } from "../harness/rest.js";
+
+async function imported(t: Test, profile: string) {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const post = (url: string, payload: object) =>
+    call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload });
+  const gaps = async (query = "") => {
+    const all = (await call(app, { url: `/api/v1/gaps/NFE${query}` })).body["gaps"] as Record<string, unknown>[];
+    return all.map((gap) =>
+      `${gap["first_counter"]}-${gap["last_counter"]} ${gap["state"]} ${gap["declare_by"]}`.trim(),
+    );
+  };
+  await post("/config/NFE", { profile, format_template: "1/{SEQ}" });
+  const numbers = [
+    { full_number: "1/250", count: 2, document_date: "2026-08-28" },
+    { full_number: "1/254", document_date: "2026-09-02" },
+  ];
+  await post("/import/NFE", { numbers, reason: "old" });
+  return { post, gaps };
+}
+
+t.test("Brazil: gaps inside an imported list are declared by the list's dates", async (t) => {
+  const { post, gaps } = await imported(t, "brazil");
+  t.same(await gaps(), ["1-249 skipped", "252-253 skipped 2026-10-10"]);
+  t.same(await gaps("?state=released"), ["252-253 skipped 2026-10-10"]);
+  t.equal((await post("/void", { prefix: "NFE", counter: 253, reason: "cancelled" })).status, 200);
+  t.equal((await post("/release", { prefix: "NFE", full_number: "1/252", reason: "unused" })).status, 200);
+  for (const counter of [249, 255]) {
+    t.equal((await post("/release", { prefix: "NFE", counter, reason: "unused" })).status, 404);
+  }
+  t.same(await gaps(), ["1-249 skipped", "252-252 released 2026-10-10", "253-253 void"]);
+  t.equal((await post("/next", { prefix: "NFE" })).body["full_number"], "1/255");
+});
+
+t.test("other profiles have nothing to declare", async (t) => {
+  const { post, gaps } = await imported(t, "free");
+  t.same(await gaps("?state=released"), []);
+  t.equal((await post("/void", { prefix: "NFE", counter: 253, reason: "cancelled" })).status, 404);
+});

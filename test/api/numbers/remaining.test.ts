@@ -1,0 +1,63 @@
+import { pino } from "pino";
+import { Registry } from "prom-client";
+import t from "tap";
+import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
+import { MeasuredBackend } from "../../../src/api/observability/measured-backend.js";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { watchRanges } from "../../../src/node/tasks/range-warning.js";
+import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
+import { rangeUse } from "../../../src/sequence/draws/remaining.js";
+import { draw, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startEdge as startGrpcEdge } from "../harness/grpc.js";
+import { call, startEdge } from "../harness/rest.js";
+
+t.test("whoever draws, the audit trail, the log and a metric tell that a range ends", async (t) => {
+  const world = new World();
+  const lines: string[] = [];
+  const logger = pino({}, { write: (line: string) => lines.push(line) });
+  const registry = new Registry();
+  const watch = watchRanges(new RangeMetrics(registry), logger);
+  const inner = await domainBackend(t, world);
+  const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, watch);
+  const { app } = await startEdge(t, { backend });
+  const { address } = await startGrpcEdge(t, { backend });
+  const client = new FolioClient({ addresses: [address] });
+  t.teardown(() => client.close());
+  world.configured("CL", { start: 501, maximum: 1500 });
+
+  t.match(await client.nextBatch("CL", 900), { lastCounter: 1400, remaining: undefined });
+  t.notMatch(JSON.stringify((await call(app, { url: "/api/v1/audit/CL" })).body), /"remaining"/);
+  t.same(lines, []);
+  const next = await call(app, { url: "/api/v1/next/CL" });
+  t.match(next.body, { counter: 1401, remaining: 99 });
+  t.match(await client.next("CL"), { remaining: 98 });
+  t.match((await call(app, { url: "/api/v1/status/CL" })).body, { remaining: 98 });
+  t.match(await client.status("CL"), { remaining: 98 });
+  t.match((await call(app, { url: "/api/v1/audit/CL?kind=drawn&order=desc&limit=1" })).body["records"], [
+    { remaining: 98 },
+  ]);
+  t.equal(lines.length, 1, "the log tells it once");
+  t.match(JSON.parse(lines[0] ?? ""), { level: 40, prefix: "CL", left: 99, maximum: 1500 });
+  t.match(await registry.metrics(), /sequence_range_used_ratio\{prefix="CL"\} 0\.902/);
+
+  await call(app, { url: "/api/v1/next/SG" });
+  t.match((await call(app, { url: "/api/v1/status/SG" })).body, { remaining: null });
+  t.notMatch(await registry.metrics(), /prefix="SG"\} 0/, "nobody set it an end");
+});
+
+t.test("a range ends where its profile does, and whatever the step", (t) => {
+  const world = new World();
+  const { definition } = world.configured("F", { template: "F001-{SEQ}", profile: "peru" });
+  t.match(rangeUse(definition, 99_999_990), { left: 9, isEnding: true });
+  t.match(rangeUse(definition, 1), { left: 99_999_998, isEnding: false });
+  const wide = world.configured("W", { start: 0, step: 10, maximum: 995 }).definition;
+  t.match(rangeUse(wide, 980), { left: 1, usedShare: 0.99 });
+  t.match(rangeUse(wide, -10), { left: 100, usedShare: 0, isEnding: false }, "before the first number");
+  for (let left = 99; left >= 0; left--) {
+    const drawn = world.drawn(draw("W"));
+    t.equal(rangeUse(wide, drawn.ranges.at(-1)?.last ?? 0)?.left, left);
+  }
+  t.match(world.refused(draw("W")), { code: "EXHAUSTED" });
+  t.end();
+});

@@ -1,0 +1,86 @@
+import t, { type Test } from "tap";
+import { confirm, release, reserve, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { call, startEdge } from "../harness/rest.js";
+
+const HELD_MS = 600_000;
+const prefix = "BILL";
+
+async function billing(t: Test, level = 6) {
+  const world = new World();
+  world.level = level;
+  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  world.configured(prefix, { suppressedSeconds: HELD_MS / 1000, gapPolicy: "reuse" });
+  const url = `/api/v1/sequence/next?prefix=${prefix}&siteId=s&partitionId=p&invoiceType=suppressed`;
+  const hold = async (key: string, count = 1) =>
+    (await call(app, { url: `${url}&count=${count}`, headers: { "idempotency-key": key } })).body;
+  return { world, hold };
+}
+
+t.test("a key keeps a held number that was confirmed by its counter, from level 6 on", async (t) => {
+  for (const [level, retry] of [
+    [5, { sequenceNumbers: [2], replayed: false }],
+    [6, { sequenceNumbers: [1], replayed: true }],
+  ] as const) {
+    const { world, hold } = await billing(t, level);
+    await hold("bill-17");
+    t.equal(world.apply(confirm({ prefix, counter: 1 })).kind, "confirmed");
+    world.time += HELD_MS;
+    t.match(await hold("bill-17"), retry, `level ${level}`);
+  }
+});
+
+t.test("a key never replays held numbers that expired or were released", async (t) => {
+  const { world, hold } = await billing(t);
+  await hold("expires in part", 2);
+  await hold("released in part", 2);
+  await hold("expires");
+  world.apply(confirm({ prefix, counter: 1 }));
+  world.apply(release({ prefix, counter: 4 }));
+  t.match(await hold("released in part", 2), { success: false, error: /BILL000004 ended/ });
+  world.time += HELD_MS;
+  t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ });
+  t.match(await hold("expires"), { sequenceNumbers: [2], replayed: false });
+  t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ }, "2 has a new owner");
+});
+
+t.test("a retry gets its held number although suppressed_seconds changed in between", async (t) => {
+  const { world, hold } = await billing(t);
+  for (const [place, suppressedSeconds] of [601, 0, 600].entries()) {
+    await hold(`bill-${place}`);
+    world.configured(prefix, { suppressedSeconds });
+    t.match(await hold(`bill-${place}`), { sequenceNumbers: [place + 1], replayed: true }, `${suppressedSeconds} s`);
+    t.match(await hold(`bill-${place}`, 2), { success: false, error: /another request/ });
+  }
+  world.level = 5;
+  t.match(await hold("bill-1"), { success: false, error: /another request/ }, "level 5 compares the time");
+});
+
+t.test("with document_required, reserved numbers are confirmed only for a document, from level 6 on", (t) => {
+  const ways = {
+    "the whole reservation": (reservation: string) => confirm({ prefix, reservation }),
+    "a late reservation": (reservation: string) => confirm({ prefix, reservation }),
+    "one of its numbers": (reservation: string) => confirm({ prefix, reservation, counter: 1 }),
+    "by the counter alone": () => confirm({ prefix, counter: 1 }),
+  };
+  for (const [way, confirming] of Object.entries(ways)) {
+    const world = new World();
+    world.configured(prefix, { documentRequired: true });
+    world.apply(reserve(prefix, HELD_MS, { late: way === "a late reservation" }));
+    const command = confirming(`${world.index}-0`);
+    t.match(world.apply(command), { code: "VALIDATION_ERROR", field: "documentRef" }, way);
+    world.level = 5;
+    t.match(world.apply(command), { kind: "confirmed", repeated: false });
+    world.level = 6;
+    t.match(world.apply(command), { kind: "confirmed", repeated: true }, "a retry across the upgrade");
+  }
+  const world = new World();
+  world.configured(prefix, { documentRequired: true });
+  world.apply(reserve(prefix, HELD_MS));
+  t.equal(world.apply(confirm({ prefix, reservation: "2-0", documentRef: "a" })).kind, "confirmed");
+  world.number(prefix, { documentRef: "b" });
+  t.equal(world.apply(confirm({ prefix, counter: 2 })).kind, "confirmed", "it was drawn for a document");
+  world.apply(reserve(prefix, HELD_MS));
+  t.equal(world.apply(release({ prefix, reservation: `${world.index}-0` })).kind, "released");
+  t.end();
+});

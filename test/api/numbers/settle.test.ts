@@ -1,0 +1,262 @@
+import t, { type Test } from "tap";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { DAY_MS, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startEdge as startGrpcEdge } from "../harness/grpc.js";
+import { ADMIN, call, startEdge } from "../harness/rest.js";
+
+async function edgeOf(t: Test) {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  const { app } = await startEdge(t, { backend });
+  const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
+  const post = async (url: string, payload?: object) =>
+    await call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, ...(payload && { payload }) });
+  return { world, backend, app, get, post };
+}
+
+t.test("a number is released with a reason, and the lowest one is drawn again under `reuse`", async (t) => {
+  const { get, post } = await edgeOf(t);
+  t.match(await post("/config/INV", { gap_policy: "reuse" }), { status: 200, body: { gap_policy: "reuse" } });
+  for (let counter = 1; counter <= 3; counter++) await post("/next", { prefix: "INV" });
+  const released = await post("/release", { prefix: "INV", full_number: "INV000002", reason: "cancelled" });
+  t.match(released, {
+    status: 200,
+    body: { state: "released", full_number: "INV000002", counter: 2, replayed: false },
+  });
+  t.match((await post("/release", { prefix: "INV", counter: 2, reason: "again" })).body, { replayed: true });
+  t.match((await get("/status/INV")).body, { released: 1, reserved: 0 });
+  t.match((await post("/next", { prefix: "INV" })).body, { full_number: "INV000002" });
+  t.match((await post("/next", { prefix: "INV" })).body, { full_number: "INV000004" });
+});
+
+t.test("a reservation is confirmed for a document, released, or runs out", async (t) => {
+  const { world, get, post } = await edgeOf(t);
+  const { status, body } = await post("/reservations", { prefix: "INV", ttl_seconds: 60 });
+  t.equal(status, 201);
+  t.match(body, { full_number: "INV000001", counter: 1, binding: "early", expires_at: /^20.*Z$/ });
+  t.match((await get("/status/INV")).body, { reserved: 1 });
+  const id = String(body["reservation_id"]);
+  const confirmed = await post(`/reservations/${id}/confirm`, { document_ref: "order-1" });
+  t.match(confirmed, { status: 200, body: { state: "confirmed", full_number: "INV000001", replayed: false } });
+  t.match((await post("/next", { prefix: "INV", document_ref: "order-1" })).body, { full_number: "INV000001" });
+  t.match(await post(`/reservations/${id}/release`), { status: 409 });
+
+  const other = await post("/reservations", { prefix: "INV", ttl_seconds: 60, count: 2 });
+  const path = `/reservations/${other.body["reservation_id"]}`;
+  t.match((await post(`${path}/confirm`, { full_number: "INV000003" })).body, { full_numbers: ["INV000003"] });
+  t.match((await post(`${path}/release`)).body, { full_numbers: ["INV000002"], count: 1 });
+  const late = await post("/reservations", { prefix: "INV", ttl_seconds: 60, binding: "late" });
+  t.match(late.body, { full_number: null, counter: null, full_numbers: [], binding: "late" });
+  world.time += 60_000;
+  const tooLate = await post(`/reservations/${late.body["reservation_id"]}/confirm`);
+  t.match(tooLate, { status: 409, body: { errors: [{ field: "reservation_id" }] } });
+});
+
+t.test("who names the draw never touches a number that went on to somebody else", async (t) => {
+  const { post } = await edgeOf(t);
+  await post("/config/INV", { gap_policy: "reuse" });
+  const { body } = await post("/next", { prefix: "INV" });
+  const mine = { prefix: "INV", counter: 1, message_id: body["message_id"], reason: "cancelled" };
+  t.equal((await post("/release", mine)).status, 200);
+  t.match((await post("/release", mine)).body, { replayed: true });
+  await post("/next", { prefix: "INV" });
+  t.match(await post("/release", mine), { status: 409, body: { errors: [{ field: "message_id" }] } });
+});
+
+t.test(
+  "a release that looks like the last one asks whose number is meant, and a site that is named counts",
+  async (t) => {
+    const { post } = await edgeOf(t);
+    await post("/config/INV", { gap_policy: "reuse" });
+    const draw = async (site: string) => (await post("/next", { prefix: "INV", site })).body;
+    const release = { prefix: "INV", full_number: "INV000001", reason: "cancelled" };
+    await draw("s1");
+    t.match(await post("/release", { ...release, site: "s9" }), { status: 409, body: { errors: [{ field: "site" }] } });
+    t.match(await post("/release", release), { status: 200, body: { replayed: false } });
+    t.match(await post("/release", release), { status: 200, body: { replayed: true } });
+    const { message_id } = await draw("s2");
+    const asked = { status: 409, body: { errors: [{ field: "message_id", expected: message_id }] } };
+    t.match(await post("/release", release), asked, "its first answer may have been lost");
+    t.match(await draw("s3"), { full_number: "INV000002" }, "the first is still s2's");
+    for (const call of ["/void", "/confirm"]) {
+      const { reason, ...number } = { ...release, site: "s1" };
+      const others = await post(call, call === "/void" ? { ...number, reason } : number);
+      t.match(others, { status: 409, body: { errors: [{ field: "site", expected: "s2" }] } }, call);
+    }
+    t.match(await post("/release", { ...release, reason: "spoilt" }), { status: 200 }, "another request");
+    await draw("s2");
+    t.match(await post("/release", { ...release, reason: "spoilt", message_id: "1-0" }), { status: 409 });
+  },
+);
+
+t.test("every gap tells who made it, when, why, and whose number it had been", async (t) => {
+  const { world, get, post } = await edgeOf(t);
+  for (let order = 1; order <= 4; order++) await post("/next", { prefix: "INV", document_ref: `order-${order}` });
+  await post("/release", { prefix: "INV", counter: 2, reason: "cancelled", generated_by: "maria" });
+  await post("/void", { prefix: "INV", counter: 3, reason: "spoilt" });
+  await post("/reservations", { prefix: "INV", ttl_seconds: 1 });
+  await post("/reset", { prefix: "INV", new_value: 9, reason: "lost" });
+  await post("/next", { prefix: "INV" });
+  world.time += 5000;
+  const all = (await get("/gaps/INV")).body;
+  t.match(all, {
+    gaps: [
+      {
+        state: "released",
+        first_full_number: "INV000002",
+        reason: "cancelled",
+        generated_by: "maria",
+        document_ref: "order-2",
+      },
+      { state: "void", first_counter: 3, count: 1, reason: "spoilt", document_ref: "order-3" },
+      { state: "released", first_full_number: "INV000005", reason: "the reservation ran out" },
+      { state: "skipped", first_counter: 6, last_counter: 9, count: 4, reason: "lost", first_full_number: null },
+    ],
+    next: null,
+  });
+  const paged: unknown[] = [];
+  for (let after = ""; ; ) {
+    const { body } = await get(`/gaps/INV?limit=2${after}`);
+    paged.push(...(body["gaps"] as unknown[]));
+    if (body["next"] === null) break;
+    after = `&after=${encodeURIComponent(String(body["next"]))}`;
+  }
+  t.same(paged, all["gaps"]);
+  t.match((await get("/gaps/INV?state=void")).body["gaps"], [{ first_counter: 3 }]);
+  t.match((await get("/validate")).body, {
+    valid: true,
+    series: [{ first_counter: 1, last_counter: 10, issued: 3, released: 2, void: 1, skipped: 4, reserved: 0 }],
+  });
+  t.match(await get("/gaps/INV?after=x"), { status: 400, body: { errors: [{ field: "after" }] } });
+  t.equal((await get("/gaps/PO")).status, 404);
+});
+
+t.test("a number that was issued twice without a release in between is reported, however it came about", async (t) => {
+  const { world, app, get, post } = await edgeOf(t);
+  await post("/config/INV", { gap_policy: "reuse" });
+  const draw = async (prefix: string, count = 1) => await post("/batch", { prefix, count });
+  await draw("INV", 5);
+  await post("/release", { prefix: "INV", counter: 2, reason: "cancelled" });
+  await draw("INV");
+  await post("/release", { prefix: "INV", counter: 4, reason: "cancelled" });
+  t.match((await get("/validate")).body, { valid: true }, "released in between");
+  await post("/reset", { prefix: "INV", new_value: 0, reason: "by mistake", force: true });
+  t.match((await get("/validate")).body, { valid: true }, "nothing was drawn again yet");
+  await draw("INV", 4);
+  const told = "INV000001, INV000002, INV000003 were issued twice without a release in between";
+  t.match((await get("/validate?prefix=INV")).body, { valid: false, series: [{ problems: [told] }] });
+  await draw("PO", 3);
+  t.match((await get("/validate?issued_twice=true")).body, { valid: false, series: [{ prefix: "INV" }], next: null });
+  const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  t.match(await folio(`validate ${server}`), { code: 1, stdout: new RegExp(told) });
+  t.match(await folio(`doctor ${server}`), { code: 1, stdout: new RegExp(`sequence INV.*\\s.*${told}`) });
+  // Another text is another number.
+  world.configured("DAY", { template: "{YYYY}{MM}{DD}-{SEQ:3}" });
+  await draw("DAY", 2);
+  await post("/reset", { prefix: "DAY", new_value: 0, reason: "by mistake", force: true });
+  world.time += DAY_MS;
+  await draw("DAY", 2);
+  t.match((await get("/validate?prefix=DAY")).body, { valid: true });
+});
+
+t.test("the command line says that a number is not new", async (t) => {
+  const { app } = await edgeOf(t);
+  const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  const first = await folio(`next INV --document-ref invoice-1 ${server}`);
+  t.notMatch(JSON.parse(first.stdout), { replayed: true });
+  const again = await folio(`next INV --document-ref invoice-1 ${server}`);
+  t.same(JSON.parse(again.stdout), { ...JSON.parse(first.stdout), replayed: true });
+  t.match(await folio(`next INV --document-ref invoice-1 --plain ${server}`), {
+    stdout: "INV000001\n",
+    stderr: "not a new number: the document invoice-1 already had it\n",
+  });
+  await folio(`batch PO 2 --idempotency-key k ${server}`);
+  t.match(await folio(`batch PO 2 --idempotency-key k --plain ${server}`), { stderr: /^not a new number: this key/ });
+});
+
+t.test("a number tells all of its lives", async (t) => {
+  const { get, post } = await edgeOf(t);
+  await post("/config/INV", { gap_policy: "reuse" });
+  await post("/next", { prefix: "INV", document_ref: "order-1" });
+  await post("/release", { prefix: "INV", counter: 1, reason: "cancelled" });
+  const { body } = await post("/reservations", { prefix: "INV", ttl_seconds: 60 });
+  await post(`/reservations/${body["reservation_id"]}/confirm`, { document_ref: "order-2" });
+  t.match((await get("/numbers?full_number=INV000001")).body["numbers"], [
+    { document_ref: "order-1", state: "released", changes: [{ kind: "released", reason: "cancelled" }] },
+    { document_ref: "order-2", state: "confirmed", changes: [{ kind: "confirmed" }] },
+  ]);
+});
+
+t.test("what is wrong with a call is said by the field", async (t) => {
+  const { post } = await edgeOf(t);
+  await post("/next", { prefix: "INV" });
+  const wrong = [
+    ["/release", { prefix: "INV", counter: 1 }, 400, "reason"],
+    ["/release", { prefix: "INV", reason: "x" }, 400, "full_number"],
+    ["/void", { prefix: "INV", counter: 1, full_number: "INV000001", reason: "x" }, 400, "full_number"],
+    ["/void", { prefix: "INV", full_number: "INV000007", reason: "x" }, 404, "full_number"],
+    ["/void", { prefix: "INV", counter: 7, reason: "x" }, 404, "counter"],
+    ["/confirm", { prefix: "INV", counter: 1, document_ref: "order-1" }, 400, "document_ref"],
+    ["/reservations", { prefix: "INV" }, 400, "ttl_seconds"],
+    ["/reservations", { prefix: "INV", ttl_seconds: 60, count: 10_001 }, 400, "count"],
+    ["/reservations", { prefix: "INV", ttl_seconds: 60, document_date: "2026-02-30" }, 400, "document_date"],
+    ["/reservations/7/confirm", {}, 400, "id"],
+    ["/reservations/INV~9-0/confirm", {}, 404, "reservation_id"],
+  ] as const;
+  for (const [url, payload, status, field] of wrong) {
+    t.match(await post(url, payload), { status, body: { errors: [{ field }] } }, `${url} ${JSON.stringify(payload)}`);
+  }
+});
+
+t.test("gRPC, its client and the command line do as REST does", async (t) => {
+  const { backend, app } = await edgeOf(t);
+  const { address } = await startGrpcEdge(t, { backend });
+  const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
+  t.teardown(() => client.close());
+  const { reservationId, fullNumbers } = await client.reserve("INV", { ttlSeconds: 60, count: 2 });
+  t.same(fullNumbers, ["INV000001", "INV000002"]);
+  const one = await client.confirm(reservationId, { counter: 2, documentRef: "order-1" });
+  t.match(one, { state: "confirmed", fullNumber: "INV000002", counter: 2, count: 1, replayed: false });
+  t.match(await client.release(reservationId), { state: "released", fullNumbers: ["INV000001"] });
+  t.match(await client.void({ prefix: "INV", fullNumber: "INV000002" }, { reason: "spoilt" }), { state: "void" });
+  await t.rejects(client.release({ prefix: "INV", counter: 2 }, { reason: "x" }), { code: "CONFLICT" });
+  await t.rejects(client.release({ prefix: "INV", counter: 2 }), { code: "VALIDATION_ERROR", field: "reason" });
+  const ticket = await client.reserve("INV", { ttlSeconds: 60, binding: "late" });
+  t.match(ticket, { fullNumber: undefined, counter: undefined, binding: "late" });
+  t.match(await client.confirm(ticket.reservationId), { fullNumber: "INV000003" });
+
+  t.match(await client.gaps("INV", { state: "void" }), { gaps: [{ firstFullNumber: "INV000002", reason: "spoilt" }] });
+  t.match(await client.validate("INV"), { valid: true, series: [{ firstCounter: 1, lastCounter: 3, void: 1 }] });
+  t.match(await client.status("INV"), { released: 1, reserved: 0 });
+  t.match(await client.updateConfig("INV", { gapPolicy: "reuse" }), { gapPolicy: "reuse" });
+
+  const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  const ran = async (line: string) => {
+    const { code, stdout, stderr } = await folio(`${line} ${server}`);
+    t.equal(code, 0, stderr);
+    return JSON.parse(stdout) as Record<string, unknown>;
+  };
+  const reserved = await ran("reserve INV --ttl 60");
+  t.match(reserved, { full_number: "INV000004" });
+  t.match(await ran(`confirm ${reserved["reservation_id"]}`), { state: "confirmed" });
+  t.match(await ran("void INV INV000004 --reason spoilt"), { state: "void", full_number: "INV000004" });
+  t.match(await ran("gaps INV --state void"), { gaps: [{ first_counter: 2 }, { first_counter: 4 }] });
+  t.match(await ran("validate"), { valid: true });
+  t.match(await ran("config set INV --gap-policy keep --api-key admin-key"), { gap_policy: "keep" });
+  await ran("next INV");
+  t.match(await ran("release INV --counter 5 --reason cancelled"), { state: "released", full_number: "INV000005" });
+});
+
+t.test("Brazil's list of unused numbers says until when they are declared", async (t) => {
+  const { get, post } = await edgeOf(t);
+  await post("/config/NFE", { profile: "brazil", format_template: "1/{SEQ}" });
+  await post("/batch", { prefix: "NFE", count: 3 });
+  await post("/release", { prefix: "NFE", counter: 2, reason: "the order was cancelled" });
+  await post("/void", { prefix: "NFE", counter: 3, reason: "the invoice was cancelled" });
+  t.match((await get("/gaps/NFE")).body["gaps"], [
+    { state: "released", first_full_number: "1/2", declare_by: "2026-12-10" },
+    { state: "void", declare_by: "" },
+  ]);
+});

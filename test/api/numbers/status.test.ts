@@ -1,0 +1,318 @@
+import t from "tap";
+import type { Backend } from "../../../src/api/backend.js";
+import { OperatingFailure } from "../../../src/lib/errors.js";
+import type { AuditRecord } from "../../../src/sequence/query.js";
+import { until } from "../../cluster/harness/wait.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, definition, startEdge } from "../harness/rest.js";
+
+t.test("status is linearizable unless asked otherwise, and says who answered", async (t) => {
+  const { app, backend } = await startEdge(t);
+  backend.answer = async () => ({
+    kind: "status",
+    definition,
+    period: "2026",
+    epoch: 1,
+    currentCounter: 41,
+    nextCounter: 42,
+    nextFullNumber: "SG000042",
+    totalGenerated: 41,
+    lastGenerated: Date.UTC(2026, 10, 20),
+    released: 1,
+    reserved: 2,
+  });
+  const { status, body } = await call(app, { url: "/api/v1/status/SG?site=s" });
+  t.equal(status, 200);
+  t.same(body, {
+    prefix: "SG",
+    current_counter: 41,
+    next_counter: 42,
+    next_full_number: "SG000042",
+    period: "2026",
+    total_generated: 41,
+    released: 1,
+    reserved: 2,
+    remaining: null,
+    is_active: true,
+    last_generated: "2026-11-20T00:00:00.000Z",
+    version: 7,
+    cluster_healthy: true,
+    served_by: 2,
+    leader_id: 3,
+    applied_index: 49,
+    lag: 1,
+    redis_healthy: true,
+    queue_healthy: true,
+    database_healthy: true,
+    last_audit_counter: 41,
+  });
+  await call(app, { url: "/api/v1/status/SG?consistency=local" });
+  t.match(backend.queries, [
+    { consistency: "linearizable", query: { kind: "status", prefix: "SG", scope: { site: "s", partition: "" } } },
+    { consistency: "local" },
+  ]);
+});
+
+t.test("an exhausted, never drawn sequence has null where there is nothing", async (t) => {
+  const { app, backend } = await startEdge(t);
+  backend.answer = async () => ({
+    kind: "status",
+    definition,
+    period: "",
+    epoch: 0,
+    currentCounter: 0,
+    nextCounter: undefined,
+    nextFullNumber: undefined,
+    totalGenerated: 0,
+    lastGenerated: undefined,
+    released: 0,
+    reserved: 0,
+  });
+  const { body } = await call(app, { url: "/api/v1/status/SG" });
+  t.match(body, { next_counter: null, next_full_number: null, last_generated: null });
+});
+
+t.test("a prefix that was never used is a 404 everywhere", async (t) => {
+  const { app } = await startEdge(t);
+  for (const path of ["status", "config", "preview", "audit"]) {
+    const { status, body } = await call(app, { url: `/api/v1/${path}/NEVER` });
+    t.equal(status, 404, path);
+    const detail = "the prefix NEVER was never used";
+    t.match(body, { code: "NOT_FOUND", detail, errors: [{ field: "prefix", message: detail }] }, path);
+  }
+});
+
+t.test("a preview draws nothing", async (t) => {
+  const { app, backend } = await startEdge(t);
+  backend.answer = async () => ({ kind: "preview", fullNumbers: ["SG000001", "SG000002"], period: "" });
+  const { body } = await call(app, { url: "/api/v1/preview/SG?count=2&document_type=credit" });
+  t.same(body, { prefix: "SG", period: "", count: 2, full_numbers: ["SG000001", "SG000002"] });
+  t.match(backend.queries, [{ query: { kind: "preview", count: 2, scope: { documentType: "credit" } } }]);
+  t.same(backend.commands, []);
+});
+
+t.test("sequences come in pages", async (t) => {
+  const { app, backend } = await startEdge(t);
+  backend.answer = async () => ({ kind: "definitions", definitions: [definition], next: "SG" });
+  const first = await call(app, { url: "/api/v1/sequences" });
+  t.equal(first.body["next"], "SG");
+  t.equal((first.body["sequences"] as unknown[]).length, 1);
+  backend.answer = async () => ({ kind: "definitions", definitions: [], next: undefined });
+  const last = await call(app, { url: "/api/v1/sequences?after=SG&limit=5" });
+  t.same(last.body, { sequences: [], next: null });
+  t.match(backend.queries, [{ query: { after: "", limit: 100 } }, { query: { after: "SG", limit: 5 } }]);
+});
+
+const who = { principal: "anonymous", clientId: "c", generatedBy: "g", correlationId: "k", requestId: "r" };
+const records: readonly AuditRecord[] = [
+  {
+    messageId: "5-0",
+    kind: "drawn",
+    prefix: "SG",
+    time: 0,
+    ...who,
+    period: "",
+    epoch: 0,
+    ranges: [{ first: 1, last: 2 }],
+    firstFullNumber: "SG000001",
+    lastFullNumber: "SG000002",
+    count: 2,
+  },
+  {
+    messageId: "6-0",
+    kind: "reset",
+    prefix: "SG",
+    time: 1,
+    ...who,
+    oldValue: 2,
+    newValue: 9,
+    reason: "x",
+    force: false,
+    skipped: { first: 3, last: 9 },
+  },
+  {
+    messageId: "7-0",
+    kind: "configured",
+    prefix: "SG",
+    time: 2,
+    ...who,
+    version: 2,
+    change: { padding: 4, timeZone: "UTC", zoneTransitions: [] },
+  },
+];
+
+t.test("audit records carry what their kind has, by the contract's names", async (t) => {
+  const { app, backend } = await startEdge(t);
+  backend.answer = async () => ({ kind: "audit", records, next: "7-0" });
+  const { status, body } = await call(app, { url: "/api/v1/audit/SG" });
+  t.equal(status, 200);
+  t.equal(body["next"], "7-0");
+  const whoAnswered = {
+    principal: "anonymous",
+    client_id: "c",
+    generated_by: "g",
+    correlation_id: "k",
+    request_id: "r",
+  };
+  t.same(body["records"], [
+    {
+      message_id: "5-0",
+      kind: "drawn",
+      prefix: "SG",
+      time: "1970-01-01T00:00:00.000Z",
+      ...whoAnswered,
+      period: "",
+      epoch: 0,
+      ranges: [{ first_counter: 1, last_counter: 2 }],
+      first_full_number: "SG000001",
+      last_full_number: "SG000002",
+      count: 2,
+    },
+    {
+      message_id: "6-0",
+      kind: "reset",
+      prefix: "SG",
+      time: "1970-01-01T00:00:00.001Z",
+      ...whoAnswered,
+      old_value: 2,
+      new_value: 9,
+      reason: "x",
+      force: false,
+      skipped: { first_counter: 3, last_counter: 9 },
+    },
+    {
+      message_id: "7-0",
+      kind: "configured",
+      prefix: "SG",
+      time: "1970-01-01T00:00:00.002Z",
+      ...whoAnswered,
+      version: 2,
+      change: { padding_length: 4, time_zone: "UTC" },
+    },
+  ]);
+});
+
+t.test("audit filters reach the query", async (t) => {
+  const { app, backend } = await startEdge(t);
+  backend.answer = async () => ({ kind: "audit", records: [], next: undefined });
+  const filters = "after=5-0&limit=10&kind=reset&from=2026-01-01T00:00:00Z&to=2026-01-02T01:00:00%2B01:00&client_id=c";
+  const { body } = await call(app, { url: `/api/v1/audit/SG?${filters}` });
+  t.same(body, { records: [], next: null });
+  t.same(backend.queries[0]?.query, {
+    kind: "audit",
+    prefix: "SG",
+    after: "5-0",
+    limit: 10,
+    filter: { kinds: ["reset"], from: Date.UTC(2026, 0, 1), to: Date.UTC(2026, 0, 2), clientId: "c" },
+  });
+});
+
+t.test("the audit trail of all sequences, newest first, and of one document", async (t) => {
+  const { app, backend } = await startEdge(t);
+  backend.answer = async () => ({ kind: "audit", records, next: "5-0" });
+  const { status, body } = await call(app, { url: "/api/v1/audit?order=desc&document_ref=order%207&after=9-0" });
+  t.match({ status, next: body["next"] }, { status: 200, next: "5-0" });
+  t.same(backend.queries[0]?.query, {
+    kind: "audit",
+    newestFirst: true,
+    after: "9-0",
+    limit: 100,
+    filter: { documentRef: "order 7" },
+  });
+  const wrong = await call(app, { url: "/api/v1/audit?order=newest" });
+  t.match(wrong, { status: 400, body: { errors: [{ field: "order" }] } });
+});
+
+t.test("the cluster is shown as the asked node sees it", async (t) => {
+  const { app, backend } = await startEdge(t);
+  const member = {
+    id: 3,
+    kind: "voter",
+    role: "leader",
+    address: "127.0.0.1:7072",
+    restAddress: "127.0.0.1:8082",
+    grpcAddress: "127.0.0.1:9092",
+    reachable: true,
+    term: 4,
+    lastIndex: 51,
+    commitIndex: 50,
+    appliedIndex: 50,
+    matchIndex: 51,
+    version: "0.1.0",
+    newestLevel: 2,
+    lag: undefined,
+  } as const;
+  backend.view = { ...backend.view, leaderId: undefined, nodes: [member] };
+  const { status, body } = await call(app, { url: "/api/v1/cluster" });
+  t.equal(status, 200);
+  t.match(body, {
+    cluster_id: "cluster-1",
+    node_id: 2,
+    leader_id: null,
+    term: 4,
+    commit_index: 50,
+    applied_index: 49,
+    level: 2,
+    nodes: [
+      {
+        id: 3,
+        version: "0.1.0",
+        newest_level: 2,
+        role: "leader",
+        address: "127.0.0.1:7072",
+        match_index: 51,
+        lag: null,
+      },
+    ],
+  });
+});
+
+t.test("sequences are found by how their prefix begins", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  for (const prefix of ["IN", "INV", "INV-B", "INVOICE", "IO", "ORDER"]) {
+    const answer = await call(app, { method: "POST", headers: ADMIN, url: `/api/v1/config/${prefix}`, payload: {} });
+    t.equal(answer.status, 200);
+  }
+  const found = async (query: string) => {
+    const { body } = await call(app, { url: `/api/v1/sequences?${query}` });
+    return (body["sequences"] as { prefix: string }[]).map(({ prefix }) => prefix);
+  };
+  t.same(await found("starts_with=INV"), ["INV", "INV-B", "INVOICE"]);
+  t.same(await found("starts_with=INV&after=INV"), ["INV-B", "INVOICE"]);
+  t.same(await found("starts_with=INV&after=A"), ["INV", "INV-B", "INVOICE"]);
+  t.same(await found("starts_with=INV&after=ORDER"), []);
+  t.same(await found("starts_with=X"), []);
+  t.equal((await call(app, { url: "/api/v1/sequences?starts_with=%20%2F" })).status, 400);
+});
+
+t.test("whatever reads much of the journal hears that its caller has left", async (t) => {
+  const { app, backend } = await startEdge(t);
+  const origin = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  let leave = () => {};
+  let ended = Promise.resolve();
+  (backend as Backend).query = async (query, _consistency, options) => {
+    const asked = { servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 0, clusterHealthy: true };
+    if (query.kind === "definition") return { ...asked, answer: { kind: "definition", definition } };
+    leave();
+    ended = until(() => options?.hasLeft?.() === true);
+    await ended;
+    throw new OperatingFailure("NOT_EXECUTED", "The caller has left.");
+  };
+  for (const path of [
+    "audit/SG",
+    "gaps/SG",
+    "validate?prefix=SG",
+    "export/SG",
+    "summary/SG",
+    "numbers?full_number=SG000001",
+    "sequence/gaps?prefix=SG",
+    "sequence/validate?prefix=SG",
+    "sequence/audit?prefix=SG",
+    "sequence/audit/1?prefix=SG",
+  ]) {
+    const caller = new AbortController();
+    leave = () => caller.abort();
+    await t.rejects(fetch(`${origin}/api/v1/${path}`, { signal: caller.signal, headers: ADMIN }), path);
+    await ended;
+  }
+});

@@ -1,9 +1,0 @@
-import { generateKeyPairSync } from "node:crypto";
-import type { CheckpointSigner } from "../../src/api/port.js";
-import { signedWith } from "../../src/node/checkpoint-key.js";
-
-/** With a key that nobody keeps. */
-export function ownSigner(): CheckpointSigner {
-  const { privateKey } = generateKeyPairSync("ed25519");
-  return { sign: async (text) => signedWith(privateKey, text) };
-}

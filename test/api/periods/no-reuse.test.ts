@@ -1,0 +1,93 @@
+import t from "tap";
+import { POOL_RANGES_MAX } from "../../../src/sequence/slots/pool.js";
+import { batch, closePeriod, counters, draw, NOWHERE, release, reserve, World } from "../../sequence/world.js";
+import { keyedEdge } from "../harness/rest-with-keys.js";
+
+const OCTOBER = { documentDate: "2026-10-30" };
+
+t.test("numbers of a closed month are not reused", async (t) => {
+  const { world, asked } = await keyedEdge(t);
+  const giveBack = async (prefix: string, counter: number) =>
+    (await asked("POST", "/release", { prefix, counter, reason: "cancelled" })).body;
+  const next = (prefix: string, count = 1) => counters(world.drawn(batch(prefix, count, { contiguous: false })));
+  /** 1, 2 and 4 are October's, 3 is November's. */
+  const begin = (prefix: string) => {
+    world.configured(prefix, { gapPolicy: "reuse" });
+    world.entry([batch(prefix, 2, OCTOBER), draw(prefix), draw(prefix, OCTOBER)]);
+  };
+
+  await t.test("from level 6 on, even if they were drawn or released before it", async (t) => {
+    world.level = 5;
+    begin("OLD");
+    world.apply(closePeriod("OLD", "2026-10", "hard"));
+    t.equal((await giveBack("OLD", 1))["note"], undefined);
+    t.match((await asked("GET", "/status/OLD")).body, { released: 1 });
+    t.same(next("OLD"), [1], "level 5 decides as it did");
+    await giveBack("OLD", 2);
+    world.level = 6;
+    for (const counter of [3, 4]) await giveBack("OLD", counter);
+    t.same(next("OLD", 2), [3, 5]);
+  });
+
+  await t.test("whether they are released before or after the close, and the release says why", async (t) => {
+    begin("INV");
+    await giveBack("INV", 1);
+    world.apply(closePeriod("INV", "2026-10", "hard"));
+    t.match(await giveBack("INV", 4), { state: "released", note: /closed period.*not reused/ });
+    t.equal((await giveBack("INV", 3))["note"], undefined);
+    await world.restart();
+    t.same((await asked("GET", "/preview/INV?count=2")).body["full_numbers"], ["INV000003", "INV000005"]);
+    t.same(next("INV", 2), [3, 5], "November's number between them still is");
+    t.has((await asked("GET", "/summary/INV?period=2026-10")).body, { months: [{ total: 3, cancelled: 2 }] });
+    t.has((await asked("GET", "/gaps/INV")).body, { gaps: [{ first_counter: 1 }, { first_counter: 4 }] });
+  });
+
+  await t.test("nor are its reservations, until it is reopened", async (t) => {
+    world.configured("RES", { gapPolicy: "reuse" });
+    world.entry([reserve("RES", 1000, OCTOBER), reserve("RES", 1000, OCTOBER), reserve("RES", 1000)]);
+    const first = `RES~${world.index}-0`;
+    world.apply(closePeriod("RES", "2026-10", "soft"));
+    t.match((await asked("POST", `/reservations/${first}/release`, {})).body, { note: /closed period/ });
+    world.time += 1000;
+    t.same([next("RES"), next("RES")], [[3], [4]]);
+    world.apply(closePeriod("RES", "2026-10", "open"));
+    t.same(next("RES", 3), [1, 2, 5]);
+  });
+
+  await t.test("also when a site of the older service releases them", async (t) => {
+    world.configured("INVOICE", { gapPolicy: "reuse" });
+    const scope = { ...NOWHERE, site: "a", partition: "p" };
+    world.entry([
+      draw("INVOICE", { scope, ...OCTOBER }),
+      draw("INVOICE", { scope }),
+      closePeriod("INVOICE", "2026-10", "hard"),
+    ]);
+    for (const sequenceNumber of [1, 2]) {
+      await asked("POST", "/sequence/release", { sequenceNumber, siteId: "a", partitionId: "p", reason: "cancelled" });
+    }
+    t.same(next("INVOICE", 2), [2, 3]);
+  });
+});
+
+t.test("below level 6 a release's date changes no row", async (t) => {
+  const rows = (more: { readonly date?: string }) => {
+    const world = new World();
+    world.level = 5;
+    world.configured("INV", { gapPolicy: "reuse" });
+    world.entry([draw("INV"), release({ prefix: "INV", counter: 1, ...more })]);
+    return world.rows();
+  };
+  t.same(await rows({ date: "1969-12-31" }), await rows({}));
+});
+
+t.test("a closed month's released numbers make room in a full pool", (t) => {
+  const world = new World();
+  world.configured("INV", { gapPolicy: "reuse" });
+  world.apply(batch("INV", 2 * POOL_RANGES_MAX, OCTOBER));
+  const of = (counter: number) => release({ prefix: "INV", counter, date: OCTOBER.documentDate });
+  world.entry(Array.from({ length: POOL_RANGES_MAX }, (_, place) => of(2 * place + 1)));
+  t.match(world.refused(of(2)), { code: "NOT_EXECUTED" });
+  world.apply(closePeriod("INV", "2026-10", "hard"));
+  t.match(world.apply(of(2)), { kind: "released" });
+  t.end();
+});

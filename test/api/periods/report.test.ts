@@ -1,0 +1,110 @@
+import t from "tap";
+import type { Backend } from "../../../src/api/backend.js";
+import { LISTED_MAX } from "../../../src/api/periods/report-records.js";
+import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
+import {
+  batch,
+  closePeriod,
+  DAY_MS,
+  draw,
+  NOBODY,
+  NOWHERE,
+  release,
+  reserve,
+  voided,
+  World,
+} from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { call, startEdge } from "../harness/rest.js";
+
+t.test("the report of a period", async (t) => {
+  const world = new World();
+  const domain = await domainBackend(t, world);
+  let beforeExport = (): unknown => undefined;
+  const query: Backend["query"] = (asked, consistency) => {
+    if (asked.kind === "export") beforeExport();
+    return domain.query(asked, consistency);
+  };
+  const { app } = await startEdge(t, { backend: { ...domain, query } });
+  const ask = (prefix: string, period: string) =>
+    call(app, { url: `/api/v1/periods/${prefix}/report?period=${period}` });
+  const report = async (prefix: string, period = "2020-11") => (await ask(prefix, period)).body as PeriodReport;
+  const said = (changes: PeriodReport["changes"]) => changes.map(({ description }) => description);
+  const november = { documentDate: "2020-11-30" };
+  world.time = Date.UTC(2020, 9, 20);
+  world.configured("I", { template: "I-{SEQ}" });
+  world.apply(batch("I", 2));
+  world.time = Date.UTC(2020, 10, 20);
+
+  await t.test("accounts for every number between its first and its last", async (t) => {
+    world.entry([draw("I"), draw("I", { documentRef: "order-4" }), draw("I"), reserve("I", 1000)]);
+    world.reset("I", 20);
+    world.reset("I", 8, { reason: "printed by hand" });
+    world.entry([voided("I", 4), release({ prefix: "I", counter: 5 })]);
+    world.time = Date.UTC(2020, 11, 2);
+    world.entry([draw("I"), draw("I", november), draw("I")]);
+    const found = await report("I");
+    t.has(found, { total: 5, in_use: 2, void: 1, released: 2, skipped: 2, mode: "open", closed: null, is_over: true });
+    t.has(found.series, [
+      { previous_full_number: "I-2", first_full_number: "I-3", last_full_number: "I-10", next_full_number: "I-11" },
+    ]);
+    t.same(
+      found.gaps.map((gap) => [gap.first_full_number, gap.count, gap.state, gap.reason, gap.document_ref]),
+      [
+        ["I-4", 1, "void", "spoilt", "order-4"],
+        ["I-5", 1, "released", "not needed", ""],
+        ["I-6", 1, "released", "the reservation expired", ""],
+        ["I-7", 2, "skipped", "printed by hand", ""],
+      ],
+    );
+    t.has(found.other_periods, [{ first_full_number: "I-9", count: 1, dated: "later" }]);
+    t.same(said(found.changes), ["counter moved from 6 to 20", "counter moved from 20 to 8"]);
+    t.has(await report("I", "2020-10"), { total: 2, skipped: 0 });
+    t.same((await report("I", "2019")).series, []);
+    t.same([(await ask("I", "2020-13")).status, (await ask("NONE", "2020")).status], [400, 404]);
+  });
+
+  await t.test("lists what happened to it after the close, and nothing about other periods", async (t) => {
+    world.apply(closePeriod("I", "2020-11-30", "soft"));
+    t.has(await report("I"), { mode: "open", closed: null });
+    world.entry([closePeriod("I", "2020-11", "soft"), closePeriod("I", "2020-10", "hard"), voided("I", 9), draw("I")]);
+    t.same((await report("I")).after_close, []);
+    world.apply(draw("I", { ...november, documentRef: "late", provenance: { ...NOBODY, isAdministrator: true } }));
+    world.entry([voided("I", 3), closePeriod("I", "2020-11", "open"), closePeriod("I", "2020-11", "hard")]);
+    world.reset("I", 0, { force: true });
+    const found = await report("I");
+    t.has(found, { mode: "hard", closed: { description: "2020-11 closed", reason: "audited" } });
+    t.same(said(found.after_close), [
+      ...["I-13 drawn for late", "I-3 voided", "2020-11 reopened", "2020-11 closed permanently"],
+      "counter moved from 13 to 0 by force: numbers can be issued twice",
+    ]);
+  });
+
+  await t.test("has a line for each counter, and ends at its checkpoint while draws go on", async (t) => {
+    world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", step: 10, start: 10 });
+    const at = (site: string) => batch("S", 2, { ...november, scope: { ...NOWHERE, site } });
+    world.entry([at("a"), at("b")]);
+    beforeExport = () => world.apply(at("c"));
+    const series = [{ last_full_number: "a-20" }, { last_full_number: "b-20" }];
+    t.has(await report("S"), { total: 4, record: 3, checkpoints: [{ record: 3 }], series });
+    beforeExport = () => undefined;
+  });
+
+  await t.test("says how many gaps don't fit", async (t) => {
+    const count = LISTED_MAX + 10;
+    world.apply(batch("MANY", count, november));
+    for (let done = 0; done < count; done += 10) {
+      world.entry(Array.from({ length: 10 }, (_, place) => voided("MANY", done + place + 1)));
+    }
+    const found = await report("MANY");
+    t.same([found.void, found.gaps.length, found.omitted], [count, LISTED_MAX, 10]);
+  });
+
+  await t.test("shows reservations that can still be confirmed", async (t) => {
+    world.time = Date.now();
+    const day = new Date(world.time + 2 * DAY_MS).toISOString().slice(0, 10);
+    world.apply(reserve("R", DAY_MS, { count: 2, documentDate: day }));
+    const open = [{ last_full_number: "R000002", expires_at: new Date(world.time + DAY_MS).toISOString() }];
+    t.has(await report("R", day), { is_over: false, reserved: 2, in_use: 0, open });
+  });
+});

@@ -1,0 +1,130 @@
+import t from "tap";
+import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
+import { ADMIN, call, startEdge } from "../harness/rest.js";
+
+const HOST = "folio.example:8080";
+const ALLOWED = "https://erp.example";
+
+/** What browsers send with an image, a link or a form of another page, and what others send. */
+const FOREIGN: readonly Readonly<Record<string, string>>[] = [
+  { "sec-fetch-site": "cross-site", "sec-fetch-mode": "no-cors", "sec-fetch-dest": "image" },
+  { "sec-fetch-site": "same-site", referer: "http://other.example/" },
+  { "sec-fetch-site": "cross-site", origin: "http://evil.example" },
+  { origin: "http://evil.example" },
+  { origin: "null" },
+  { referer: "http://evil.example/page?host=folio.example:8080" },
+  { origin: "http://folio.example:8081" },
+];
+const OWN: readonly Readonly<Record<string, string>>[] = [
+  {},
+  { "sec-fetch-site": "same-origin", referer: `http://${HOST}/swagger/` },
+  { "sec-fetch-site": "same-origin", origin: "https://folio.example" },
+  { "sec-fetch-site": "none", "sec-fetch-mode": "navigate" },
+  { origin: `http://${HOST}` },
+  { origin: `http://${HOST}`, host: HOST.toUpperCase() },
+  { referer: `http://${HOST}/swagger/` },
+  { referer: "no address" },
+];
+
+t.test("a page of another site draws nothing and changes nothing, by whichever call", async (t) => {
+  const { app, backend, administration } = await startEdge(t);
+  const calls = [
+    { url: "/api/v1/next/SG" },
+    { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } },
+    { method: "POST", url: "/api/v1/batch/SG", payload: "count=5" },
+    { method: "POST", url: "/api/v1/reset/SG", payload: { new_value: 1, reason: "x" } },
+    { method: "POST", url: "/api/v1/config/SG", payload: {} },
+    { method: "DELETE", url: "/api/v1/cluster/members/2" },
+  ] as const;
+  for (const request of calls) {
+    for (const page of FOREIGN) {
+      const name = `${request.url} from ${JSON.stringify(page)}`;
+      const { status, body } = await call(app, { ...request, headers: { host: HOST, ...ADMIN, ...page } });
+      t.equal(status, 403, name);
+      t.match(body, { code: "FORBIDDEN", detail: /ALLOWED_ORIGINS/ }, name);
+    }
+  }
+  t.same([backend.commands, administration.changes], [[], []]);
+});
+
+t.test("pages of this node, the address bar and programs draw as before", async (t) => {
+  const { app, backend } = await startEdge(t);
+  for (const page of OWN) {
+    const headers = { host: HOST, ...page };
+    t.equal((await call(app, { url: "/api/v1/next/SG", headers })).status, 200, JSON.stringify(page));
+    const post = { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "SG" } } as const;
+    t.equal((await call(app, post)).status, 200, JSON.stringify(page));
+  }
+  t.equal(backend.commands.length, 2 * OWN.length);
+});
+
+t.test("a link of another site may lead to what only reads", async (t) => {
+  const { app } = await startEdge(t);
+  const headers = { host: HOST, "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate" };
+  for (const url of ["/swagger/", "/health", "/api/v1/cluster"])
+    t.equal((await call(app, { url, headers })).status, 200);
+});
+
+t.test("a refused page uses up nobody's budget", async (t) => {
+  const limiter = new FixedWindowLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
+  const { app } = await startEdge(t, { limiter });
+  const foreign = { "sec-fetch-site": "cross-site" };
+  for (let round = 0; round < 3; round++) {
+    t.equal((await call(app, { url: "/api/v1/next/SG", headers: foreign })).status, 403);
+  }
+  t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200);
+});
+
+t.test("pages of allowed origins draw, and may read every answer", async (t) => {
+  const { app } = await startEdge(t, { allowedOrigins: [ALLOWED] });
+  const asked = await call(app, {
+    method: "OPTIONS",
+    url: "/api/v1/next",
+    headers: {
+      origin: ALLOWED,
+      "access-control-request-method": "POST",
+      "access-control-request-headers": "content-type,idempotency-key,x-api-key",
+    },
+  });
+  t.equal(asked.status, 204);
+  t.match(asked.headers, {
+    "access-control-allow-origin": ALLOWED,
+    "access-control-allow-methods": /POST/,
+    "access-control-allow-headers": "content-type,idempotency-key,x-api-key",
+  });
+  const headers = { origin: ALLOWED, "sec-fetch-site": "cross-site" };
+  const drawn = await call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "SG" } });
+  t.equal(drawn.status, 200);
+  t.match(drawn.headers, {
+    "access-control-allow-origin": ALLOWED,
+    "access-control-expose-headers": /Idempotency-Replayed/,
+    vary: /Origin/i,
+  });
+  const wrong = await call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "S G" } });
+  t.equal(wrong.status, 400);
+  t.equal(wrong.headers["access-control-allow-origin"], ALLOWED, "a refusal can be read, too");
+  const image = { referer: `${ALLOWED}/invoices`, "sec-fetch-site": "cross-site" };
+  t.equal((await call(app, { url: "/api/v1/next/SG", headers: image })).status, 200);
+});
+
+t.test("origins beside the allowed ones stay shut out, and what has no route stays without", async (t) => {
+  const { app, backend } = await startEdge(t, { allowedOrigins: [ALLOWED] });
+  for (const origin of ["http://erp.example", "https://erp.example:444", "https://erp.example.evil.example", "null"]) {
+    const drawn = await call(app, { url: "/api/v1/next/SG", headers: { origin } });
+    t.equal(drawn.status, 403, origin);
+    t.notOk("access-control-allow-origin" in drawn.headers);
+    const preflight = { origin, "access-control-request-method": "POST" };
+    const asked = await call(app, { method: "OPTIONS", url: "/api/v1/next", headers: preflight });
+    t.notOk("access-control-allow-origin" in asked.headers);
+  }
+  t.same(backend.commands, []);
+  for (const method of ["GET", "POST", "OPTIONS"] as const) {
+    t.equal((await call(app, { method, url: "/nothing" })).status, 404, method);
+  }
+  t.equal((await call(app, { method: "OPTIONS", url: "/api/v1/next" })).status, 405);
+});
+
+t.test("* allows pages of every origin", async (t) => {
+  const { app } = await startEdge(t, { allowedOrigins: ["*"] });
+  for (const page of FOREIGN) t.equal((await call(app, { url: "/api/v1/next/SG", headers: page })).status, 200);
+});

@@ -1,0 +1,114 @@
+import t from "tap";
+import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import type { FoundNumber } from "../../../src/sequence/query.js";
+import { NOBODY } from "../../sequence/world.js";
+import { ADMIN, call, postText, startEdge } from "../harness/rest.js";
+
+interface BodySchema {
+  readonly properties?: Readonly<Record<string, unknown>>;
+  readonly required?: readonly string[];
+}
+
+interface Operation {
+  readonly requestBody?: {
+    readonly content: {
+      readonly "application/json": {
+        readonly schema: BodySchema;
+        readonly example?: Readonly<Record<string, unknown>>;
+      };
+    };
+  };
+}
+
+/** Of calls that cannot do without more than what they require. */
+const LEAST: Readonly<Record<string, object>> = {
+  "/api/v1/reset": { prefix: "SG", new_value: 5, reason: "audit" },
+  "/api/v1/reset/{prefix}": { new_value: 5, reason: "audit" },
+  "/api/v1/confirm": { prefix: "SG", counter: 1 },
+  "/api/v1/release": { prefix: "SG", counter: 1, reason: "cancelled" },
+  "/api/v1/void": { prefix: "SG", counter: 1, reason: "spoilt" },
+  "/api/v1/import/{prefix}": { numbers: [{ full_number: "SG000001" }], reason: "old system" },
+};
+
+const FOUND: FoundNumber = {
+  fullNumber: "SG000001",
+  counter: 1,
+  period: "",
+  scopeKey: "",
+  state: "issued",
+  date: { year: 2026, month: 11, day: 20 },
+  isCurrent: true,
+  draw: { kind: "drawn", messageId: "1-0", prefix: "SG", time: 0, ...NOBODY },
+  changes: [],
+};
+
+t.test("null means absent, for every field that a body may leave out", async (t) => {
+  const { app, backend, administration } = await startEdge(t);
+  backend.result = async () => ({ kind: "refused", code: "CONFLICT", field: "", detail: "enough was seen" });
+  backend.answer = async ({ kind }) => {
+    if (kind === "definition") return { kind, definition: defaultDefinition("SG", 0) };
+    return kind === "counter" ? { kind: "number", numbers: [FOUND] } : { kind: "absent" };
+  };
+  const { body } = await call(app, { url: "/openapi.json" });
+  const paths = body["paths"] as Readonly<Record<string, { readonly post?: Operation }>>;
+  const taking = Object.entries(paths).filter(([path, { post }]) => {
+    // Whatever fails is a 400 there, as in the older service (test/api/legacy/site-routes.test.ts).
+    if (path.startsWith("/api/v1/sequence/")) return false;
+    const { properties = {}, required = [] } = post?.requestBody?.content["application/json"].schema ?? {};
+    return Object.keys(properties).length > required.length;
+  });
+  t.ok(taking.length > 20, `${taking.length} calls have such a body`);
+  for (const [path, { post }] of taking) {
+    const url = path.replace("{prefix}", "SG").replace("{id}", "SG~1-0").replace("{name}", "erp");
+    const { schema = {}, example = {} } = post?.requestBody?.content["application/json"] ?? {};
+    const { properties = {}, required = [] } = schema;
+    const least = LEAST[path] ?? Object.fromEntries(required.map((name) => [name, example[name]]));
+    const nulls = Object.fromEntries(Object.keys(properties).map((name) => [name, null]));
+    const headers = { ...ADMIN, "x-request-id": "same" };
+    const without = await call(app, { method: "POST", url, headers, payload: least });
+    const withNulls = await call(app, { method: "POST", url, headers, payload: { ...nulls, ...least } });
+    t.equal(withNulls.status, without.status, path);
+    t.not(withNulls.status, 400, path);
+  }
+  const seen = [...backend.commands, ...administration.changes];
+  t.equal(seen.length, 2 * taking.length);
+  for (const list of [backend.commands, administration.changes]) {
+    // Each new key is another one.
+    const told = list.map((one) => ("digest" in one ? { ...one, digest: "" } : one));
+    for (let place = 0; place < told.length; place += 2) t.same(told[place + 1], told[place]);
+  }
+});
+
+t.test("null does not stand for what must be there, and hides no misspelt field", async (t) => {
+  const { app, backend } = await startEdge(t);
+  const missing = await call(app, postText("/api/v1/next", '{"prefix":null,"document_ref":null}'));
+  t.match(missing.body, { detail: /^prefix is missing; it must be / });
+  const misspelt = await call(app, postText("/api/v1/next", '{"prefix":"SG","document_rf":null}'));
+  t.match(misspelt.body, { detail: /^document_rf is not a field of this request/ });
+  t.same(backend.commands, []);
+});
+
+t.test("a value of another type is told which type belongs there", async (t) => {
+  const { app } = await startEdge(t);
+  const wrong: readonly (readonly [string, string, string])[] = [
+    ["next", '{"prefix":"SG","document_ref":4711}', "document_ref must be text: at most 200 printable characters"],
+    ["next", '{"prefix":5}', "prefix must be text: 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot"],
+    ["next", '{"prefix":"SG","site":true}', "site must be text: at most 200 printable characters"],
+    ["next", '{"prefix":"SG","site":["a"]}', "site must be text: at most 200 printable characters"],
+    [
+      "config/SG",
+      '{"reset_rule":1}',
+      "reset_rule must be text: one of never, daily, weekly, monthly, quarterly, yearly",
+    ],
+    ["batch/SG", '{"count":"5"}', "count must be an integer from 1 to 1000000, without quotes"],
+    ["batch/SG", '{"count":1,"expand":"false"}', "expand must be true or false, without quotes"],
+    ["batch/SG", '{"count":"many"}', "count must be an integer from 1 to 1000000"],
+  ];
+  for (const [path, text, detail] of wrong) {
+    const { status, body } = await call(app, postText(`/api/v1/${path}`, text));
+    t.equal(status, 400, text);
+    t.equal(body["detail"], detail);
+  }
+  const query = await call(app, { url: "/api/v1/preview/SG?count=1.5" });
+  t.equal(query.body["detail"], "count must be an integer from 1 to 1000");
+});

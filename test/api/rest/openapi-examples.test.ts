@@ -1,0 +1,137 @@
+import t from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import type { Backend } from "../../../src/api/backend.js";
+import { FIELD_PURPOSES, OWN_PURPOSES } from "../../../src/api/openapi/field-descriptions.js";
+import type { RestApp } from "../../../src/api/rest/types.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, postText, startEdge } from "../harness/rest.js";
+
+interface Schema {
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly items?: Schema;
+}
+
+interface Operation {
+  readonly operationId: string;
+  readonly security: readonly object[];
+  readonly parameters?: readonly { readonly name: string; readonly in: string; readonly example?: string }[];
+  readonly requestBody?: {
+    readonly content: Readonly<Record<string, { readonly example: object; readonly schema: Schema }>>;
+  };
+}
+
+interface Call extends Operation {
+  readonly method: "GET" | "POST" | "DELETE";
+  readonly path: string;
+}
+
+const DEMO = { kill: () => undefined };
+
+async function callsOf(app: RestApp): Promise<readonly Call[]> {
+  const { body } = await call(app, { url: "/openapi.json" });
+  return Object.entries(body["paths"] as Readonly<Record<string, Readonly<Record<string, Operation>>>>).flatMap(
+    ([path, methods]) =>
+      Object.entries(methods).map(([method, one]) => ({
+        ...one,
+        path,
+        method: method.toUpperCase() as Call["method"],
+      })),
+  );
+}
+
+function fieldsOf({ properties = {}, items }: Schema): readonly string[] {
+  const inner = Object.entries(properties).flatMap(([name, field]) => [name, ...fieldsOf(field)]);
+  return items === undefined ? inner : [...inner, ...fieldsOf(items)];
+}
+
+t.test("the documentation says of every field of a request what it is for", async (t) => {
+  const { app } = await startEdge(t, { demo: DEMO });
+  const named = new Set<string>();
+  const owned = new Set<string>();
+  for (const { operationId, parameters = [], requestBody } of await callsOf(app)) {
+    const bodies = Object.values(requestBody?.content ?? {}).flatMap(({ schema }) => fieldsOf(schema));
+    for (const name of [...parameters.map((each) => each.name), ...bodies]) {
+      named.add(name);
+      owned.add(`${operationId} ${name}`);
+      t.ok(OWN_PURPOSES[operationId]?.[name] ?? FIELD_PURPOSES[name], `${operationId}: ${name}`);
+    }
+  }
+  t.same(
+    Object.keys(FIELD_PURPOSES).filter((name) => !named.has(name)),
+    [],
+    "nothing is told of what there is not",
+  );
+  const own = Object.entries(OWN_PURPOSES).flatMap(([id, fields]) =>
+    Object.keys(fields).map((name) => `${id} ${name}`),
+  );
+  t.same(
+    own.filter((name) => !owned.has(name)),
+    [],
+  );
+});
+
+t.test("locks show which calls need which key", async (t) => {
+  const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
+  const { app } = await startEdge(t, { access, demo: DEMO });
+  for (const { method, path, security } of await callsOf(app)) {
+    const url = path.replace("{prefix}", "SG").replace(/\{\w+\}/, "1");
+    const [lock] = security;
+    const { status } = await call(app, { method, url });
+    t.equal(status === 401, lock !== undefined, `${method} ${path} needs a key`);
+    if (lock === undefined || "key" in lock) continue;
+    t.match(lock, { administratorKey: [] });
+    t.equal(
+      (await call(app, { method, url, headers: { "x-api-key": "client-key" } })).status,
+      403,
+      `${method} ${path}`,
+    );
+  }
+  const open = await callsOf((await startEdge(t)).app);
+  t.same(open.find(({ operationId }) => operationId === "drawNumber")?.security, [], "where nobody needs one");
+});
+
+/** Nobody can know the id of a reservation beforehand. */
+const UNKNOWN = ["confirmReservation", "releaseReservation"];
+
+/** Some numbers, as a new cluster has them soon. */
+async function drawSome(app: RestApp): Promise<void> {
+  await call(app, postText("/api/v1/config/INV", '{"format_template":"{PREFIX}{YYYY}-{SEQ:4}","reset_rule":"yearly"}'));
+  await call(app, postText("/api/v1/batch/INV", '{"count":3}'));
+  await call(app, postText("/api/v1/next", '{"prefix":"SG"}'));
+  await call(app, postText("/api/v1/config/INVV", "{}"));
+  await call(app, postText("/api/v1/keys", '{"name":"erp","role":"drawer"}'));
+  const site = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle", count: 2 };
+  await call(app, postText("/api/v1/sequence/next", JSON.stringify(site)));
+}
+
+t.test("what Swagger UI sends at a click on Try it out is answered", async (t) => {
+  let world = await domainBackend(t);
+  const backend: Backend = {
+    propose: (command) => world.propose(command),
+    query: (query, consistency) => world.query(query, consistency),
+    cluster: () => world.cluster(),
+  };
+  const { app } = await startEdge(t, { backend });
+  const calls = await callsOf(app);
+  t.ok(calls.length > 50);
+  for (const { method, path, operationId, parameters = [], requestBody } of calls) {
+    // Each finds the same numbers.
+    world = await domainBackend(t);
+    await drawSome(app);
+    const query = new URLSearchParams();
+    let url = path;
+    for (const { in: place, name, example } of parameters) {
+      if (place === "path") url = url.replace(`{${name}}`, String(example));
+      else if (place === "query" && example !== undefined) query.set(name, example);
+    }
+    const payload = requestBody?.content["application/json"]?.example;
+    const { status, text } = await call(app, {
+      method,
+      url: `${url}?${query}`,
+      headers: ADMIN,
+      ...(payload === undefined ? {} : { payload }),
+    });
+    const isAsExpected = UNKNOWN.includes(operationId) ? status === 404 : status >= 200 && status < 300;
+    t.ok(isAsExpected, `${method} ${path}: ${status} ${isAsExpected ? "" : text}`);
+  }
+});

@@ -1,0 +1,138 @@
+import { createConfig, lintFromString } from "@redocly/openapi-core";
+import type { HTTPMethods } from "fastify";
+import t, { type Test } from "tap";
+import { answerWriter } from "../../../src/api/rest/serializer.js";
+import { call, startEdge } from "../harness/rest.js";
+
+interface Body {
+  readonly content?: Readonly<Record<string, { readonly example?: unknown; readonly schema?: object }>>;
+}
+
+interface Operation {
+  readonly summary?: string;
+  readonly operationId?: string;
+  readonly requestBody?: Body;
+  readonly responses?: Readonly<Record<string, Body>>;
+}
+
+interface Document {
+  readonly servers: readonly { readonly url: string }[];
+  readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
+}
+
+async function documentAt(t: Test, host: string): Promise<Document> {
+  const { app } = await startEdge(t);
+  const { body } = await call(app, { url: "/openapi.json", headers: { host } });
+  return body as unknown as Document;
+}
+
+/** By Redocly's recommended rules, its warnings as well, and that tags be described. */
+async function faultsOf(document: Document): Promise<string[]> {
+  const config = await createConfig({ extends: ["recommended"], rules: { "operation-tag-defined": "error" } });
+  const problems = await lintFromString({ source: JSON.stringify(document), absoluteRef: "openapi.json", config });
+  return problems.map(({ ruleId, location }) => `${ruleId} at ${location[0]?.pointer}`);
+}
+
+t.test("the OpenAPI document is one that generators of clients take", async (t) => {
+  const document = await documentAt(t, "folio.internal:8080");
+  t.same(await faultsOf(document), []);
+  const [path = "", methods = {}] = Object.entries(document.paths).find(([path]) => path === "/api/v1/next") ?? [];
+  const { operationId: _, ...nameless } = methods["post"] ?? {};
+  const seeded = { ...document, paths: { ...document.paths, [path]: { ...methods, post: nameless } } };
+  t.match(await faultsOf(seeded), [/^operation-operationId /], "a fault is found");
+});
+
+t.test("every answer can be written, though its schema is compiled at the first one only", async (t) => {
+  const { paths } = await documentAt(t, "folio.internal:8080");
+  let written = 0;
+  for (const [path, methods] of Object.entries(paths)) {
+    for (const { responses = {} } of Object.values(methods)) {
+      const contents = Object.values(responses).flatMap(({ content = {} }) => Object.values(content));
+      for (const { schema, example } of contents) {
+        if (schema === undefined || example === undefined) continue;
+        t.same(JSON.parse(answerWriter({ schema })(example)), example, path);
+        written++;
+      }
+    }
+  }
+  t.ok(written > 30, `${written} answers`);
+});
+
+t.test("every call below /api has an example of what is sent and what is answered", async (t) => {
+  const { paths } = await documentAt(t, "folio.internal:8080");
+  for (const [path, methods] of Object.entries(paths).filter(([path]) => path.startsWith("/api/"))) {
+    for (const [method, { requestBody, responses }] of Object.entries(methods)) {
+      for (const body of [requestBody, responses?.["200"]]) {
+        const json = body?.content?.["application/json"];
+        if (json !== undefined) t.ok(json.example, `${method} ${path}`);
+      }
+    }
+  }
+});
+
+t.test("the document names the node that it was asked of, so that a saved copy still leads there", async (t) => {
+  t.match(await documentAt(t, "folio.internal:8080"), { servers: [{ url: "http://folio.internal:8080" }] });
+  t.match(await documentAt(t, "no host"), { servers: [{ url: "/" }] });
+});
+
+t.test("the OpenAPI document holds every route, and nothing that is not one", async (t) => {
+  const { app } = await startEdge(t);
+  const { status, body } = await call(app, { url: "/openapi.json" });
+  t.equal(status, 200);
+  t.equal(body["openapi"], "3.1.0");
+  const paths = body["paths"] as Readonly<Record<string, Readonly<Record<string, Operation>>>>;
+  const operations = Object.entries(paths).flatMap(([path, methods]) =>
+    Object.keys(methods)
+      .filter((method) => method !== "head")
+      .map((method) => `${method.toUpperCase()} ${path}`),
+  );
+  t.ok(operations.length > 50, `${operations.length} operations`);
+  const isRoute = (operation: string) => {
+    const [method = "", path = ""] = operation.split(" ");
+    return app.hasRoute({ method: method as HTTPMethods, url: path.replace(/\{(\w+)\}/g, ":$1") });
+  };
+  t.same(
+    operations.filter((operation) => !isRoute(operation)),
+    [],
+  );
+  for (const [path, methods] of Object.entries(paths)) {
+    for (const [method, operation] of Object.entries(methods)) {
+      t.ok(operation.summary, `${method} ${path} has a summary`);
+      t.ok(operation.responses?.["200"] ?? operation.responses?.["201"], `${method} ${path} describes its answer`);
+      if (path.startsWith("/api/")) {
+        t.ok(
+          operation.responses?.["4XX"]?.content?.["application/problem+json"],
+          `${method} ${path} describes its errors`,
+        );
+      }
+    }
+  }
+});
+
+t.test("limits of the contract stand in the document", async (t) => {
+  const { app } = await startEdge(t);
+  const { text } = await call(app, { url: "/openapi.json" });
+  t.match(text, /"maximum":1000000,/);
+  t.match(text, /\^\[A-Za-z0-9_-\]\[A-Za-z0-9\._-\]\{0,49\}\$/);
+  t.match(text, /Idempotency-Key|idempotency-key/);
+});
+
+t.test("whoever opens the node in a browser is led to the documentation, below a proxy's path, too", async (t) => {
+  const { app } = await startEdge(t);
+  const { status, headers } = await call(app, { url: "/" });
+  t.equal(status, 302);
+  t.equal(headers["location"], "swagger/");
+});
+
+t.test("Swagger UI is served with the headers of a page, and draws stay free of them", async (t) => {
+  const { app } = await startEdge(t);
+  for (const url of ["/swagger", "/swagger/", "/swagger/static/swagger-ui-bundle.js"]) {
+    const { status, headers } = await call(app, { url });
+    t.equal(status, 200, url);
+    t.match(headers["content-security-policy"], /default-src 'self'/);
+    t.notMatch(headers["content-security-policy"], /upgrade-insecure-requests/);
+    t.equal(headers["x-content-type-options"], "nosniff");
+  }
+  const { headers } = await call(app, { url: "/api/v1/next/SG" });
+  t.notOk("content-security-policy" in headers);
+});

@@ -1,0 +1,37 @@
+import t from "tap";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startEdge } from "../harness/rest.js";
+
+const POSTS: readonly (readonly [string, object])[] = [
+  ["/api/v1/batch/SG", { count: 2 }],
+  ["/api/v1/reset/SG", { new_value: 7, reason: "x" }],
+  ["/api/v1/config/SG", { step: 2 }],
+];
+
+t.test("a prefix in the path may stand in the body, or in a query that draws, as well", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  for (const [url, fields] of POSTS) {
+    const payload = { prefix: "SG", ...fields };
+    const { status, text } = await call(app, { method: "POST", url, headers: ADMIN, payload });
+    t.equal(status, 200, `${url}: ${text}`);
+  }
+  t.match(await call(app, { url: "/api/v1/next/SG?prefix=SG" }), { status: 200, body: { prefix: "SG" } });
+});
+
+t.test("two prefixes in one request are refused, and nothing happens to either", async (t) => {
+  const { app, backend } = await startEdge(t);
+  const wrong = (answer: { readonly status: number; readonly body: unknown }, what: string) =>
+    t.match(
+      answer,
+      { status: 400, body: { errors: [{ field: "prefix", expected: "SG as in the path, or absent" }] } },
+      what,
+    );
+  for (const [url, fields] of POSTS) {
+    wrong(await call(app, { method: "POST", url, headers: ADMIN, payload: { prefix: "SGX", ...fields } }), url);
+    const payload = { prefix: "", ...fields };
+    const empty = await call(app, { method: "POST", url, headers: ADMIN, payload });
+    t.match(empty, { status: 400, body: { errors: [{ field: "prefix" }] } }, url);
+  }
+  wrong(await call(app, { url: "/api/v1/next/SG?prefix=sg" }), "next");
+  t.same(backend.commands, []);
+});

@@ -1,0 +1,149 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { pino } from "pino";
+import { Registry } from "prom-client";
+import t from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { RefusalLog } from "../../../src/api/observability/denial-log.js";
+import { RequestLog } from "../../../src/api/observability/request-log.js";
+import { RequestMetrics } from "../../../src/api/observability/request-metrics.js";
+import { TokenBuckets } from "../../../src/shop/api/orders/token-buckets.js";
+import { startStockEdge } from "../../shop/api/inventory/stock-edge.js";
+import { startServices } from "../../shop/api/orders/services.js";
+import { call, definition, startEdge } from "../harness/rest.js";
+
+/** Lines without comments, of metrics that are about requests. */
+async function requestMetrics(registry: Registry): Promise<string[]> {
+  const lines = (await registry.metrics()).split("\n");
+  return lines.filter((line) => /^(http_requests|requests_refused|http_request_duration_seconds_count)/.test(line));
+}
+
+t.test("each call is counted by its route, and each refusal by its reason", async (t) => {
+  const registry = new Registry();
+  const { app, backend } = await startEdge(t, { requestMetrics: new RequestMetrics(registry) });
+  backend.answer = async () => ({ kind: "definition", definition });
+  await call(app, { url: "/api/v1/config/INV" });
+  await call(app, { url: "/api/v1/config/SG" });
+  await call(app, { url: "/api/v1/config/SG?nonsense=1" });
+  await call(app, { url: "/api/v1/stat" });
+  t.same((await requestMetrics(registry)).sort(), [
+    'http_request_duration_seconds_count{method="GET",route="/api/v1/config/:prefix"} 3',
+    'http_request_duration_seconds_count{method="GET",route="none"} 1',
+    'http_requests_total{method="GET",route="/api/v1/config/:prefix",status="200"} 2',
+    'http_requests_total{method="GET",route="/api/v1/config/:prefix",status="400"} 1',
+    'http_requests_total{method="GET",route="none",status="404"} 1',
+    'requests_refused_total{edge="grpc",reason="INTERNAL_ERROR"} 0',
+    'requests_refused_total{edge="rest",reason="INTERNAL_ERROR"} 0',
+    'requests_refused_total{edge="rest",reason="NOT_FOUND"} 1',
+    'requests_refused_total{edge="rest",reason="VALIDATION_ERROR"} 1',
+  ]);
+});
+
+t.test("one line a call, where it is asked for, however quiet the log is", async (t) => {
+  const lines: Record<string, unknown>[] = [];
+  const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
+  const { app, backend } = await startEdge(t, { logger, logRequests: true });
+  backend.answer = async () => ({ kind: "definition", definition });
+  await call(app, { url: "/api/v1/config/INV", headers: { "x-request-id": "order-1" } });
+  await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "" } });
+  const both = { caller: "127.0.0.1", edge: "rest", ms: Number, msg: "answered" };
+  t.match(lines, [
+    {
+      ...both,
+      request_id: "order-1",
+      method: "GET",
+      route: "/api/v1/config/:prefix",
+      url: "/api/v1/config/INV",
+      status: 200,
+    },
+    { ...both, method: "POST", route: "/api/v1/next", status: 400, code: "VALIDATION_ERROR" },
+  ]);
+  const { app: silent } = await startEdge(t, { logger });
+  await call(silent, { url: "/api/v1/config/INV" });
+  t.equal(lines.length, 2);
+});
+
+t.test("ports for callers of older systems write a line a call, too", async (t) => {
+  const lines: Record<string, unknown>[] = [];
+  const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
+  const requests = { log: new RequestLog({ logger, logRequests: true }), edge: "stock" };
+  const { call: ask } = await startStockEdge(t, { requests });
+  await ask("GET", "/v1/inventory/SKU-1?a=b");
+  await ask("GET", "/v1/inventory", undefined, "a-wrong-key");
+  await ask("DELETE", "/v1/inventory");
+  const both = { caller: "127.0.0.1", edge: "stock", request_id: String, ms: Number, msg: "answered" };
+  t.match(lines, [
+    { ...both, method: "GET", route: "/v1/inventory/:productId", url: "/v1/inventory/SKU-1?a=b", status: 404 },
+    { ...both, method: "GET", route: "/v1/inventory", status: 401 },
+    { ...both, method: "DELETE", route: "/v1/inventory", status: 405 },
+  ]);
+});
+
+t.test("so do those for users, orders and who changed them, for refusals, too", async (t) => {
+  const lines: Record<string, unknown>[] = [];
+  const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
+  const requests = { log: new RequestLog({ logger, logRequests: true }), edge: "services" };
+  const { users, orders, audits } = await startServices(t, { requests, limit: new TokenBuckets(1, () => 0) });
+  await users("GET", "/api/v1/users/7", undefined, { "x-request-id": "r-1" });
+  await orders("POST", "/api/v1/orders", {});
+  await orders("OPTIONS", "/api/v1/orders");
+  await audits("GET", "/nowhere");
+  const both = { caller: "127.0.0.1", edge: "services", request_id: String, ms: Number, msg: "answered" };
+  t.match(lines, [
+    { ...both, request_id: "r-1", method: "GET", route: "/api/v1/users/:id", status: 404, code: "NOT_FOUND" },
+    { ...both, method: "POST", route: "/api/v1/orders", status: 400, code: "VALIDATION_ERROR" },
+    { ...both, method: "OPTIONS", status: 429 },
+    { ...both, method: "GET", url: "/nowhere", status: 429 },
+  ]);
+});
+
+t.test("who may not make a change has a line that says who, what and why; who may not read has none", async (t) => {
+  const lines: Record<string, unknown>[] = [];
+  const logger = pino({ level: "info" }, { write: (line) => lines.push(JSON.parse(line)) });
+  const access = new ApiKeys({ clients: [{ name: "erp", key: "client-key" }], admins: ["admin-key"] });
+  const { app } = await startEdge(t, { logger, access });
+  const erp = { "x-api-key": "client-key", "x-request-id": "r-1" };
+  const reset = { prefix: "INV", new_value: 0, reason: "why not" };
+  await call(app, { method: "POST", url: "/api/v1/reset?secret=1", headers: erp, payload: reset });
+  await call(app, { method: "DELETE", url: "/api/v1/keys/erp", headers: { "x-api-key": "a-wrong-key" } });
+  await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "INV" } });
+  await call(app, { url: "/api/v1/config/INV" });
+  await call(app, { method: "POST", url: "/api/v1/next", headers: erp, payload: { prefix: "" } });
+  const line = { level: 40, msg: "change refused", caller: "127.0.0.1" };
+  t.match(lines, [
+    {
+      ...line,
+      role: "operator",
+      principal: "erp",
+      request_id: "r-1",
+      method: "POST",
+      url: /^\/api\/v1\/reset$/,
+      code: "FORBIDDEN",
+      detail: "this call needs the role operator, and erp has the role drawer",
+    },
+    {
+      ...{ ...line, role: "administrator", url: "/api/v1/keys/erp", code: "UNAUTHENTICATED" },
+      ...{ principal: undefined, detail: /not known here/ },
+    },
+    { ...line, role: "drawer", url: "/api/v1/next", principal: "anonymous", detail: /needs a key/ },
+  ]);
+  t.equal(lines.length, 3);
+  t.notMatch(JSON.stringify(lines), /client-key|a-wrong-key|secret/);
+});
+
+t.test("a flood of refusals is counted, and hides none of another kind", async (t) => {
+  const lines: { readonly role?: string; readonly left_out?: number }[] = [];
+  const logger = pino({ level: "warn" }, { write: (line) => lines.push(JSON.parse(line)) });
+  // A timer can fire before the clock shows that its time is up.
+  const now = performance.now();
+  t.capture(performance, "now", () => now);
+  const log = new RefusalLog(logger, 100);
+  const refused = { caller: "10.0.0.9", request_id: "r", method: "POST", code: "FORBIDDEN", detail: "why" };
+  for (let call = 0; call < 1000; call++) log.refused({ ...refused, role: "drawer" });
+  log.refused({ ...refused, role: "administrator" });
+  t.equal(lines.length, 21);
+  t.equal(lines.at(-1)?.role, "administrator");
+  while (lines.length === 21) await pause(10);
+  t.match(lines.at(-1), { role: "drawer", left_out: 980 });
+  log.refused({ ...refused, role: "drawer" });
+  t.equal(lines.length, 23, "lines again, once the time is over");
+});

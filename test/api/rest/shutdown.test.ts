@@ -1,0 +1,221 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, type Socket } from "node:net";
+import t, { type Test } from "tap";
+import type { RestApp } from "../../../src/api/rest/types.js";
+import { until } from "../../cluster/harness/wait.js";
+import { ADMIN, drawn, startEdge } from "../harness/rest.js";
+
+t.test(
+  "closing ends when the last call is answered, however long its connection would be kept",
+  { timeout: 20_000 },
+  async (t) => {
+    const { app, backend } = await startEdge(t);
+    const url = await app.listen({ host: "127.0.0.1", port: 0 });
+    let arrived = () => {};
+    const underWay = new Promise<void>((resolve) => {
+      arrived = resolve;
+    });
+    let release = () => {};
+    backend.result = () => {
+      arrived();
+      return new Promise((resolve) => {
+        release = () => resolve(drawn);
+      });
+    };
+    const answered = fetch(`${url}/api/v1/next/SG`);
+    await underWay;
+    const closed = app.close();
+    // The connections that are idle as closing begins end then; this one is not.
+    await new Promise((resolve) => app.server.getConnections(resolve));
+    release();
+    const response = await answered;
+    t.equal(response.status, 200);
+    t.match(await response.json(), { full_number: "SG000001" });
+    await closed;
+    t.equal(app.server.listening, false);
+  },
+);
+
+t.test("what comes behind the answer that ends its connection is not carried out", { timeout: 20_000 }, async (t) => {
+  const { app, backend } = await startEdge(t);
+  let release = () => {};
+  backend.result = () =>
+    new Promise((resolve) => {
+      release = () => resolve(drawn);
+    });
+  const socket = await connected(t, app);
+  let requests = 0;
+  app.server.on("request", () => {
+    requests += 1;
+  });
+  socket.write(WHOLE);
+  await until(() => backend.commands.length === 1);
+  await app.endKeepAlive();
+  socket.write(WHOLE);
+  await until(() => requests === 2);
+  release();
+  let answer = "";
+  for await (const chunk of socket) answer += String(chunk);
+  t.match(answer, /^HTTP\/1\.1 200 /);
+  t.match(answer, /^connection: close\r$/im);
+  t.equal(answer.match(/HTTP\/1\.1/g)?.length, 1);
+  t.equal(backend.commands.length, 1);
+});
+
+t.test("who is in the middle of calls is waited for, and told by the next answer", { timeout: 20_000 }, async (t) => {
+  const { app } = await startEdge(t);
+  const socket = await connected(t, app);
+  socket.write(WHOLE);
+  await once(socket, "data");
+  let isLetGo = false;
+  const letGo = app.endKeepAlive().then(() => {
+    isLetGo = true;
+  });
+  t.notOk(isLetGo);
+  socket.write(WHOLE);
+  let answer = "";
+  for await (const chunk of socket) answer += String(chunk);
+  t.match(answer, /^HTTP\/1\.1 200 [\s\S]*^connection: close\r$/im);
+  await letGo;
+});
+
+t.test("closing ends connections that never said anything", { timeout: 20_000 }, async (t) => {
+  const { app } = await startEdge(t);
+  const url = await app.listen({ host: "127.0.0.1", port: 0 });
+  const socket = connect({ host: "127.0.0.1", port: Number(new URL(url).port) });
+  t.teardown(() => socket.destroy());
+  const closed = once(socket.resume(), "close");
+  await once(app.server, "connection");
+  await app.close();
+  await closed;
+  t.equal(app.server.listening, false);
+});
+
+const JSON_HEAD = ["POST /api/v1/next HTTP/1.1", "Host: folio", "Content-Type: application/json"];
+const BODY = '{"prefix":"SG"}';
+const WHOLE = [...JSON_HEAD, `Content-Length: ${BODY.length}`, "", BODY].join("\r\n");
+/** As much as has come of a request of which more was announced. */
+const PARTS = {
+  "half a head": JSON_HEAD.join("\r\n"),
+  "a head without its body": [...JSON_HEAD, "Content-Length: 15", "", ""].join("\r\n"),
+  "a head and five bytes of its body": WHOLE.slice(0, -10),
+  "a chunk of its body": [...JSON_HEAD, "Transfer-Encoding: chunked", "", "5", BODY.slice(0, 5), ""].join("\r\n"),
+} as const;
+
+for (const [what, text] of Object.entries(PARTS)) {
+  t.test(`closing ends a connection on which ${what} has come`, { timeout: 20_000 }, async (t) => {
+    const { app, backend } = await startEdge(t);
+    let read = () => 0;
+    app.server.once("connection", (accepted) => {
+      read = () => accepted.bytesRead;
+    });
+    const socket = await connected(t, app);
+    socket.resume().write(text);
+    const closed = once(socket, "close");
+    await until(() => read() === text.length);
+    await app.close();
+    await closed;
+    t.same(backend.commands, []);
+  });
+}
+
+t.test(
+  "what has arrived whole is answered, what came behind it in part is not waited for",
+  { timeout: 20_000 },
+  async (t) => {
+    const { app, backend } = await startEdge(t);
+    let release = () => {};
+    backend.result = () =>
+      new Promise((resolve) => {
+        release = () => resolve(drawn);
+      });
+    const socket = await connected(t, app);
+    socket.write(WHOLE + PARTS["a head and five bytes of its body"]);
+    await until(() => backend.commands.length === 1);
+    const silent = await connected(t, app);
+    const closed = app.close();
+    // So late that closing has looked at its connections.
+    await once(silent.resume(), "close");
+    release();
+    let answer = "";
+    for await (const chunk of socket) answer += String(chunk);
+    t.match(answer, /^HTTP\/1\.1 200 /);
+    t.match(answer, "SG000001");
+    await closed;
+    t.equal(backend.commands.length, 1);
+  },
+);
+
+t.test(
+  "who does not take its answer holds closing up no longer than draining may take",
+  { timeout: 20_000 },
+  async (t) => {
+    const { app, administration } = await startEdge(t, { drainMs: 1 });
+    let given = 0;
+    let letGo = false;
+    administration.chunks = async function* () {
+      try {
+        for (;;) {
+          given += 1;
+          yield new Uint8Array(65_536);
+        }
+      } finally {
+        letGo = true;
+      }
+    };
+    const socket = await connected(t, app);
+    const head = ["GET /api/v1/cluster/backup HTTP/1.1", "Host: folio", `X-API-Key: ${ADMIN["x-api-key"]}`, "", ""];
+    socket.pause().write(head.join("\r\n"));
+    // Nothing more is taken: what lies between the two is full.
+    let before = -1;
+    await until(() => {
+      const isFull = given > 0 && given === before;
+      before = given;
+      return isFull;
+    });
+    await app.close();
+    await until(() => letGo);
+    t.equal(app.server.listening, false);
+  },
+);
+
+t.test(
+  "closing answers and ends what came to a further address of the host's name, too",
+  { timeout: 20_000 },
+  async (t) => {
+    const { app, backend } = await startEdge(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
+    const port = await app.listenAt("several.test", 0);
+    let release = () => {};
+    backend.result = () =>
+      new Promise((resolve) => {
+        release = () => resolve(drawn);
+      });
+    const caller = await connected(t, app, "127.0.0.2");
+    caller.write(WHOLE);
+    await until(() => backend.commands.length === 1);
+    const silent = await connected(t, app, "127.0.0.2");
+    let isClosed = false;
+    const closed = app.close().then(() => {
+      isClosed = true;
+    });
+    await once(silent.resume(), "close");
+    t.notOk(isClosed, "somebody waits for an answer");
+    const refused = connect({ host: "127.0.0.2", port });
+    const [error] = await once(refused, "error");
+    t.match(error, { code: "ECONNREFUSED" });
+    release();
+    let answer = "";
+    for await (const chunk of caller) answer += String(chunk);
+    t.match(answer, /^HTTP\/1\.1 200 /);
+    await closed;
+  },
+);
+
+async function connected(t: Test, app: RestApp, host = "127.0.0.1"): Promise<Socket> {
+  if (!app.server.listening) await app.listen({ host, port: 0 });
+  const { port } = app.server.address() as AddressInfo;
+  const socket = connect({ host, port });
+  t.teardown(() => socket.destroy());
+  await Promise.all([once(socket, "connect"), once(app.server, "connection")]);
+  return socket;
+}

@@ -1,0 +1,126 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { get } from "node:https";
+import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { credentials } from "@grpc/grpc-js";
+import t, { type Test } from "tap";
+import { FolioRestClient } from "../../../src/client/rest/client.js";
+import { GetNextRequest, SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
+import { certifyNode, testAuthority, watched } from "../../lib/certificates.js";
+import { responseOf, startEdge as startGrpcEdge } from "../harness/grpc.js";
+import { startEdge } from "../harness/rest.js";
+
+const { authority, cert: ca } = await testAuthority();
+
+async function secured(t: Test, isPlainTaken: boolean) {
+  const { watch } = await watched(t, "node", await certifyNode(authority, 1), ca);
+  return { certificates: watch, isPlainTaken };
+}
+
+async function listening(t: Test, isPlainTaken = false) {
+  const edge = await startEdge(t, { tls: await secured(t, isPlainTaken) });
+  return { ...edge, port: await edge.app.listenAt("127.0.0.1", 0) };
+}
+
+function draw(server: string, trusted?: string): Promise<unknown> {
+  const client = new FolioRestClient({
+    servers: [server],
+    ...(trusted === undefined ? {} : { ca: trusted }),
+    deadlineMs: 3000,
+  });
+  return client.call({ method: "POST", path: "/next", body: { prefix: "SG" }, repeatability: "once" });
+}
+
+/** Resolves when the other side has ended the connection, in whatever way. */
+function closed(socket: Socket): Promise<void> {
+  return new Promise((resolve) => {
+    socket.on("error", () => undefined).on("close", () => resolve());
+    socket.resume();
+  });
+}
+
+t.test("callers who trust the authority draw over TLS; without TLS they are told", async (t) => {
+  const { port } = await listening(t);
+  t.match(await draw(`https://127.0.0.1:${port}`, ca), { full_number: "SG000001" });
+  await t.rejects(draw(`https://127.0.0.1:${port}`), {
+    code: "NOT_EXECUTED",
+    message: /certificate .* is not trusted/,
+  });
+  const answer = await fetch(`http://127.0.0.1:${port}/livez`);
+  t.equal(answer.status, 400);
+  t.match(await answer.text(), /https:\/\//);
+});
+
+t.test("probes pass, which trust nobody: those of Kubernetes, and the image's own with TLS and without", async (t) => {
+  const { port } = await listening(t);
+  for (const path of ["/livez", "/ready"]) {
+    const asked = get({ port, path, rejectUnauthorized: false, agent: false });
+    const [answer] = (await once(asked, "response")) as [{ readonly statusCode: number; resume(): void }];
+    answer.resume();
+    t.equal(answer.statusCode, 200, path);
+  }
+  const dockerfile = readFileSync(new URL("../../../../Dockerfile", import.meta.url), "utf8");
+  const [, command = ""] = /^HEALTHCHECK .*\\\n +CMD (.+)$/m.exec(dockerfile) ?? [];
+  const [, ...parameters] = JSON.parse(command) as readonly string[];
+  const { app } = await startEdge(t);
+  const plain = await app.listenAt("127.0.0.1", 0);
+  for (const env of [{ PORT: String(port), TLS_DIR: "/tls" }, { PORT: String(plain) }]) {
+    t.same(await once(spawn(process.execPath, parameters, { env, stdio: "inherit" }), "exit"), [0, null], "", env);
+  }
+});
+
+t.test("while callers change over, the port speaks both", async (t) => {
+  const { port } = await listening(t, true);
+  t.match(await draw(`https://127.0.0.1:${port}`, ca), { full_number: "SG000001" });
+  t.match(await draw(`http://127.0.0.1:${port}`), { full_number: "SG000002" });
+});
+
+t.test("a closing node answers a call over TLS that is under way", async (t) => {
+  const { app, backend, port } = await listening(t);
+  const usual = backend.result;
+  let begun: () => void = () => undefined;
+  const hasBegun = new Promise<void>((resolve) => {
+    begun = resolve;
+  });
+  let go: () => void = () => undefined;
+  const mayGo = new Promise<void>((resolve) => {
+    go = resolve;
+  });
+  backend.result = async (command) => {
+    begun();
+    await mayGo;
+    return usual(command);
+  };
+  const drawn = draw(`https://127.0.0.1:${port}`, ca);
+  await hasBegun;
+  const closed = app.close();
+  go();
+  t.match(await drawn, { full_number: "SG000001" });
+  await closed;
+});
+
+t.test(
+  "who connects and says nothing, or stops in the middle of shaking hands, does not keep a node from closing",
+  async (t) => {
+    const { app, port } = await listening(t);
+    const silent = connect(port, "127.0.0.1");
+    const halting = connect(port, "127.0.0.1");
+    await Promise.all([once(silent, "connect"), once(halting, "connect")]);
+    halting.write(Buffer.from([0x16, 0x03, 0x01]));
+    const ended = [silent, halting].map(closed);
+    await app.close();
+    await Promise.all(ended);
+  },
+);
+
+t.test("gRPC is spoken over TLS with those who agree on HTTP/2", async (t) => {
+  const edge = await startGrpcEdge(t, { tls: await secured(t, false) });
+  const client = new SequentialIDServiceClient(edge.address, credentials.createSsl(Buffer.from(ca)));
+  t.teardown(() => client.close());
+  const request = GetNextRequest.fromPartial({ prefix: "SG" });
+  t.match(await responseOf((done) => client.getNext(request, done)), { fullNumber: "SG000001" });
+  const socket = connectTls({ host: "127.0.0.1", port: edge.port, ca, ALPNProtocols: ["http/1.1"] });
+  await closed(socket);
+});

@@ -1,0 +1,62 @@
+import t from "tap";
+import { Type } from "typebox";
+import { lostChanges, strayCheck, strayLog, withStrays } from "../../../src/api/schema/unknown-fields.js";
+
+const item = () =>
+  withStrays(Type.Object({ productId: Type.String(), delta: Type.Integer() }), {
+    older: { synonyms: ["quantity delta"] },
+  });
+const schema = withStrays(Type.Object({ storeId: Type.String(), age: Type.Integer(), updates: Type.Array(item()) }), {
+  older: { instead: { email: "the e-mail address of a user cannot be changed" } },
+  sentBack: ["id"],
+});
+
+function refusals(value: unknown): { readonly messages: readonly string[]; readonly passed: readonly string[] } {
+  const passed: string[] = [];
+  const errors = strayCheck(schema, (field) => passed.push(field))(value);
+  return { messages: errors.map(({ message }) => message), passed };
+}
+
+t.test("a field that was meant to be another one is refused with its name", async (t) => {
+  t.same(refusals({ store_id: "s1", StoreId: "s1", stroeId: "s1" }).messages, [
+    "store_id is not a field of this request: did you mean storeId?",
+    "StoreId is not a field of this request: did you mean storeId?",
+    "stroeId is not a field of this request: did you mean storeId?",
+  ]);
+  t.same(refusals({ updates: [{ delta: 1 }, { quantity: -2 }] }).messages, [
+    "updates[1].quantity is not a field of this request: did you mean delta?",
+  ]);
+  t.same(refusals({ email: "a@b.example" }).messages, [
+    "email is not a field of this request: the e-mail address of a user cannot be changed",
+  ]);
+});
+
+t.test("any other field passes, and so does what comes back as it was read", async (t) => {
+  t.same(refusals({ id: 4, colour: "red", sage: 1, updates: [{ note: "a" }, { note: "b" }] }), {
+    messages: [],
+    passed: ["colour", "sage", "updates[].note"],
+  });
+  t.same(refusals("text"), { messages: [], passed: [] });
+});
+
+t.test("unknown fields have a limit, and an object of no older service takes none", async (t) => {
+  const many = Object.fromEntries(Array.from({ length: 5000 }, (_, place) => [`field${place}`, 1]));
+  t.same(refusals(many).messages, ["the request has over 1000 unknown fields"]);
+  const errors = strayCheck(Type.Object({ age: Type.Integer() }), (field) => t.fail(field))(many);
+  t.match([errors.length, errors[0]], [10, { field: "field0", expected: "one of age" }]);
+});
+
+t.test("of a record that was sent back, only another value is refused", async (t) => {
+  const stored = { id: 4, tags: ["a"], name: "Ada" };
+  t.same(lostChanges({ id: 4, tags: ["a"], name: "Eve" }, stored, ["id", "tags"]), []);
+  t.match(lostChanges({ id: 5, tags: ["b"] }, stored, ["id", "tags"]), [{ field: "id" }, { field: "tags" }]);
+});
+
+t.test("the log names each field of each call once", async (t) => {
+  const told: object[] = [];
+  const log = strayLog({ info: (entry: object) => told.push(entry) });
+  for (const field of ["colour", "colour", "size"]) log("POST /orders")(field);
+  log("PUT /orders/:id")("colour");
+  t.match(told, [{ field: "colour" }, { field: "size" }, { call: "PUT /orders/:id", field: "colour" }]);
+  t.equal(told.length, 3);
+});

@@ -1,0 +1,54 @@
+import t from "tap";
+import { World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { call, startEdge } from "../harness/rest.js";
+
+interface Activity {
+  readonly since: string;
+  readonly sequences: readonly { readonly prefix: string; readonly drawn_by_hour: readonly number[] }[];
+}
+
+/** The hour may change while the test runs. */
+function sums({ sequences }: Activity): Record<string, number> {
+  return Object.fromEntries(sequences.map((one) => [one.prefix, one.drawn_by_hour.reduce((sum, each) => sum + each)]));
+}
+
+t.test("what was drawn before the first question and after it is counted once", async (t) => {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  world.time = Date.now();
+  const { app } = await startEdge(t, { backend });
+  const draw = async (prefix: string, count: number) => {
+    const answer = await call(app, { method: "POST", url: "/api/v1/batch", payload: { prefix, count } });
+    t.equal(answer.status, 200);
+  };
+  const activity = async (edge = app, query = "") =>
+    (await call(edge, { url: `/api/v1/sequences/activity${query}` })).body as unknown as Activity;
+
+  t.same(sums(await activity()), {});
+  await draw("A", 3);
+  await draw("B", 1);
+  t.same(sums(await activity()), { A: 3, B: 1 });
+  t.same(sums(await activity()), { A: 3, B: 1 });
+  for (let time = 0; time < 30; time++) await draw("A", 2);
+  t.same(sums(await activity(app, "?starts_with=A&limit=1")), { A: 63 });
+
+  const restarted = await startEdge(t, { backend });
+  const fresh = await activity(restarted.app);
+  t.same(sums(fresh), { A: 63, B: 1 });
+  t.ok(Date.parse(fresh.since) < Date.now() - 24 * 3_600_000, "all of the day");
+});
+
+t.test("a list of sequences has their next numbers, where it is asked for", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  for (const prefix of ["A", "B"]) {
+    await call(app, { method: "POST", url: "/api/v1/batch", payload: { prefix, count: 3 } });
+  }
+  const { body } = await call(app, { url: "/api/v1/sequences?with_status=true&after=A" });
+  t.match(body["sequences"], [{ prefix: "B", status: { next_full_number: "B000004", total_generated: 3 } }]);
+  const plain = (await call(app, { url: "/api/v1/sequences" })).body["sequences"] as object[];
+  t.same(
+    plain.map((one) => "status" in one),
+    [false, false],
+  );
+});

@@ -1,0 +1,98 @@
+import t, { type Test } from "tap";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { applyCommand } from "../../../src/sequence/command.js";
+import type { Delete } from "../../../src/sequence/commands/delete.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { configure, draw, fullNumbers, NOBODY, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startEdge as startGrpcEdge } from "../harness/grpc.js";
+import { ADMIN, call, startEdge } from "../harness/rest.js";
+
+function deletion(prefix: string, more: Partial<Delete> = {}): Delete {
+  return { kind: "delete", provenance: NOBODY, prefix, reason: "a typing error", force: false, ...more };
+}
+
+async function edgeOf(t: Test) {
+  const backend = await domainBackend(t);
+  const { app } = await startEdge(t, { backend });
+  const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
+  const remove = async (url: string) => await call(app, { method: "DELETE", url: `/api/v1${url}`, headers: ADMIN });
+  return { backend, app, get, remove };
+}
+
+t.test("a sequence that a slip founded goes, and what it did stays readable", async (t) => {
+  const { get, remove } = await edgeOf(t);
+  await get("/next/INVV?document_ref=order-1");
+  const careful = await remove("/sequences/INVV?reason=slip");
+  t.equal(careful.status, 409, "a number of it is out");
+  t.equal(careful.body.errors?.[0]?.field, "force");
+  const { status, body } = await remove("/sequences/INVV?reason=slip&force=true&expected_version=1&client_id=erp");
+  t.equal(status, 200);
+  t.match(body, { version: 1, issued: 1, message: /^INVV was deleted/ });
+
+  const gone = await get("/status/INVV");
+  t.match(gone, { status: 404, body: { detail: "the sequence INVV was deleted" } });
+  t.same((await get("/sequences")).body["sequences"], []);
+  t.equal((await remove("/sequences/INVV?reason=slip")).status, 404);
+  const repeated = await get("/next/INVV?document_ref=order-1");
+  t.match(repeated, { headers: { "idempotency-replayed": "true" }, body: { full_number: "INVV000001" } });
+  t.match((await get("/audit/INVV")).body["records"], [
+    { kind: "drawn", first_full_number: "INVV000001" },
+    { kind: "deleted", reason: "slip", force: true, version: 1, issued: 1, client_id: "erp" },
+  ]);
+});
+
+t.test("gRPC, its client and the command line delete as REST does", async (t) => {
+  const { backend, app } = await edgeOf(t);
+  const { address } = await startGrpcEdge(t, { backend });
+  const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
+  t.teardown(() => client.close());
+  await client.updateConfig("A", {});
+  await t.rejects(client.deleteSequence("A", { reason: "" }), { code: "VALIDATION_ERROR", field: "reason" });
+  const stale = client.deleteSequence("A", { reason: "slip", expectedVersion: 2 });
+  await t.rejects(stale, { code: "PRECONDITION_FAILED", field: "expected_version" });
+  t.match(await client.deleteSequence("A", { reason: "slip" }), { version: 1, issued: 0 });
+  t.equal(await client.getConfig("A"), undefined);
+
+  t.match(await client.updateConfig("A", {}), { version: 2 });
+  const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  const { code, stdout, stderr } = await folio(`config delete A --reason slip --api-key admin-key --server ${server}`);
+  t.equal(code, 0, stderr);
+  t.match(JSON.parse(stdout), { version: 2, issued: 0 });
+});
+
+t.test("a later sequence of that name begins anew, with the next version and in the next epoch", async (t) => {
+  const world = new World();
+  const yearly = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", start: 500 } as const;
+  world.configured("INV", yearly);
+  const first = world.drawn(draw("INV", { documentRef: "order-1" }));
+  world.reset("INV", 700);
+  world.drawn(draw("INV"));
+  t.match(world.apply(deletion("INV", { force: true })), { kind: "deleted", version: 1, issued: 2 });
+  await world.restart();
+  t.match(world.drawn(draw("INV", { documentRef: "order-1" })), { messageId: first.messageId, replayed: true });
+
+  // Nothing holds it to the template of the one that was a mistake.
+  const again = world.apply(configure("INV", { ...yearly, template: "{PREFIX}{YYYY}{SEQ:4}", start: 1 }));
+  t.match(again, { kind: "configured", created: true, definition: { version: 2 } });
+  const later = world.drawn(draw("INV"));
+  t.same(fullNumbers(later), ["INV20260001"]);
+  t.equal(later.epoch, 1);
+  await world.restart();
+  t.match(world.drawn(draw("INV")), { epoch: 1, ranges: [{ first: 2 }], definition: { version: 2 } });
+  t.same(world.refused(configure("INV", {}, { expectedVersion: 1 })).code, "PRECONDITION_FAILED");
+
+  world.apply(deletion("INV", { force: true }));
+  t.match(world.drawn(draw("INV")), { created: true, definition: { version: 3, template: "" } }, "by a draw, too");
+  world.apply(deletion("INV", { force: true }));
+  t.match(world.drawn(draw("INV")), { created: true, epoch: 1, ranges: [{ first: 1 }], definition: { version: 4 } });
+});
+
+t.test("nothing is deleted before every member knows the command", async (t) => {
+  const world = new World();
+  world.configured("A", {});
+  const { time } = world;
+  const place = { index: 2, ordinal: 0, time, steadyTime: time, stamp: time };
+  t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, level: 1 }), { code: "NOT_EXECUTED" });
+  t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, level: 2 }), { kind: "deleted" });
+});

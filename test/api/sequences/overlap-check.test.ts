@@ -1,0 +1,58 @@
+import t, { type Test } from "tap";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startEdge as startGrpcEdge } from "../harness/grpc.js";
+import { call, startEdge } from "../harness/rest.js";
+
+const ADMIN = { "x-api-key": "admin-key" };
+
+async function edgeOf(t: Test) {
+  const backend = await domainBackend(t);
+  const { app } = await startEdge(t, { backend });
+  const define = async (prefix: string, payload: object) =>
+    await call(app, { method: "POST", url: `/api/v1/config/${prefix}`, headers: ADMIN, payload });
+  const draw = async (prefix: string) => (await call(app, { url: `/api/v1/next/${prefix}` })).body["full_number"];
+  return { backend, define, draw };
+}
+
+t.test(
+  "a definition that could write another sequence's numbers is refused with one of them, unless it is meant",
+  async (t) => {
+    const { define, draw } = await edgeOf(t);
+    t.equal((await define("C1", { format_template: "1{SEQ:8}" })).status, 200);
+    t.equal(await draw("C1"), "100000001");
+    const second = await define("C10", { format_template: "10{SEQ:7}" });
+    t.match(second, {
+      status: 409,
+      body: {
+        code: "CONFLICT",
+        detail: /C10 and C1 could both write numbers such as 10\d{7}:/,
+        errors: [{ field: "format_template" }],
+      },
+    });
+    t.equal((await define("C10", { format_template: "10{SEQ:7}", allow_overlap: true })).status, 200);
+    t.equal(await draw("C10"), "100000001");
+    t.equal((await define("C10", { description: "what looks as before is not asked again" })).status, 200);
+  },
+);
+
+t.test("only counters within their written width count, and a draw is never refused for it", async (t) => {
+  const { define, draw } = await edgeOf(t);
+  t.equal((await define("INV", {})).status, 200);
+  t.equal((await define("INV2", {})).status, 200, "INV writes INV2000001 only after two million numbers");
+  t.equal((await define("A", { format_template: "A{SEQ}" })).status, 200);
+  t.match(await define("A1", { format_template: "A1{SEQ}" }), { status: 409 }, "A's eleventh is A1's first");
+  t.equal((await define("X", { format_template: "SG{SEQ:6}" })).status, 200);
+  t.equal(await draw("SG"), "SG000001");
+});
+
+t.test("gRPC asks, too", async (t) => {
+  const { backend, define } = await edgeOf(t);
+  const { address } = await startGrpcEdge(t, { backend });
+  const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
+  t.teardown(() => client.close());
+  await define("C1", { format_template: "1{SEQ:8}" });
+  const change = { template: "10{SEQ:7}" };
+  await t.rejects(client.updateConfig("C10", change), { code: "CONFLICT", field: "config.format" });
+  t.match(await client.updateConfig("C10", change, { allowOverlap: true }), { version: 1 });
+});

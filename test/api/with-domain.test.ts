@@ -1,0 +1,173 @@
+import t, { type Test } from "tap";
+import { ApiKeys, type KeySettings } from "../../src/api/auth/api-keys.js";
+import type { RestApp } from "../../src/api/rest/types.js";
+import { domainBackend } from "./harness/domain-backend.js";
+import { ADMIN, call, startEdge } from "./harness/rest.js";
+
+async function domainEdge(t: Test) {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  return app;
+}
+
+function configure(app: RestApp, prefix: string, payload: object, headers: Record<string, string> = {}) {
+  return call(app, { method: "POST", url: `/api/v1/config/${prefix}`, payload, headers: { ...ADMIN, ...headers } });
+}
+
+t.test("an unknown prefix comes to life with the defaults and is counted on", async (t) => {
+  const app = await domainEdge(t);
+  t.equal((await call(app, { url: "/api/v1/status/SG" })).status, 404);
+  t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
+  const batch = await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 3 } });
+  t.same(batch.body["full_numbers"], ["SG000002", "SG000003", "SG000004"]);
+  t.match((await call(app, { url: "/api/v1/status/SG" })).body, { current_counter: 4, next_full_number: "SG000005" });
+  t.same((await call(app, { url: "/api/v1/preview/SG?count=2" })).body["full_numbers"], ["SG000005", "SG000006"]);
+  t.match((await call(app, { url: "/api/v1/config/SG" })).body, { prefix: "SG", version: 1, explicit: false });
+});
+
+t.test("templates that the domain refuses are errors on format_template, and nothing changes", async (t) => {
+  const app = await domainEdge(t);
+  const bad = [
+    { format_template: "{PREFIX}-{YYYY}", reset_rule: "never" },
+    { format_template: "%s%06d", reset_rule: "yearly" },
+    { format_template: "{PREFIX}{YYYY}{SEQ:4}", reset_rule: "daily" },
+  ];
+  for (const change of bad) {
+    const { status, body } = await configure(app, "INV", change);
+    t.equal(status, 400, JSON.stringify(change));
+    t.equal(body["code"], "VALIDATION_ERROR");
+    t.equal(body.errors?.[0]?.field, "format_template", JSON.stringify(body));
+  }
+  t.equal((await call(app, { url: "/api/v1/config/INV" })).status, 404);
+});
+
+t.test("a definition goes round: ETag, If-Match, 412", async (t) => {
+  const app = await domainEdge(t);
+  const made = await configure(app, "INV", {
+    format_template: "%s%d-%04d",
+    reset_rule: "yearly",
+    time_zone: "Asia/Singapore",
+  });
+  t.equal(made.status, 200);
+  t.equal(made.headers["etag"], '"1"');
+  t.match(made.body, {
+    format_template: "%s%d-%04d",
+    reset_rule: "yearly",
+    time_zone: "Asia/Singapore",
+    explicit: true,
+  });
+  t.equal((await call(app, { url: "/api/v1/next/INV" })).body["full_number"], "INV2026-0001");
+  const changed = await configure(app, "INV", { description: "invoices" }, { "if-match": '"1"' });
+  t.equal(changed.headers["etag"], '"2"');
+  const late = await configure(app, "INV", { description: "bills" }, { "if-match": '"1"' });
+  t.equal(late.status, 412);
+  t.equal(late.body["code"], "PRECONDITION_FAILED");
+  t.match((await call(app, { url: "/api/v1/sequences" })).body, {
+    sequences: [{ prefix: "INV", version: 2 }],
+    next: null,
+  });
+});
+
+t.test("a draw from a switched-off sequence is a 409, one past its maximum is EXHAUSTED", async (t) => {
+  const app = await domainEdge(t);
+  await configure(app, "OFF", { is_active: false });
+  t.match((await call(app, { url: "/api/v1/next/OFF" })).body, { status: 409, code: "CONFLICT" });
+  await configure(app, "TINY", { maximum: 1 });
+  t.equal((await call(app, { url: "/api/v1/next/TINY" })).status, 200);
+  t.match((await call(app, { url: "/api/v1/next/TINY" })).body, { status: 409, code: "EXHAUSTED" });
+});
+
+t.test("an idempotency key repeats the answer and refuses another request", async (t) => {
+  const app = await domainEdge(t);
+  const headers = { "idempotency-key": "order-1" };
+  const request = { method: "POST", url: "/api/v1/next", headers } as const;
+  const first = await call(app, { ...request, payload: { prefix: "SG", document_ref: "A" } });
+  const again = await call(app, { ...request, payload: { prefix: "SG", document_ref: "A" } });
+  t.equal(first.status, 200);
+  t.same(again.body, first.body);
+  t.equal(again.headers["idempotency-replayed"], "true");
+  const other = await call(app, { ...request, payload: { prefix: "SG", document_ref: "B" } });
+  t.match(other.body, { status: 422, code: "IDEMPOTENCY_MISMATCH", errors: [{ field: "idempotency-key" }] });
+});
+
+t.test("a reset that would repeat numbers needs force", async (t) => {
+  const app = await domainEdge(t);
+  await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 5, expand: false } });
+  const reset = (payload: object) => call(app, { method: "POST", url: "/api/v1/reset/SG", headers: ADMIN, payload });
+  t.match((await reset({ new_value: 2, reason: "test" })).body, { status: 409, code: "CONFLICT" });
+  t.match((await reset({ new_value: 9, reason: "test" })).body, { success: true, old_value: 5, new_value: 9 });
+  t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000010");
+  t.equal((await reset({ set_to: 0, reason: "test", force: true })).status, 200);
+  t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
+});
+
+t.test("a refusal calls a field what its caller called it, in its sentence, too", async (t) => {
+  const app = await domainEdge(t);
+  await configure(app, "SG", { maximum: 10 });
+  const reset = (payload: object) => call(app, { method: "POST", url: "/api/v1/reset/SG", headers: ADMIN, payload });
+  for (const name of ["new_value", "set_to"]) {
+    const { status, body } = await reset({ [name]: 11, reason: "test" });
+    t.equal(status, 400);
+    t.match(body, {
+      detail: `${name} must be an integer from 0 to 10`,
+      errors: [{ field: name, message: body["detail"] }],
+    });
+  }
+  await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 5 } });
+  t.match(await reset({ set_to: 2, reason: "test" }), { status: 409, body: { errors: [{ field: "set_to" }] } });
+  const wide = await configure(app, "SG", { format_template: "%s%04d", padding_length: 9 });
+  t.match(wide, {
+    status: 400,
+    body: { detail: /^padding_length 9 contradicts the template/, errors: [{ field: "padding_length" }] },
+  });
+});
+
+t.test("counters of weeks and quarters are reset by the names of their periods", async (t) => {
+  const app = await domainEdge(t);
+  await configure(app, "W", { format_template: "{IYYY}-{WW}-{SEQ}", reset_rule: "weekly" });
+  await configure(app, "Q", { format_template: "{YYYY}Q{Q}-{SEQ}", reset_rule: "quarterly" });
+  const reset = (prefix: string, period: string) => {
+    const payload = { prefix, period, new_value: 40, reason: "taken over" };
+    return call(app, { method: "POST", url: "/api/v1/reset", payload, headers: ADMIN });
+  };
+  t.equal((await reset("W", "2026-W53")).status, 200);
+  t.equal((await reset("Q", "2026-Q4")).status, 200);
+  t.equal((await call(app, { url: "/api/v1/next/W?document_date=2027-01-01" })).body["full_number"], "2026-53-41");
+  t.equal((await call(app, { url: "/api/v1/next/Q" })).body["full_number"], "2026Q4-41");
+  t.match((await reset("Q", "2026-Q5")).body.errors, [{ field: "period" }]);
+  t.match((await reset("Q", "2026")).body.errors, [{ field: "period" }]);
+});
+
+t.test("a retry draws no second number after keys were switched on, given a name, and rotated", async (t) => {
+  const backend = await domainBackend(t);
+  const retry = async (clients: KeySettings["clients"], key: string) => {
+    const { app } = await startEdge(t, { backend, access: new ApiKeys({ clients, admins: [] }) });
+    const headers = { "x-api-key": key, "idempotency-key": "order-1" };
+    const answer = await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" }, headers });
+    return answer.body["full_number"];
+  };
+  const [first, second] = ["first", "second"].map((key) => ({ name: "erp", key }));
+  if (first === undefined || second === undefined) throw new Error("there are two");
+  t.equal(await retry([], ""), "SG000001");
+  t.equal(await retry(["first"], "first"), "SG000001", "switched on");
+  t.equal(await retry([first], "first"), "SG000001", "named");
+  t.equal(await retry([first, second], "second"), "SG000001", "rotating");
+  t.equal(
+    await retry([first, second, "other"], "other"),
+    "SG000001",
+    "what nobody's key drew is whoever's asks for it",
+  );
+});
+
+t.test("a named caller's retry is its own, whichever of its keys it sends", async (t) => {
+  const backend = await domainBackend(t);
+  const clients = ["first", "second"].map((key) => ({ name: "erp", key }));
+  const draw = async (keys: KeySettings["clients"], key: string) => {
+    const { app } = await startEdge(t, { backend, access: new ApiKeys({ clients: keys, admins: [] }) });
+    const headers = { "x-api-key": key, "idempotency-key": "order-1" };
+    const answer = await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" }, headers });
+    return answer.body["full_number"];
+  };
+  t.equal(await draw(clients.slice(0, 1), "first"), "SG000001");
+  t.equal(await draw(clients.slice(1), "second"), "SG000001", "the first key has ended");
+  t.equal(await draw([...clients, "other"], "other"), "SG000002");
+});

@@ -1,0 +1,16 @@
+import t from "tap";
+import { autocannonLoad } from "../../bench/autocannon-load.js";
+import { measureServer } from "../../bench/running-cluster.js";
+import { clusterHere } from "../cluster/harness/real-cluster.js";
+
+t.test("a running cluster is measured with the caller's key, and a refusal says why", async (t) => {
+  const cluster = await clusterHere(t, { nodes: 1, env: { API_KEYS: "till-key" } });
+  const server = new URL(cluster.rest(1));
+  const measure = (key?: string) => measureServer(server, autocannonLoad, { inFlight: [1], seconds: 1, runs: 1 }, key);
+  await t.rejects(measure(), /refused a draw from FOLIO-BENCH with 401/);
+  const [row] = await measure("till-key");
+  t.strictSame([row?.disagreement, row?.outcome.failed], ["", 0]);
+  t.ok(row?.outcome.acknowledged);
+  await cluster.stop();
+  await t.rejects(measure("till-key"), /no REST port of a node answers at http/);
+});

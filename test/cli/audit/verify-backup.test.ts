@@ -1,0 +1,40 @@
+import { readFile, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import t from "tap";
+import { folio } from "../harness/command-line.js";
+import { draw, soloNode } from "../harness/single-node.js";
+
+t.test("a node signs with its own key what its backup and its exports are held against", async (t) => {
+  const folder = t.testdir();
+  const dataDir = join(folder, "data");
+  const { node, restPort } = await soloNode(dataDir, 1, "operators-own");
+  t.teardown(() => node.stop(0));
+  const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}` };
+  await draw(node, "INV", 3);
+  const [kept, backup, exported] = ["kept.json", "folio.backup", "INV.ndjson"].map((name) => join(folder, name)) as [
+    string,
+    string,
+    string,
+  ];
+  const checkpoints = await folio("checkpoints -o json", env);
+  t.equal(checkpoints.code, 0, checkpoints.stderr);
+  await writeFile(kept, checkpoints.stdout);
+  await draw(node, "INV", 1);
+  t.equal((await folio(["backup", backup, "--api-key", "operators-own"], env)).code, 0);
+  t.equal((await folio(["export", "INV", exported], env)).code, 0);
+
+  const verified = await folio(["verify", backup, "--checkpoint", kept, "-o", "json"]);
+  const { journal, checkpoints: listed } = JSON.parse(checkpoints.stdout);
+  t.equal(verified.code, 0, verified.stderr);
+  t.match(JSON.parse(verified.stdout), { valid: true, proven_to_entry: journal.record, faults: [] });
+  const key = listed[0].public_key;
+  const part = await folio(["verify", exported, "--checkpoint", kept, "--key", key, "-o", "json"]);
+  t.match(JSON.parse(part.stdout), { valid: true, last_record: 4, proven_to_record: 3 });
+  const other = await folio(["verify", exported, "--checkpoint", kept, "--key", "another"]);
+  t.match(other, { code: 2, stderr: /signed with another key/ });
+
+  const file = join(dataDir, "checkpoint-key.pem");
+  t.equal((await stat(file)).mode & 0o777, 0o600);
+  t.match(await readFile(file, "utf8"), /^-----BEGIN PRIVATE KEY-----/);
+  t.equal(JSON.parse((await folio("checkpoints INV -o json", env)).stdout).checkpoints[0].public_key, key);
+});

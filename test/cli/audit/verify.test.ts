@@ -1,0 +1,76 @@
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import t from "tap";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { startEdge } from "../../api/harness/rest.js";
+import { folio } from "../harness/command-line.js";
+
+t.test("an export is verified offline, and each way to tamper with it is found", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
+  const folder = t.testdir();
+  const [file, kept, changed] = ["INV.ndjson", "kept.json", "changed.ndjson"].map((name) => join(folder, name)) as [
+    string,
+    string,
+    string,
+  ];
+  for (const line of [
+    "next INV",
+    "next PO",
+    "batch INV 5",
+    "next INV --document-ref order-1",
+    "void INV --counter 2 --reason spoilt",
+    "next INV",
+  ]) {
+    const { code, stderr } = await folio(line, env);
+    t.equal(code, 0, stderr);
+  }
+  const checkpoints = await folio("checkpoints INV -o json", env);
+  await writeFile(kept, checkpoints.stdout);
+  const exported = await folio(["export", "INV", file], env);
+  t.equal(exported.code, 0, exported.stderr);
+
+  const verify = async (path: string) => {
+    const { code, stdout, stderr } = await folio(["verify", path, "--checkpoint", kept, "-o", "json"]);
+    return { code, stderr, ...(stdout === "" ? {} : JSON.parse(stdout)) };
+  };
+  t.match(await verify(file), {
+    code: 0,
+    valid: true,
+    prefix: "INV",
+    records: 5,
+    proven_to_record: 5,
+    faults: [],
+    series: [{ first_counter: 1, last_counter: 8, missing: [] }],
+  });
+  const table = await folio(["verify", file, "--checkpoint", kept, "-o", "table"]);
+  t.match(
+    table.stdout,
+    /INV: records 1 to 5, complete up to record 5; only a newer checkpoint can show .*\nThe checkpoint proves them\.\n$/,
+  );
+
+  const lines = (await readFile(file, "utf8")).trimEnd().split("\n");
+  const tampered = async (...next: (string | undefined)[]) => {
+    await writeFile(changed, next.map((line) => `${line}\n`).join(""));
+    return verify(changed);
+  };
+  const [one, two, three, four, five] = lines;
+  const found = (kind: string, line: number | null) => ({ code: 4, valid: false, faults: [{ kind, line }] });
+  t.match(await tampered(one, two, three?.replace("order-1", "order-2"), four, five), found("altered", 3));
+  t.match(await tampered(one, two, four, five), found("missing", 3));
+  t.match(await tampered(two, three, four, five), found("missing", 1));
+  const part = await folio(["verify", changed, "--part", "--checkpoint", kept, "-o", "json"]);
+  t.match(JSON.parse(part.stdout), { valid: true, first_record: 2, proven_to_record: 5 });
+  t.match(await tampered(one, two, three, three, four, five), found("inserted", 4));
+  t.match(await tampered(one, three, two, four, five), found("moved", 3));
+  t.match(await tampered(one, two, three, four), found("checkpoint", null), "the last one was taken away");
+
+  const old = one?.replace(/,"previous":.*/, "}").replace('"record":1', '"record":0');
+  t.match(await tampered(old, one, two, three, four, five), found("inserted", 1), "nothing had no number");
+  await writeFile(kept, JSON.stringify({ ...JSON.parse(checkpoints.stdout), earlier: undefined }));
+  const older = old?.replace(/"message_id":"[^"]*"/, '"message_id":"0-1"');
+  t.match(await tampered(older, one, two, three, four, five), { valid: true, records_without_proof: 1 });
+
+  await writeFile(kept, checkpoints.stdout.replace('"record": 5', '"record": 4'));
+  t.match(await verify(file), { code: 2, stderr: /the signature does not fit/ });
+});

@@ -1,0 +1,41 @@
+import { join } from "node:path";
+import t from "tap";
+import { folio, restNode } from "../harness/command-line.js";
+import { folioProcess } from "../harness/subprocess.js";
+
+t.test("folio keys makes a key that a script can take, and changes its caller", async (t) => {
+  const { backend, url } = await restNode(t);
+  backend.result = async (command) => {
+    t.equal(command.kind, "changeKey");
+    return {
+      kind: "keyChanged",
+      name: "erp",
+      role: "drawer",
+      limits: { prefixes: ["INV"], sites: [], callsPerMinute: 0 },
+    };
+  };
+  const to = `--server ${url} --api-key admin-key -o table`;
+  const made = await folio(`keys make erp --prefixes INV,CN --sites HQ --calls-per-minute 600 ${to}`);
+  t.match(made, { code: 0, stdout: /^folio_[\w-]{32}\n$/, stderr: /shown only once/ });
+  t.match(backend.commands[0], {
+    action: "make",
+    name: "erp",
+    role: "drawer",
+    limits: { prefixes: ["INV", "CN"], sites: ["HQ"], callsPerMinute: 600 },
+  });
+  t.match(await folio(`keys change erp --name shop ${to}`), { code: 0, stdout: "erp (drawer) is changed.\n" });
+  t.match(backend.commands[1], { action: "change", name: "erp", newName: "shop" });
+  t.match(await folio(`keys make erp --role king ${to}`), {
+    code: 2,
+    stderr: /reader, drawer, operator, administrator/,
+  });
+});
+
+t.test("folio reads the key from standard input, so that no list of processes shows it", async (t) => {
+  const { backend, url } = await restNode(t);
+  backend.answer = async () => ({ kind: "keyHolders", holders: [] });
+  const file = join(t.testdir({ key: "admin-key\n" }), "key");
+  const keys = `keys list --server ${url} --api-key - -o json`;
+  t.match(await folioProcess(keys, {}, `exec < '${file}'`), { code: 0, stdout: /"callers":\s*\[\]/ });
+  t.match(await folioProcess(keys, {}, "exec < /dev/null"), { code: 2, stderr: /reads the key from standard input/ });
+});

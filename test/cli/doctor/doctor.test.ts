@@ -1,0 +1,301 @@
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { strFromU8, unzipSync } from "fflate";
+import t from "tap";
+import { diagnose } from "../../../src/admin/doctor/diagnose.js";
+import type { NodeLook } from "../../../src/admin/doctor/node-report.js";
+import { samplesOf } from "../../../src/admin/doctor/parse-metrics.js";
+import { safetyLines, safetyText } from "../../../src/admin/doctor/security-report.js";
+import type { ClusterView, MemberView } from "../../../src/api/backend.js";
+import { redactor } from "../../../src/cli/doctor/redaction.js";
+import { variableNames } from "../../../src/node/config/config.js";
+import { folio, restNode } from "../harness/command-line.js";
+import { leave } from "../harness/single-node.js";
+
+const NOW = Date.UTC(2026, 10, 20);
+const DAY_MS = 86_400_000;
+
+const member = (id: number, changed: object = {}) => ({
+  id,
+  kind: "voter",
+  address: `10.0.0.${id}:7070`,
+  rest_address: `10.0.0.${id}:8080`,
+  reachable: true,
+  lag: 0,
+  version: "1.0.0",
+  ...changed,
+});
+
+const well = {
+  cluster_id: "c",
+  node_id: 1,
+  healthy: true,
+  ready: true,
+  reason: "",
+  last_backup: { time: new Date(NOW - DAY_MS).toISOString(), index: 1, bytes: 1 },
+  nodes: [member(1), member(2), member(3)],
+};
+
+function look(cluster: object | undefined, rest: Partial<NodeLook> = {}): NodeLook {
+  return { address: "10.0.0.1:8080", cluster, health: {}, metrics: "", failure: "", isFound: false, ...rest };
+}
+
+const problems = (looks: readonly NodeLook[]) =>
+  diagnose(looks, NOW).map(({ about, problem }) => `${about}: ${problem}`);
+
+t.test("nothing is wrong with a cluster that is well", async (t) => {
+  t.same(diagnose([look(well), look({ ...well, node_id: 2 }, { address: "10.0.0.2:8080" })], NOW), []);
+});
+
+t.test("each fault is named once, with what to do", async (t) => {
+  const faults: readonly (readonly [NodeLook | readonly NodeLook[], RegExp])[] = [
+    [look({ ...well, healthy: false, nodes: [member(1), member(2)] }), /^the cluster: no majority is in touch/],
+    [
+      look({ ...well, ready: false, reason: "No leader is known." }),
+      /^node 1 .*: does not serve: No leader is known\.$/,
+    ],
+    [look(well, { health: { warning: "The clock is ahead." } }), /^node 1 .*: The clock is ahead\.$/],
+    [
+      look({ ...well, nodes: [member(1), member(2), member(3, { lag: 20_000 })] }),
+      /^node 3 .*is 20000 log entries behind/,
+    ],
+    [look({ ...well, nodes: [member(1), member(2)] }), /^the cluster: with 2 voters, no node may fail$/],
+    [
+      look({ ...well, nodes: [1, 2, 3, 4].map((id) => member(id)) }),
+      /^the cluster: with 4 voters, no more nodes may fail than with 3$/,
+    ],
+    [
+      look({ ...well, nodes: [member(1), member(2), member(3, { address: "10.0.0.2:7071" })] }),
+      /several voters run on 10\.0\.0\.2$/,
+    ],
+    [
+      look({ ...well, nodes: [member(1), member(2), member(3, { version: "1.1.0" })] }),
+      /versions 1\.0\.0 and 1\.1\.0$/,
+    ],
+    [look({ ...well, last_backup: null }), /^the cluster: no backup was ever made/],
+    [look({ ...well, last_backup: { time: new Date(NOW - 5 * DAY_MS).toISOString() } }), /backup is 5 days old$/],
+    [look(well, { metrics: 'raft_state_divergence_total{what="rows"} 1' }), /data and another node's differ$/],
+    [
+      look(well, { metrics: `tls_certificate_expiry_timestamp_seconds{to="peers"} ${NOW / 1000 + 200_000}` }),
+      /shows to peers ends in 2 days$/,
+    ],
+    [look(well, { metrics: "cluster_time_ahead_seconds 60" }), /60 s ahead of its clock$/],
+    [
+      look(well, { metrics: "storage_disk_size_bytes 1e12\nstorage_disk_free_bytes 5e10" }),
+      /^node 1 .*: the disk with its data has 47683 MiB free$/,
+    ],
+    [look(well, { metrics: 'sequence_range_used_ratio{prefix="CL"} 0.95' }), /^sequence CL: 95 % of the numbers/],
+    [look(well, { metrics: "idempotency_keys 81\nidempotency_keys_max 100" }), /81 of 100 idempotency keys/],
+    [look(well, { metricsRefusal: 401 }), /^node 1 .*: its metrics could not be looked at: it answers 401$/],
+    [look(well, { metricsRefusal: 502 }), /^node 1 .*: its metrics could not be looked at: it answers 502$/],
+    [[look(well), look({ ...well, cluster_id: "d" })], /^the cluster: the nodes that answer belong to 2 clusters$/],
+  ];
+  for (const [looks, expected] of faults) {
+    const found = problems([looks].flat());
+    t.match(found[0], expected);
+    t.ok(diagnose([looks].flat(), NOW).every(({ remedy }) => remedy !== ""));
+  }
+});
+
+t.test("what a fault refers to is in the runbook", async (t) => {
+  const runbook = readFileSync("docs/operations/alerts.md", "utf8");
+  const named = readFileSync("src/admin/doctor/diagnose.ts", "utf8").matchAll(/alert(?:: | = )"(\w+)"/g);
+  const alerts = [...named].map(([, alert]) => alert);
+  t.ok(alerts.length > 5);
+  for (const alert of alerts) t.match(runbook, `## ${alert}\n`);
+});
+
+t.test("an expired certificate is renewed, whether the caller or the other nodes refuse it", async (t) => {
+  const renewal = /^run folio certs again/;
+  const silent = look(undefined, { address: "10.0.0.3:8080", failure: "certificate has expired" });
+  t.match(diagnose([silent], NOW), [{ problem: /certificate has expired$/, remedy: renewal }]);
+  const metrics = `tls_certificate_expiry_timestamp_seconds{to="peers"} ${NOW / 1000 - 60}`;
+  const alone = look({ ...well, healthy: false, nodes: [member(1), member(2, { reachable: false })] }, { metrics });
+  t.match(diagnose([alone], NOW)[0], { problem: /^the certificate .* peers has expired$/, remedy: renewal });
+  const unknown = { ...silent, failure: "unable to verify the first certificate" };
+  t.match(diagnose([unknown], NOW), [{ remedy: /--ca$/ }]);
+});
+
+t.test("whether a cluster is safe is said in a line for each thing that is open", (t) => {
+  const open = { problem: "anyone can draw", remedy: "set API_KEYS", is_exposed: false };
+  const peers = { problem: "the peer port is plain", remedy: "set PEER_TLS_DIR", is_exposed: true };
+  const text = (...notes: readonly object[][]) =>
+    safetyText(safetyLines(notes.map((safety, place) => look({ ...well, node_id: place + 1, safety }))) ?? []);
+  t.equal(text([], []), "Is this cluster safe? Yes: every call needs a key of your own.");
+  t.match(
+    text([open], [open]),
+    /Only this machine can reach it\. Before others do:\n {2}- anyone can draw\. .*set API_KEYS\.$/,
+  );
+  t.match(text([open], [open, peers]), /safe\? No:\n {2}- anyone can draw.*\n {2}- node 2: the peer port is plain/);
+  t.equal(safetyLines([look(well)]), undefined, "nodes of earlier versions do not tell");
+  t.end();
+});
+
+t.test("of a node that is down it is said once, whether the others or the caller miss it", async (t) => {
+  const silent = look(undefined, { address: "10.0.0.3:8080", failure: "connect ECONNREFUSED" });
+  const missed = { ...well, nodes: [member(1), member(2), member(3, { reachable: false })] };
+  t.same(problems([look(missed), silent]), ["node 3 (10.0.0.3:7070): does not answer the other nodes"]);
+  t.same(problems([look(well), silent]), ["10.0.0.3:8080: does not report its status: connect ECONNREFUSED"]);
+  t.same(problems([look(well), { ...silent, isFound: true }]), [], "it may be out of the caller's reach alone");
+});
+
+t.test("samples are read with any text in their labels", async (t) => {
+  const text = '# HELP a b\na{x="1, \\"}",y="z"} 2\na 3\nab 4\n';
+  t.same(samplesOf(text, "a"), [
+    { labels: { x: '1, \\"}', y: "z" }, value: 2 },
+    { labels: {}, value: 3 },
+  ]);
+});
+
+const peer: MemberView = {
+  id: 2,
+  kind: "voter",
+  role: "leader",
+  address: "127.0.0.1:1",
+  restAddress: "127.0.0.1:1",
+  grpcAddress: "",
+  reachable: false,
+  term: 1,
+  lastIndex: 1,
+  commitIndex: 1,
+  appliedIndex: 1,
+  matchIndex: 1,
+  lag: 0,
+  version: "1.2.3",
+  newestLevel: 3,
+};
+
+t.test("folio doctor tells by its lines and its code what is wrong", async (t) => {
+  const { backend, url } = await restNode(t);
+  const lastBackup = { time: Date.now(), index: 1, bytes: 1 };
+  const nodes = [1, 3, 4].map((id) => ({ ...peer, id, reachable: true, restAddress: new URL(url).host }));
+  const view: ClusterView = { ...backend.view, nodes, lastBackup };
+  backend.view = view;
+  t.match(await folio(`doctor --server ${url} -o table`), { code: 0, stdout: /^everything is fine, according to 127/ });
+
+  backend.view = { ...view, nodes: [...nodes.slice(1), peer] };
+  const found = await folio(`doctor --server ${url} -o table`);
+  t.match(found, { code: 1, stdout: /^node 2 \(127\.0\.0\.1:1\): does not answer the other nodes\. To do: .+\.\n$/ });
+  t.equal((await folio("doctor --server 127.0.0.1:9")).code, 6);
+});
+
+t.test("folio doctor says that it needs a key for monitoring, and takes one", async (t) => {
+  const { backend, url } = await restNode(t, 0, ["watch-key"]);
+  const nodes = [1, 3, 4].map((id) => ({ ...peer, id, reachable: true, restAddress: new URL(url).host }));
+  backend.view = { ...backend.view, nodes, lastBackup: { time: Date.now(), index: 1, bytes: 1 } };
+  const doctor = `doctor --server ${url} -o table`;
+  t.match(await folio(`${doctor} --api-key admin-key`), {
+    code: 1,
+    stdout: /metrics .* 401\. To do: .*--monitoring-key/,
+  });
+  t.match(await folio(`${doctor} --api-key admin-key --monitoring-key watch-key`), {
+    code: 0,
+    stdout: /^everything is fine/,
+  });
+  t.match(await folio(doctor, { FOLIO_MONITORING_KEY: "watch-key" }), { code: 0, stdout: /^everything is fine/ });
+});
+
+/** Name, identity, time of the last change, and content of each. */
+function filesIn(folder: string): readonly (readonly unknown[])[] {
+  const names = readdirSync(folder, { recursive: true, encoding: "utf8" }).sort();
+  return names.map((name) => {
+    const { ino, mtimeMs, ctimeMs } = statSync(join(folder, name));
+    const isFile = statSync(join(folder, name)).isFile();
+    return [name, ino, mtimeMs, ctimeMs, isFile ? readFileSync(join(folder, name), "base64") : ""];
+  });
+}
+
+t.test("folio doctor reads the data of a node that does not run, and changes nothing", async (t) => {
+  const folder = t.testdir();
+  const dataDir = join(folder, "node");
+  await leave(dataDir, { SG: 2 });
+  const doctor = async () => {
+    const { stdout } = await folio(["doctor", "--server", "127.0.0.1:9", "--data-dir", dataDir]);
+    const { findings } = JSON.parse(stdout) as { readonly findings: readonly { about: string; problem: string }[] };
+    return findings.filter(({ about, problem }) => about === dataDir && !problem.includes("MiB free"));
+  };
+  // A start would remove it.
+  cpSync(join(dataDir, "state"), join(dataDir, "state-7"), { recursive: true });
+  const before = filesIn(dataDir);
+  t.same(await doctor(), []);
+  t.same(filesIn(dataDir), before, "no file came, went or changed");
+  writeFileSync(join(dataDir, "log", "CURRENT"), "nonsense");
+  const damaged = filesIn(dataDir);
+  const [finding] = await doctor();
+  t.match(finding?.problem, "CURRENT is damaged");
+  t.match(finding?.problem, join(dataDir, "log"), "it names the folder that the caller knows");
+  t.same(filesIn(dataDir), damaged);
+  rmSync(join(dataDir, "state"), { recursive: true });
+  rmSync(join(dataDir, "log"), { recursive: true });
+  t.match(await doctor(), [{ problem: /no log in it/ }]);
+  t.match(await folio("doctor --server 127.0.0.1:9 --data-dir ./nowhere"), { code: 2, stderr: /no such folder/ });
+});
+
+t.test("a debug bundle has what a maintainer needs, and no secret", async (t) => {
+  const folder = t.testdir();
+  const { url } = await restNode(t);
+  mkdirSync(join(folder, "data"));
+  const secrets = ["admin-key", "other-key-1", "folio_dEX6U_9SJNHdEX6U_9SJNHdEX6U_9SJN", "pass4word"];
+  const lines = [
+    `{"msg":"odd","said":"${secrets[1]}"}`,
+    `made ${secrets[2]}`,
+    `http://user:${secrets[3]}@host/`,
+    "the end",
+  ];
+  writeFileSync(join(folder, "data", "node-1.log"), lines.join("\n"));
+  const file = join(folder, "fault.zip");
+  // Whatever else a node may have that is nobody's to see.
+  const others = variableNames.filter(
+    (name) => /KEYS$|SECRET|PASSWORD/.test(name) && !/^(ADMIN_)?API_KEYS$/.test(name),
+  );
+  t.ok(others.length > 2);
+  secrets.push(...others.map((name) => `value-of-${name}`));
+  const env = {
+    ...Object.fromEntries(others.map((name) => [name, `value-of-${name}`])),
+    ADMIN_API_KEYS: "ops: admin-key",
+    API_KEYS: "erp: other-key-1",
+    LOG_LEVEL: "debug",
+    HOME_SECRET: "pass4word",
+  };
+  const parameters = [
+    "debug",
+    "bundle",
+    file,
+    "--data-dir",
+    join(folder, "data"),
+    "--server",
+    url,
+    "--api-key",
+    "admin-key",
+  ];
+  const { code, stderr } = await folio(parameters, env);
+  t.equal(code, 0, stderr);
+  t.equal(statSync(file).mode & 0o777, 0o600);
+  const packed = Object.entries(unzipSync(readFileSync(file))).map(
+    ([name, bytes]) => [name, strFromU8(bytes)] as const,
+  );
+  const files = new Map(packed);
+  for (const secret of secrets) for (const [name, text] of files) t.notMatch(text, secret, name);
+  t.match(files.get("configuration.json"), /"LOG_LEVEL": "debug"/);
+  t.match(files.get("configuration.json"), /"API_KEYS": "\[hidden\]"/);
+  t.match(files.get("logs/node-1.log"), /the end/);
+  for (const name of ["cluster.json", "health.json", "metrics.txt"]) t.ok(files.has(`nodes/node-2/${name}`), name);
+  t.match(files.get("versions.json"), process.version);
+  t.match(await folio(parameters, env), { code: 4, stderr: /exists/ });
+});
+
+t.test("what looks like a secret is hidden, and other text stays", async (t) => {
+  const hide = redactor(["abcd", "abcdef", "x"]);
+  t.equal(hide("x abcdef abcd"), "x [hidden] [hidden]");
+  t.equal(hide("authorization: Bearer ab.cd-ef"), "authorization: Bearer [hidden]");
+  t.equal(hide('{"x-api-key":"k1","n":1}'), '{"x-api-key":"[hidden]","n":1}');
+  t.equal(hide("-----BEGIN PRIVATE KEY-----\nMII\n-----END PRIVATE KEY----- ok"), "[hidden] ok");
+  t.equal(hide("sequences_total 4"), "sequences_total 4");
+  t.equal(
+    hide('{"url":"/users?search=ada@example.com&page=1","n":1}'),
+    '{"url":"/users?[hidden]","n":1}',
+    "who was searched for",
+  );
+  t.equal(hide("GET http://a/b?o'hara,\u00a0\\\"x HTTP"), "GET http://a/b?[hidden] HTTP");
+  t.equal(hide("is it up? and/or down?"), "is it up? and/or down?");
+});

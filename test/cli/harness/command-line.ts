@@ -1,0 +1,47 @@
+import { pino } from "pino";
+import { Registry } from "prom-client";
+import type { Test } from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { buildRestApp } from "../../../src/api/rest-app.js";
+import { ScriptedAdministration } from "../../api/harness/scripted-administration.js";
+import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
+import { ownSigner } from "../../api/harness/signer.js";
+import { commandEnvironment, type Outcome, runHere, wordsOf } from "./in-process.js";
+
+/**
+ * Runs `folio` to its end, in this process: see subprocess.ts for tests that are about the process.
+ * @param line what follows `folio`; a list where a value has spaces
+ */
+export function folio(line: string | readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Outcome> {
+  return runHere(wordsOf(line), commandEnvironment(env));
+}
+
+export interface RestNode {
+  readonly backend: ScriptedBackend;
+  readonly administration: ScriptedAdministration;
+  readonly url: string;
+}
+
+/** The real REST edge over a scripted backend. */
+export async function restNode(t: Test, port = 0, monitoringKeys: readonly string[] = []): Promise<RestNode> {
+  const backend = new ScriptedBackend();
+  const administration = new ScriptedAdministration();
+  const app = await buildRestApp({
+    backend,
+    administration,
+    signer: ownSigner(),
+    access: new ApiKeys({ clients: [], admins: ["admin-key"] }),
+    ...(monitoringKeys.length === 0 ? {} : { monitors: new ApiKeys({ clients: monitoringKeys, admins: [] }) }),
+    limiter: undefined,
+    logger: pino({ level: "silent" }),
+    metrics: new Registry(),
+    version: "1.2.3",
+    requestDeadlineMs: 10_000,
+    keepAliveTimeoutMs: 620_000,
+    crash: (violation) => {
+      throw violation;
+    },
+  });
+  t.teardown(() => app.close());
+  return { backend, administration, url: await app.listen({ host: "127.0.0.1", port }) };
+}

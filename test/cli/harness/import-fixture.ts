@@ -1,0 +1,47 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Test } from "tap";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { ADMIN, call, startEdge } from "../../api/harness/rest.js";
+import { World } from "../../sequence/world.js";
+import { folio } from "./command-line.js";
+
+export const WRITE = ["--write", "--reason", "old"];
+
+/** One node in memory, and a folder for lists. */
+export async function listDesk(t: Test) {
+  const world = new World();
+  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`, FOLIO_API_KEY: "admin-key" };
+  const folder = t.testdir();
+  const listed = async (path: string, name: string) =>
+    (await call(app, { url: `/api/v1/${path}` })).body[name] as Record<string, unknown>[];
+  return {
+    world,
+    folder,
+    file: (content: string | Buffer, name = "list.csv") => {
+      writeFileSync(join(folder, name), content);
+      return join(folder, name);
+    },
+    run: (...words: string[]) => folio([...words, "-o", "table"], env),
+    /** Sequences of different tests may write the same numbers. */
+    define: async (prefix: string, template: string, settings: object = {}) => {
+      world.configured(prefix, { template });
+      const { status, body } = await call(app, {
+        method: "POST",
+        url: `/api/v1/config/${prefix}`,
+        payload: settings,
+        headers: ADMIN,
+      });
+      if (status !== 200) throw new Error(JSON.stringify(body));
+    },
+    /** Each imported range with its date and document. */
+    imported: async (prefix: string) =>
+      (await listed(`audit/${prefix}?kind=takenOver`, "records")).map((record) => {
+        const numbers = [...new Set([record["first_full_number"], record["last_full_number"]])].join("..");
+        return [numbers, record["document_date"], record["document_ref"]].filter(Boolean).join(" ");
+      }),
+    voided: async (prefix: string) =>
+      (await listed(`gaps/${prefix}?state=void`, "gaps")).map((gap) => gap["first_full_number"]),
+  };
+}

@@ -1,0 +1,101 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { readFileSync } from "node:fs";
+import { Readable } from "node:stream";
+import { runFolio } from "../../../src/cli/commands.js";
+
+export interface Outcome {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+interface Written {
+  readonly stdout: string[];
+  readonly stderr: string[];
+}
+
+const packagePath = new URL("../../../../package.json", import.meta.url);
+const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
+
+const running = new AsyncLocalStorage<Written>();
+let isHeard = false;
+let last: Promise<unknown> = Promise.resolve();
+
+/**
+ * Runs `folio` in this process: most of the time of a command goes into the start of its process. What others write meanwhile, such as the
+ * test's own results, goes where it always goes. One command runs after the other, because a process has one environment and one exit code.
+ *
+ * @param env the whole environment
+ * @param typed what a person types at the terminal; undefined: there is no terminal
+ */
+export function runHere(
+  parameters: readonly string[],
+  env: NodeJS.ProcessEnv = process.env,
+  typed?: string,
+): Promise<Outcome> {
+  const outcome = last.then(() => run(parameters, env, typed));
+  last = outcome.catch(() => undefined);
+  return outcome;
+}
+
+async function run(parameters: readonly string[], env: NodeJS.ProcessEnv, typed: string | undefined): Promise<Outcome> {
+  hear();
+  const written: Written = { stdout: [], stderr: [] };
+  const { env: own, exitCode: ownCode } = process;
+  process.env = env;
+  process.exitCode = undefined;
+  const undo = typed === undefined ? [] : openTerminal(typed);
+  try {
+    const returned = await running.run(written, () => runFolio(version, parameters));
+    const code = returned === 0 ? Number(process.exitCode ?? 0) : returned;
+    return { code, stdout: written.stdout.join(""), stderr: written.stderr.join("") };
+  } finally {
+    for (const restore of undo) restore();
+    process.env = own;
+    process.exitCode = ownCode;
+  }
+}
+
+/** @returns what puts the process's own streams back */
+function openTerminal(typed: string): readonly (() => void)[] {
+  const replaced = [
+    [process, "stdin", Object.assign(Readable.from([typed]), { isTTY: true })],
+    [process.stdout, "isTTY", true],
+    [process.stdout, "columns", 120],
+  ] as const;
+  return replaced.map(([owner, name, value]) => {
+    const before = Object.getOwnPropertyDescriptor(owner, name);
+    Object.defineProperty(owner, name, { value, configurable: true });
+    return () =>
+      before === undefined ? Reflect.deleteProperty(owner, name) : Object.defineProperty(owner, name, before);
+  });
+}
+
+/** From now on commands write into their outcomes. */
+function hear(): void {
+  if (isHeard) return;
+  isHeard = true;
+  for (const name of ["stdout", "stderr"] as const) {
+    const stream = process[name];
+    const write = stream.write.bind(stream) as (...parameters: unknown[]) => boolean;
+    stream.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
+      const written = running.getStore();
+      if (written === undefined) return write(chunk, ...rest);
+      written[name].push(typeof chunk === "string" ? chunk : Buffer.from(chunk).toString());
+      const done = rest.findLast((each) => typeof each === "function");
+      if (done !== undefined) process.nextTick(done as () => void);
+      return true;
+    };
+  }
+}
+
+/** A command line's words, which none of them has spaces in unless they come as a list. */
+export function wordsOf(line: string | readonly string[]): readonly string[] {
+  return typeof line === "string" ? line.split(" ") : line;
+}
+
+/** What a command finds in its environment: nothing of the nodes that whoever runs the tests may have named there. */
+export function commandEnvironment(env: Readonly<Record<string, string>>): NodeJS.ProcessEnv {
+  const { FOLIO_SERVER: _server, FOLIO_API_KEY: _key, ...inherited } = process.env;
+  return { ...inherited, ...env };
+}

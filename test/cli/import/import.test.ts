@@ -1,0 +1,124 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { ADMIN, call, startEdge } from "../../api/harness/rest.js";
+import { folio } from "../harness/command-line.js";
+
+async function oldSystem(t: Test) {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  const env = { FOLIO_SERVER: server, FOLIO_API_KEY: "admin-key" };
+  const payload = { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly" };
+  t.equal((await call(app, { method: "POST", url: "/api/v1/config/INV", payload, headers: ADMIN })).status, 200);
+  const file = join(t.testdir(), "old.csv");
+  const takeOver = async (rows: readonly string[], ...options: string[]) => {
+    await writeFile(file, `Invoice no.;Order\r\n${rows.join("\r\n")}\r\n`);
+    return folio(["import", "INV", file, ...options], env);
+  };
+  const next = async (day: string) => {
+    const body = { prefix: "INV", document_date: day };
+    return (await call(app, { method: "POST", url: "/api/v1/next", payload: body, headers: ADMIN })).body[
+      "full_number"
+    ];
+  };
+  return { app, takeOver, next, env };
+}
+
+const WRITE = ["--write", "--reason", "from the old system"];
+
+t.test("a list is shown first, then taken over, and each period counts on", async (t) => {
+  const { app, takeOver, next, env } = await oldSystem(t);
+  const rows = ["INV2025-0001;A", "INV2025-0002;B", "INV2025-0002;B", "INV2025-0004;", "INV2024-0017;C", ";sum"];
+  const shown = await takeOver(rows, "-o", "table");
+  t.equal(shown.code, 0, shown.stderr);
+  t.match(shown.stdout, /^numbers: column Invoice no\. \(INV2025-0001, INV2025-0002, INV2025-0004\)\n/);
+  t.match(shown.stdout, /^documents: column Order \(A, B, C\)\. .*returns its old number; --no-documents/m);
+  t.match(shown.stdout, /^1 number of 2024: INV2024-0017 to INV2024-0017\n3 numbers of 2025, 1 twice, 1 missing: /m);
+  t.match(shown.stdout, /Nothing was written: --write takes 4 numbers over\.\n$/);
+  t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
+
+  t.match(await takeOver(rows, ...WRITE, "--close", "soft", "-o", "table"), {
+    code: 0,
+    stdout: /4 numbers were taken over\. Closed: 2024, 2025\.\n$/,
+  });
+  t.match(JSON.parse((await takeOver(rows, ...WRITE, "-o", "json")).stdout), {
+    written: true,
+    taken_over: 0,
+    repeated: 4,
+  });
+  t.equal(await next("2025-12-31"), "INV2025-0005");
+  t.equal(await next("2024-12-31"), "INV2024-0018");
+  const { records } = (await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body;
+  t.match(records, [
+    { full_number: undefined, first_full_number: "INV2024-0017", document_ref: "C", reason: "from the old system" },
+    { first_full_number: "INV2025-0001", document_ref: "A", principal: /./ },
+    { first_full_number: "INV2025-0002", document_ref: "B" },
+    { first_full_number: "INV2025-0004", skipped: { first_counter: 3, last_counter: 3 } },
+  ]);
+  const reconciled = await folio(["reconcile", "INV", join(t.testdirName, "old.csv"), "-o", "json"], env);
+  const absent = ["INV2025-0005", "INV2024-0018"].map((number) => ({ kind: "absent", first_full_number: number }));
+  t.match(JSON.parse(reconciled.stdout).findings, absent);
+});
+
+t.test("a list that cannot be taken over as it is says why, and nothing is written", async (t) => {
+  const { app, takeOver } = await oldSystem(t);
+  const refused = async (rows: readonly string[], reason: RegExp, ...options: string[]) => {
+    t.match(await takeOver(rows, ...WRITE, ...options), { code: 2, stderr: reason }, String(reason));
+  };
+  await refused(["INV2025-0001;A", "INV2025-0001;B"], /several documents.*--no-documents/);
+  await refused(
+    ["INV2025-0001;A", "INV2025-0002;B", "INV2025-0003;A"],
+    /A has several numbers.*INV2025-0001, INV2025-0003/,
+    "--document-column=Order",
+  );
+  await refused(["INV2025-0001;A", "CN2025-0001;B"], /1 number is none of the sequence's.*--skip-others/);
+  t.match(await takeOver(["INV2025-0001;A"], "--write"), { code: 2, stderr: /--reason/ });
+  t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
+  t.match(await takeOver(["INV2025-0001;A", "CN2025-0001;B"], ...WRITE, "--skip-others"), { code: 0 });
+});
+
+t.test("a dry run fails where the real run would, and says so without an administrator's key", async (t) => {
+  const { takeOver, next, env } = await oldSystem(t);
+  t.equal(await next("2025-01-01"), "INV2025-0001");
+  const rows = ["INV2025-0001;A", "INV2025-0002;B"];
+  const refusal = { code: 4, stderr: /INV has drawn INV2025-0001 by itself.*folio config delete INV --force/ };
+  t.match(await takeOver(rows), refusal);
+  t.match(await takeOver(rows, ...WRITE), refusal);
+  t.match(
+    await folio(["import", "INV", join(t.testdirName, "old.csv"), "-o", "table"], { ...env, FOLIO_API_KEY: "" }),
+    {
+      code: 0,
+      stdout: /Nothing was written.*With an administrator's key in FOLIO_API_KEY/,
+    },
+  );
+  const many = Array.from(
+    { length: 1100 },
+    (_, place) => `INV2026-${String(place + 1).padStart(4, "0")};order-${place}`,
+  );
+  t.match(JSON.parse((await takeOver(many, "-o", "json")).stdout), {
+    written: false,
+    dry_run: { taken_over: 1100, repeated: 0 },
+    series: [{ missing: 0 }],
+  });
+});
+
+t.test("calls that import name the number that is wrong", async (t) => {
+  const { app, next } = await oldSystem(t);
+  const take = (numbers: readonly object[], headers: Record<string, string> = ADMIN) =>
+    call(app, { method: "POST", url: "/api/v1/import/INV", payload: { numbers, reason: "old" }, headers });
+  t.equal((await take([{ full_number: "INV2025-0001" }], {})).status, 401);
+  t.match((await take([{ full_number: "INV2025-0001" }, { full_number: "X" }])).body, {
+    status: 400,
+    errors: [{ field: "numbers/1/full_number" }],
+  });
+  t.match((await take([{ full_number: "INV2025-0001", document_date: "2024-01-01" }])).body, {
+    errors: [{ field: "numbers/0/document_date" }],
+  });
+  t.match((await take([{ full_number: "INV2025-0002" }, { full_number: "INV2025-0001" }])).body, {
+    status: 409,
+    errors: [{ field: "numbers/1/full_number" }],
+  });
+  t.match((await take([{ full_number: "INV2025-0003", count: 5 }])).body, { taken_over: 5, repeated: 0 });
+  t.equal(await next("2025-06-01"), "INV2025-0008");
+});

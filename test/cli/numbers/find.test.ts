@@ -1,0 +1,26 @@
+import t from "tap";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { startEdge } from "../../api/harness/rest.js";
+import { folio } from "../harness/command-line.js";
+
+t.test("preview and find tell numbers without drawing any", async (t) => {
+  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
+  t.equal((await folio("next INV --plain --document-ref order-7", env)).stdout, "INV000001\n");
+  t.equal((await folio("preview INV --count 2 -o table", env)).stdout, "INV000002\nINV000003\n");
+  const found = await folio("find INV --document-ref order-7", env);
+  t.match(JSON.parse(found.stdout), { count: 1, full_numbers: ["INV000001"] });
+  t.match((await folio("find INV --document-ref order-7 -o table", env)).stdout, /INV000001/);
+  t.match(await folio("find INV --document-ref order-8", env), {
+    stderr: /the document order-8 has no number from INV/,
+  });
+  t.equal((await folio("next INV --plain", env)).stdout, "INV000002\n");
+  for (const line of ["preview INV --count 2 -o csv", "find INV --document-ref order-7 -o csv"]) {
+    t.match((await folio(line, env)).stdout, /^\ufefffull_number\r\nINV00000\d\r\n/);
+  }
+  t.match((await folio("find INV000001 -o csv", env)).stdout, /\r\nINV000001,INV,1,,.*,order-7,/);
+  t.match((await folio("void INV INV000002 --reason typo -o csv", env)).stdout, /\r\n.*INV000002/);
+  t.match((await folio("gaps INV -o csv", env)).stdout, /\r\nINV000002,INV000002,2,2,1,.*,void,.*,typo,/);
+  t.match((await folio("gaps INV -o table", env)).stdout, /INV000002 +│ INV000002 +│ 1 +│ void/);
+  t.match((await folio("export INV -o csv", env)).stdout, /^\ufeffrecord,time,kind,/);
+});

@@ -1,0 +1,76 @@
+import t from "tap";
+import { person } from "../harness/terminal-user.js";
+
+t.test("a terminal gets what a person needs, and pipes get everything", async (t) => {
+  const { types, script } = await person(t);
+  t.same(await types("next INV"), { code: 0, stdout: "INV2026-0001\n", stderr: "" });
+  t.match((await types("next INV -o table")).stdout, /counter +│ 2/);
+  t.match(JSON.parse((await script("next INV")).stdout), { counter: 3 });
+
+  const { stdout: status } = await types("status INV");
+  t.match(status, "INV2026-0004");
+  t.notMatch(status, /redis|queue|database|last_audit/);
+  t.match((await types("status INV -o json")).stdout, "redis_healthy");
+  t.match((await script("status INV -o table")).stdout, "redis_healthy");
+
+  const lists = ["gaps INV", "periods list INV", "keys list", "summary INV --period 2020"];
+  t.same(
+    (await Promise.all(lists.map((line) => types(line)))).map(({ stdout }) => stdout),
+    ["No gaps.\n", "No closed periods.\n", "No keys.\n", "No numbers.\n"],
+  );
+  t.match((await script("gaps INV -o table")).stdout, "REASON");
+  t.match(await types(["keys", "list", "--api-key", ""]), { code: 5, stderr: /set FOLIO_API_KEY/ });
+});
+
+t.test("a mistyped prefix is questioned at a terminal, and reported everywhere else", async (t) => {
+  const { types, script, asked } = await person(t);
+  for (const line of ["next INVV", "batch IVN 2", "reserve INB --ttl 60", "next inv"]) {
+    t.match(await types(line, "\n"), { code: 2, stdout: /^$/, stderr: /Did you mean INV\?.*nothing was drawn/s }, line);
+  }
+  t.match(await types("next CN", "y\n"), { stdout: "CN000001", stderr: /^There is no sequence CN.\nCreate CN\?/ });
+  const created = async (line: string) => JSON.parse((await script(line)).stdout).created;
+  const lines = [
+    ...["a", "b", "a", "b"].map((ref) => `next INVV --document-ref ${ref}`),
+    "batch IVN 2",
+    "reserve INB --ttl 60",
+  ];
+  t.same(
+    await Promise.all(lines.map(created)),
+    [true, undefined, true, undefined, true, true],
+    "retries get the same answer",
+  );
+
+  const findings = async () => (await types("doctor")).stdout.match(/^sequence \w+(?=: .*typo for INV\.)/gm);
+  t.same(await findings(), ["sequence INB", "sequence INVV", "sequence IVN"]);
+  await script("config delete INVV --force --reason typo");
+  await script("config set INB --active");
+  await asked("POST", "/sequences/IVN", {});
+  t.equal(await findings(), null, "each remedy works");
+});
+
+t.test("a first number of a yearly sequence says that it comes back, and how to use it once", async (t) => {
+  const { script, world } = await person(t);
+  const { stdout } = await script("config set RE --template RE{YYYY}-{SEQ} --reset-rule yearly --start 4712");
+  const [, advice = ""] = /restarts yearly at 4712.*run: folio (.*)/.exec(JSON.parse(stdout).message) ?? [];
+  await script("config set RE --start 1");
+  await script(advice);
+  t.same([world.number("RE"), world.number("RE", { documentDate: "2027-01-01" })], ["RE2026-4712", "RE2027-1"]);
+});
+
+t.test("the first key says what it ends, and asks at a terminal", async (t) => {
+  const { types, script, world, asked } = await person(t);
+  world.time = Math.max(world.time, Date.now());
+  const keyless = async () => (await asked("POST", "/next", { prefix: "INV" }, "")).status;
+  await Promise.all([keyless(), keyless(), script("next INV")]);
+  t.notMatch((await types("keys make boss --role administrator")).stderr, /without a key/);
+  for (const line of ["keys make till", "keys change boss --role operator"]) {
+    t.match(await types(line, "n\n"), { code: 2, stderr: /2 draws came without a key in the last 24 hours/ }, line);
+  }
+  t.equal(await keyless(), 200);
+  const made = await script("keys make till");
+  t.match(made, { code: 0, stderr: /3 draws came without a key/ });
+  t.match(JSON.parse(made.stdout), { key: /^folio_/, warning: /calls without a key are refused/ });
+  t.equal(await keyless(), 401);
+  t.match(await types("keys make shop"), { code: 0, stderr: /^The key of shop/ });
+  t.equal((await asked("POST", "/keys", { name: "erp", role: "drawer" })).body["warning"], undefined);
+});

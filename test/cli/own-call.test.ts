@@ -1,9 +1,0 @@
-import { readFileSync } from "node:fs";
-import t from "tap";
-import { OWN_CALL } from "../../src/cli/own-call.js";
-
-t.test("advice to run folio again finds this package, whether it is installed or not", async (t) => {
-  const { name, bin } = JSON.parse(readFileSync(new URL("../../../package.json", import.meta.url), "utf8"));
-  t.equal(OWN_CALL, `npx ${name}`);
-  t.equal(bin[name], bin.folio, "in a checkout, npx looks for a command of that name");
-});

@@ -1,0 +1,39 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { KeyFiles } from "../../../src/cli/serve/key-files.js";
+import { call, startEdge } from "../../api/harness/rest.js";
+
+t.test("keys that are replaced in their file are in force after the next look, without a restart", async (t) => {
+  const file = join(t.testdir(), "keys");
+  const write = (text: string) => writeFileSync(file, text);
+  write("erp: first-key\n");
+  const access = new ApiKeys({ clients: [{ name: "erp", key: "first-key" }], admins: [] });
+  const { app } = await startEdge(t, { access });
+  const statuses = async () => {
+    const asked = ["first-key", "second-key"].map((key) =>
+      call(app, { url: "/api/v1/next/SG", headers: { "x-api-key": key } }),
+    );
+    return (await Promise.all(asked)).map(({ status }) => status);
+  };
+  const notices: string[] = [];
+  const notice = (level: string, message: string) => notices.push(`${level}: ${message}`);
+  const files = new KeyFiles({ API_KEYS_FILE: file }, { take: (keys) => access.replace(keys), notice });
+  files.reread();
+  t.same([await statuses(), notices], [[200, 401], []], "nothing has changed");
+  write("erp: first-key\nerp: second-key\n");
+  files.reread();
+  t.same(await statuses(), [200, 200], "both, while callers change over");
+  write("erp: second-key\n");
+  files.reread();
+  t.same(await statuses(), [401, 200]);
+  notices.length = 0;
+  write("");
+  files.reread();
+  files.reread();
+  t.same(await statuses(), [401, 200], "an empty file opens no door");
+  t.match(notices, [/^warn: the keys before stay in force: API_KEYS_FILE .* is empty/]);
+  t.equal(notices.length, 1, "told once");
+  t.notMatch(notices.join(), /second-key/);
+});

@@ -1,0 +1,73 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { serves, until } from "../../cluster/harness/wait.js";
+import { namedPipe } from "../../node/telemetry/pipe.js";
+
+const HOST = "127.0.0.1";
+
+interface Unread {
+  readonly child: ChildProcess;
+  readonly origin: string;
+  readonly stderr: () => string;
+}
+
+/** `folio node` with this as its stdout. */
+async function nodeInto(t: Test, stdout: string, env: NodeJS.ProcessEnv = {}): Promise<Unread> {
+  const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
+  const fd = openSync(stdout, "w");
+  const child = spawn(process.execPath, [cliEntry, "node"], {
+    env: {
+      PORT: String(rest),
+      GRPC_PORT: String(grpc),
+      PEER_PORT: String(peer),
+      PEERS: `1=${HOST}:${peer}`,
+      DATA_DIR: join(t.testdir(), "node-1"),
+      FRONT_PROCESSES: "0",
+      ...env,
+    },
+    stdio: ["ignore", fd, "pipe"],
+  });
+  closeSync(fd);
+  const exited = once(child, "exit");
+  t.teardown(async () => {
+    child.kill("SIGKILL");
+    await exited;
+  });
+  let stderr = "";
+  child.stderr?.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
+  return { child, origin: `http://${HOST}:${rest}`, stderr: () => stderr };
+}
+
+async function stopsWhenTold(t: Test, { child, origin }: Unread): Promise<void> {
+  await until(() => serves(origin));
+  t.match(await (await fetch(`${origin}/metrics`)).text(), /^log_lines_waiting [1-9]/m);
+  const exited = once(child, "exit");
+  child.kill("SIGTERM");
+  t.same(await exited, [0, null]);
+}
+
+t.test("a node serves, and stops when told, though its log's disk is full", async (t) => {
+  await stopsWhenTold(t, await nodeInto(t, "/dev/full"));
+});
+
+t.test("a node serves, and stops when told, though nobody reads its log", async (t) => {
+  const pipe = namedPipe(t);
+  pipe.fill();
+  await stopsWhenTold(t, await nodeInto(t, pipe.path));
+});
+
+t.test("why a node ended is on stderr where its log is not taken", async (t) => {
+  const taken = createServer().listen(0, HOST);
+  t.teardown(() => taken.close());
+  await once(taken, "listening");
+  const { port } = taken.address() as AddressInfo;
+  const { child, stderr } = await nodeInto(t, "/dev/full", { PORT: String(port) });
+  t.same(await once(child, "close"), [1, null]);
+  t.match(stderr(), /^folio node: this node cannot start: .*EADDRINUSE.*\n$/);
+});

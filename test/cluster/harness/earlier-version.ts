@@ -1,0 +1,49 @@
+import { execFileSync } from "node:child_process";
+import { cpSync, existsSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
+
+/** The first commit whose callers and data every later version keeps. */
+export const FIRST_FORMAT = "a36ec03";
+
+/** The last commit of each level that others may run, with the first one's. */
+export const EARLIER_LEVELS = [
+  { commit: FIRST_FORMAT, level: 1 },
+  { commit: "602bab5", level: 2 },
+  { commit: "8f3d1c4", level: 3 },
+  { commit: "3ddfe1a", level: 4 },
+  { commit: "be911222", level: 5 },
+  { commit: "a45d4699", level: 6 },
+] as const;
+
+function inRoot(command: string, parameters: readonly string[]): void {
+  execFileSync(command, parameters, { cwd: ROOT, stdio: ["ignore", "ignore", "pipe"] });
+}
+
+/** A clone without history, or an archive, has nothing to build it from. */
+export function hasCommit(commit: string): boolean {
+  try {
+    inRoot("git", ["cat-file", "-e", `${commit}^{commit}`]);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** What runs a node of an earlier version: built from the history of this checkout, once. */
+export function commandOfVersion(commit: string): readonly string[] {
+  const folder = `dist/earlier/${commit}`;
+  // As deep as the present one is: it looks for its package.json three folders above.
+  const program = `${folder}/dist/bin/folio`;
+  if (!existsSync(join(ROOT, program, "main.js"))) {
+    mkdirSync(join(ROOT, folder), { recursive: true });
+    inRoot("git", ["archive", "--output", `${folder}/source.tar`, commit, "package.json", "src", "cluster"]);
+    inRoot("tar", ["-xf", `${folder}/source.tar`, "-C", folder]);
+    // It reads its pages when it starts; what they show is none of this.
+    cpSync(join(ROOT, "dist/bin/console"), join(ROOT, folder, "dist/bin/console"), { recursive: true });
+    inRoot(process.execPath, ["scripts/bundle.mjs", `${folder}/src/cli/main.ts`, program]);
+  }
+  return [join(ROOT, program, "main.js"), "node"];
+}

@@ -1,0 +1,23 @@
+import type { Test } from "tap";
+import type { Parameters, Scenario } from "../../../bench/endurance/scenario.js";
+import { anyPorts, type RunOptions, runScenario } from "../../../bench/endurance/workshop.js";
+import { THINK_MS } from "./load.js";
+
+const CALLERS = { clients: 8, thinkMs: THINK_MS };
+
+/** A short run of a long one: what it finds wrong, not how long it takes. */
+export async function endures(
+  t: Test,
+  scenario: Scenario,
+  parameters: Partial<Parameters>,
+  nodes: Pick<RunOptions, "run"> = {},
+): Promise<void> {
+  const { tables, faults } = await runScenario(scenario, {
+    parameters: { ...CALLERS, ...parameters },
+    ...nodes,
+    ports: anyPorts,
+    say: (text) => t.comment(text),
+  });
+  t.same(faults, []);
+  t.not(tables.flatMap(({ rows }) => rows).length, 0, "there are figures");
+}

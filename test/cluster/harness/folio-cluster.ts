@@ -1,0 +1,60 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { fileURLToPath } from "node:url";
+import type { Test } from "tap";
+import { reservePorts } from "../../../cluster/free-ports.js";
+import { localPorts } from "../../../cluster/ports.js";
+import { trustedFetch } from "../../../src/client/rest/fetch.js";
+
+export const cliEntry = fileURLToPath(import.meta.resolve("#folio"));
+export const host = "127.0.0.1";
+
+/** An offset at which the ports of this many nodes are free, and no other test takes them. */
+export async function freeOffset(
+  nodes = 3,
+  morePorts: (offset: number) => readonly number[] = () => [],
+): Promise<number> {
+  for (;;) {
+    const offset = 10_000 + Math.floor(Math.random() * 12_000);
+    const ids = Array.from({ length: nodes }, (_, place) => place + 1);
+    const ports = ids.flatMap((id) => Object.values(localPorts(id, offset)));
+    if (await reservePorts([...ports, ...morePorts(offset)], host)) return offset;
+  }
+}
+
+export interface Run {
+  readonly child: ChildProcess;
+  readonly exited: Promise<number | null>;
+  output(): string;
+  /** Resolves when the output holds the text; rejects if the command ends before. */
+  shows(text: string): Promise<void>;
+}
+
+/** `folio cluster` with these parameters; ended with the test. */
+export function folioCluster(t: Test, ...parameters: string[]): Run {
+  const child = spawn(process.execPath, [cliEntry, "cluster", ...parameters], { stdio: ["ignore", "pipe", "pipe"] });
+  t.teardown(() => child.kill("SIGTERM"));
+  let output = "";
+  const collect = (chunk: Buffer): void => {
+    output += chunk.toString();
+    child.emit("output");
+  };
+  child.stdout.on("data", collect);
+  child.stderr.on("data", collect);
+  const exited = once(child, "close").then(([code]) => code as number | null);
+  const shows = async (text: string): Promise<void> => {
+    while (!output.includes(text)) {
+      const ended = await Promise.race([once(child, "output").then(() => false), exited.then(() => true)]);
+      if (ended && !output.includes(text)) throw new Error(`folio cluster ended: ${output}`);
+    }
+  };
+  return { child, exited, output: () => output, shows };
+}
+
+/** @param ca of nodes that speak TLS, in PEM */
+export async function next(origin: string, prefix: string, ca?: string): Promise<string> {
+  const signal = AbortSignal.timeout(15_000);
+  const response = await trustedFetch(ca)(`${origin}/api/v1/next/${prefix}`, { signal });
+  const { full_number } = (await response.json()) as { readonly full_number: string };
+  return full_number;
+}

@@ -1,0 +1,84 @@
+import { once } from "node:events";
+import { appendFileSync } from "node:fs";
+import type { NodeExit, NodeProcessOptions, NodeRun } from "../../../cluster/node-process.js";
+import { loadConfig, nodeEnvironment } from "../../../src/node/config/config.js";
+import { Interrupted } from "../../../src/node/join/join.js";
+import { claimNodeIdentity } from "../../../src/node/join/membership.js";
+import { startNode } from "../../../src/node/node.js";
+import { createLogger } from "../../../src/node/telemetry/logger.js";
+
+/** Calls under way are answered for this long, as `folio node` has it. */
+const GRACE_MS = 10_000;
+const LAST_LINES_MAX = 20;
+
+/**
+ * What `folio node` runs, in this process: for tests that are not about the death of one. It takes a third of the time and less, because
+ * most of it goes into the start of a process.
+ */
+export class NodeHere implements NodeRun {
+  readonly id: number;
+  readonly pid = process.pid;
+  readonly logPath: string;
+  readonly exited: Promise<NodeExit>;
+  readonly #lines: string[] = [];
+  readonly #stopping = new AbortController();
+  #hasEnded = false;
+
+  private constructor({ id, env, logPath }: StartOptions) {
+    this.id = id;
+    this.logPath = logPath;
+    this.exited = this.#run(env).then((code) => {
+      this.#hasEnded = true;
+      return { id, code, signal: null, lastLines: this.lastLines(), logPath };
+    });
+  }
+
+  static async start(options: StartOptions): Promise<NodeHere> {
+    return new NodeHere(options);
+  }
+
+  get running(): boolean {
+    return !this.#hasEnded;
+  }
+
+  lastLines(): readonly string[] {
+    return this.#lines.slice(-LAST_LINES_MAX);
+  }
+
+  /** Stops it in order. */
+  signal(signal: NodeJS.Signals): void {
+    if (!this.running || signal === "SIGCONT") return;
+    if (signal !== "SIGTERM") throw new Error(`${signal} is for processes: take a cluster of those`);
+    this.#stopping.abort();
+  }
+
+  /** @returns the exit code that its process would have */
+  async #run(env: NodeJS.ProcessEnv): Promise<number> {
+    const output = {
+      write: (line: string) => {
+        this.#lines.push(line.trimEnd());
+        appendFileSync(this.logPath, line);
+      },
+    };
+    const config = loadConfig(nodeEnvironment(env));
+    const { signal: stopping } = this.#stopping;
+    const logger = createLogger({ level: config.logLevel, nodeId: config.nodeId }, output);
+    const failing = new AbortController();
+    try {
+      const { nodeId, store } = await claimNodeIdentity(config, logger, stopping);
+      const fatal = (failure: Error) => failing.abort(failure);
+      const node = await startNode({ config: { ...config, nodeId }, store, version: "test", logger, fatal, stopping });
+      const told = AbortSignal.any([stopping, failing.signal]);
+      if (!told.aborted) await once(told, "abort");
+      await node.stop(failing.signal.aborted ? 0 : GRACE_MS);
+      failing.signal.throwIfAborted();
+      return 0;
+    } catch (error) {
+      if (error instanceof Interrupted) return 0;
+      logger.fatal({ err: error }, `this node ends: ${(error as Error).message}`);
+      return 1;
+    }
+  }
+}
+
+type StartOptions = Pick<NodeProcessOptions, "id" | "env" | "logPath">;

@@ -1,0 +1,115 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import type { Test } from "tap";
+import { parse } from "yaml";
+import { freePorts } from "../../../cluster/free-ports.js";
+import type { LocalCluster } from "../../../cluster/launcher.js";
+import { NodeProcess } from "../../../cluster/node-process.js";
+import type { NodePorts } from "../../../cluster/ports.js";
+import { poll, serves } from "../../../cluster/readiness.js";
+import { cliEntry } from "./folio-cluster.js";
+import { NodeHere } from "./in-process-node.js";
+import { ADMIN_KEY, getJson, realClusterIn } from "./real-cluster.js";
+
+/** What a container of the service has in its environment; names and addresses are this machine's. */
+const composed = parse(
+  readFileSync(fileURLToPath(new URL("../../../../docker-compose.yml", import.meta.url)), "utf8"),
+  {
+    merge: true,
+  },
+) as { readonly services: { readonly learner: { readonly environment: NodeJS.ProcessEnv } } };
+const { NODE_ID, VOTER, LEAVE } = composed.services.learner.environment;
+
+interface Learner {
+  readonly origin: string;
+  readonly dataDir: string;
+  readonly ports: NodePorts;
+  process: NodeProcess;
+}
+
+interface Scale {
+  readonly cluster: LocalCluster;
+  start(place: number): Promise<Learner>;
+  restart(learner: Learner): Promise<void>;
+  /** Waits for nothing but the process. */
+  spawn(learner: Learner): Promise<NodeProcess>;
+}
+
+/** A cluster of three, and learners beside it as `--scale` starts them. */
+export async function scale(t: Test): Promise<Scale> {
+  const { cluster, dataDir, ports } = await realClusterIn(t, { run: NodeHere.start });
+  const free = await freePorts(2, "127.0.0.1");
+  const spawn = async (learner: Omit<Learner, "process">) => {
+    const { rest, grpc, peer } = learner.ports;
+    const child = await NodeProcess.start({
+      id: 0,
+      command: [cliEntry, "node"],
+      env: {
+        ...{ NODE_ID, VOTER, LEAVE },
+        ADVERTISE_ADDRESS: "127.0.0.1",
+        JOIN: cluster.ids.map((id) => `127.0.0.1:${ports(id).peer}`).join(","),
+        PORT: String(rest),
+        GRPC_PORT: String(grpc),
+        PEER_PORT: String(peer),
+        DATA_DIR: learner.dataDir,
+        FRONT_PROCESSES: "0",
+      },
+      logPath: `${learner.dataDir}.log`,
+    });
+    t.teardown(async () => {
+      child.signal("SIGKILL");
+      await child.exited;
+    });
+    return child;
+  };
+  const run = async (learner: Omit<Learner, "process">) => {
+    const child = await spawn(learner);
+    const gaveUp = new AbortController().signal;
+    const obstacle = await poll(serves(learner.origin), { endsAt: performance.now() + 60_000, gaveUp });
+    if (obstacle !== undefined) throw new Error([obstacle, ...child.lastLines()].join("\n"));
+    return child;
+  };
+  return {
+    cluster,
+    spawn,
+    start: async (place) => {
+      const own = free(place);
+      const learner = {
+        ports: own,
+        origin: `http://127.0.0.1:${own.rest}`,
+        dataDir: join(dataDir, `learner-${place}`),
+      };
+      return { ...learner, process: await run(learner) };
+    },
+    restart: async (learner) => {
+      learner.process = await run(learner);
+    },
+  };
+}
+
+interface MembersBody {
+  readonly node_id: number;
+  readonly nodes: readonly { readonly id: number; readonly kind: string; readonly role: string }[];
+}
+
+export async function learnersOf(cluster: LocalCluster): Promise<number[]> {
+  const { nodes } = await getJson<MembersBody>(`${cluster.rest(1)}/api/v1/cluster`);
+  return nodes.filter(({ kind }) => kind === "learner").map(({ id }) => id);
+}
+
+export async function removed(cluster: LocalCluster, id: number): Promise<void> {
+  const response = await fetch(`${cluster.rest(1)}/api/v1/cluster/members/${id}`, {
+    method: "DELETE",
+    headers: { "x-api-key": ADMIN_KEY },
+  });
+  if (!response.ok) throw new Error(`node ${id} was not removed: ${await response.text()}`);
+}
+
+export async function idOf({ origin }: Learner): Promise<number> {
+  return (await getJson<MembersBody>(`${origin}/api/v1/cluster`)).node_id;
+}
+
+export async function nextAt({ origin }: Learner): Promise<number> {
+  return (await getJson<{ readonly counter: number }>(`${origin}/api/v1/next/SG`)).counter;
+}

@@ -1,0 +1,39 @@
+import { readFileSync } from "node:fs";
+import t from "tap";
+import { folio } from "../../cli/harness/command-line.js";
+import { next } from "../harness/folio-cluster.js";
+import { ADMIN_KEY, clusterHere } from "../harness/real-cluster.js";
+
+t.test(
+  "a node whose removal would leave too few voters runs on; a dead one goes, and then it may go, too",
+  async (t) => {
+    const cluster = await clusterHere(t);
+    const lives = () => readFileSync(cluster.logPath(1), "utf8").split('"msg":"folio node listens"').length - 1;
+    await cluster.kill(3, "SIGTERM");
+    const sentence = /^node 1 runs on, and stays a member: 1 of the 2 voters that would be left answers.*start node 3/;
+    await t.rejects(cluster.removeNode(1), { name: "LaunchError", message: sentence });
+    t.equal(lives(), 1, "nobody stopped it");
+    t.equal(await next(cluster.rest(1), "SG"), "SG000001", "and there is a quorum still");
+    t.same(await cluster.removeNode(3), [1, 2]);
+    t.same(await cluster.removeNode(1), [2], "of two voters, too: it is removed first");
+    t.equal(await next(cluster.rest(2), "SG"), "SG000002");
+  },
+);
+
+t.test("a cluster whose client calls need a key grows and shrinks as well", async (t) => {
+  const cluster = await clusterHere(t, { nodesMax: 4, env: { API_KEYS: "a-client" } });
+  t.equal(await cluster.addNode(), 4);
+  const byHand = await folio(["members", "remove", "2", "--server", cluster.rest(1), "--api-key", ADMIN_KEY]);
+  t.equal(byHand.code, 0, byHand.stderr);
+  t.same(await cluster.removeNode(4), [1, 3], "members are told, and not the processes that there are");
+  t.same(cluster.ids, [1, 2, 3]);
+  const trail = await folio(["audit", "--kind", "memberChanged", "--server", cluster.rest(1), "--api-key", ADMIN_KEY]);
+  t.match(JSON.parse(trail.stdout), {
+    records: [
+      { action: "add", node_id: 4, address: /:\d+$/, principal: "node" },
+      { action: "promote", node_id: 4, principal: "node" },
+      { action: "remove", node_id: 2, principal: /^key:/ },
+      { action: "remove", node_id: 4 },
+    ],
+  });
+});

@@ -1,0 +1,100 @@
+import t from "tap";
+import { reasonIn } from "../../../cluster/last-words.js";
+import { LaunchError } from "../../../cluster/launch-error.js";
+import { Supervisor } from "../../../cluster/supervisor.js";
+import { until } from "../harness/wait.js";
+
+/** A node 3 that ends at its next starts, so often, and what is told of it. */
+function supervised({ endsAtStarts, pausesMs = [0, 0, 0] }: { endsAtStarts: number; pausesMs?: readonly number[] }) {
+  const told: string[] = [];
+  let ends = endsAtStarts;
+  let runs = true;
+  const end = (how: string) => {
+    runs = false;
+    supervisor.ended(3, how);
+  };
+  const supervisor = new Supervisor({
+    restart: async () => {
+      runs = true;
+      ends -= 1;
+      if (ends < 0) return;
+      end("ended with code 1");
+      throw new LaunchError("node 3 ended with code 1");
+    },
+    isMissing: () => !runs,
+    onRestart: (id, how) => told.push(`${id} ${how}`),
+    onRecovered: (id) => told.push(`${id} serves`),
+    onGivenUp: (id, how, starts) => told.push(`${id} ${how}: given up after ${starts}`),
+    pausesMs,
+  });
+  return { supervisor, told, end, runs: () => runs };
+}
+
+t.test("a node that ends is started again, however often, as long as it comes to serve", async (t) => {
+  const { supervisor, told, end, runs } = supervised({ endsAtStarts: 0 });
+  for (let time = 0; time < 6; time++) {
+    end("was ended by SIGKILL");
+    t.ok(supervisor.isBusy);
+    await until(() => runs() && !supervisor.isBusy);
+  }
+  t.strictSame(told, Array(6).fill("3 was ended by SIGKILL"), "one line each time");
+});
+
+t.test("one that needs several starts is told of when it serves", async (t) => {
+  const { supervisor, told, end } = supervised({ endsAtStarts: 2 });
+  end("was ended by SIGKILL");
+  await until(() => !supervisor.isBusy);
+  t.strictSame(told, ["3 was ended by SIGKILL", "3 serves"]);
+});
+
+t.test("one that ends at each start is given up, and the reason is the last one", async (t) => {
+  const { supervisor, told, end, runs } = supervised({ endsAtStarts: 100 });
+  end("was ended by SIGKILL");
+  await until(() => !supervisor.isBusy);
+  t.notOk(runs());
+  t.strictSame(told, ["3 was ended by SIGKILL", "3 ended with code 1: given up after 3"]);
+});
+
+t.test("without pauses nothing is started again", async (t) => {
+  const { supervisor, told, end } = supervised({ endsAtStarts: 0, pausesMs: [] });
+  end("was ended by SIGKILL");
+  supervisor.retry(3);
+  t.notOk(supervisor.isBusy);
+  t.strictSame(told, ["3 was ended by SIGKILL: given up after 0"]);
+});
+
+t.test("whoever removes a node has it for himself, and it is started again if it stays", async (t) => {
+  const { supervisor, end, runs } = supervised({ endsAtStarts: 0, pausesMs: [0] });
+  const isThree = (id: number) => id === 3;
+  const failed = supervisor.hold(isThree, async () => {
+    end("was ended by SIGKILL");
+    t.notOk(supervisor.isBusy, "not now");
+    throw new LaunchError("too few would be left");
+  });
+  await t.rejects(failed, { name: "LaunchError" });
+  await until(() => runs() && !supervisor.isBusy);
+  end("was ended by SIGKILL");
+  supervisor.stop();
+  t.notOk(supervisor.isBusy, "nor once all are stopped");
+  t.notOk(runs());
+});
+
+t.test("the reason of an end is a sentence, whatever the process wrote", async (t) => {
+  const info = '{"level":"info","msg":"folio node listens"}';
+  const fatal = '{"level":"fatal","msg":"this node ends: the log fails its checksum."}';
+  t.equal(reasonIn([info, fatal, info]), "this node ends: the log fails its checksum");
+  const broken = '{"level":"fatal","err":{"message":"no leader"},"msg":"it can no longer be trusted"}';
+  t.equal(reasonIn([broken]), "it can no longer be trusted: no leader");
+  const trace = [
+    "/a/b.js:3",
+    "    throw new TypeError()",
+    "    ^",
+    "",
+    "TypeError: x is no function",
+    "    at f (/a/b.js:3)",
+  ];
+  t.equal(reasonIn([info, ...trace, "", "Node.js v24.1.0"]), "TypeError: x is no function");
+  t.equal(reasonIn(["PORT is not valid"]), "PORT is not valid");
+  t.equal(reasonIn([info]), undefined, "a killed process says nothing");
+  t.equal(reasonIn([]), undefined);
+});

@@ -1,0 +1,139 @@
+import { readFileSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { connect } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import t, { type Test } from "tap";
+import { freePorts } from "../../cluster/free-ports.js";
+import { NodeProcess } from "../../cluster/node-process.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { cliEntry } from "./harness/folio-cluster.js";
+import { serves, until } from "./harness/wait.js";
+
+const HOST = "127.0.0.1";
+const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };
+
+/** A lone node that is reached by way of two front processes. */
+async function nodeWithFronts(t: Test) {
+  const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
+  const folder = await mkdtemp(join(tmpdir(), "folio-fronts-"));
+  const node = await NodeProcess.start({
+    id: 1,
+    command: [cliEntry, "node"],
+    env: {
+      ...{ PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer), PEERS: `1=${HOST}:${peer}` },
+      ...{ DATA_DIR: join(folder, "node-1"), FRONT_PROCESSES: "2", LOG_REQUESTS: "true", ...KEYS },
+    },
+    logPath: join(folder, "log"),
+  });
+  t.teardown(async () => {
+    node.signal("SIGKILL");
+    await node.exited;
+    await rm(folder, { recursive: true, force: true });
+  });
+  const origin = `http://${HOST}:${rest}`;
+  await until(() => serves(origin));
+  const asked = async (path: string, key = "key-of-erp", options: RequestInit = {}) => {
+    const headers = { "x-api-key": key, ...(options.headers as Record<string, string>) };
+    const response = await fetch(`${origin}${path}`, { ...options, headers });
+    const told = await response.text();
+    const body = told.startsWith("{") ? (JSON.parse(told) as Record<string, unknown>) : { text: told };
+    return { status: response.status, headers: response.headers, body };
+  };
+  const lines = () =>
+    readFileSync(join(folder, "log"), "utf8")
+      .split("\n")
+      .filter((line) => line !== "")
+      .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>);
+  return { node, origin, grpcAddress: `${HOST}:${grpc}`, asked, lines };
+}
+
+/** What a server answers to these very bytes, until it ends the connection. */
+async function said(origin: string, request: string): Promise<string> {
+  const socket = connect(Number(new URL(origin).port), HOST);
+  socket.write(request);
+  return text(socket);
+}
+
+t.test("a node with front processes answers as one without, and stops in order", async (t) => {
+  const { node, origin, grpcAddress, asked, lines } = await nodeWithFronts(t);
+  await t.test("REST", async (t) => {
+    t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
+    const keyed = { headers: { "idempotency-key": "order-1" } };
+    t.match(await asked("/api/v1/next/SG", "key-of-erp", keyed), { body: { full_number: "SG000002" } });
+    const again = await asked("/api/v1/next/SG", "key-of-erp", keyed);
+    t.match(again.body, { full_number: "SG000002" });
+    t.equal(again.headers.get("idempotency-replayed"), "true");
+    t.match(
+      await asked("/api/v1/next/SG", "key-of-ops", keyed),
+      { body: { full_number: "SG000003" } },
+      "another caller's key",
+    );
+    const batch = {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: '{"prefix":"SG","count":3}',
+    };
+    t.match(await asked("/api/v1/batch", "key-of-erp", batch), { body: { first_counter: 4, last_counter: 6 } });
+    t.match(await asked("/api/v1/next/SG", "made-up"), { status: 401, body: { code: "UNAUTHENTICATED" } });
+    t.match(await asked("/api/v1/next/SG", ""), { status: 401, body: { code: "UNAUTHENTICATED" } });
+    t.match(await asked("/api/v1/next/S%20G"), { status: 400, body: { errors: [{ field: "prefix" }] } });
+    t.match(await asked("/api/v1/next/SG", "key-of-erp", { method: "POST" }), { status: 405 });
+    t.match(await asked("/api/v1/status/SG"), { status: 200, body: { current_counter: 6 } });
+    t.match(await asked("/api/v1/audit/SG?limit=10"), {
+      status: 200,
+      body: { records: [{ principal: "erp" }, { principal: "erp" }, { principal: "ops" }, { principal: "erp" }] },
+    });
+    t.match(await asked("/api/v1/config/SG", "key-of-erp", batch), { status: 403 });
+    t.match((await asked("/")).body["text"], /<!doctype html>/i);
+  });
+  await t.test("what other programs send, and pages of browsers", async (t) => {
+    t.match(await said(origin, "GET /livez HTTP/1.0\r\n\r\n"), "HTTP/1.1 200 OK");
+    const trailer = "GET /livez HTTP/1.1\r\nHost: node\r\nTrailer: x\r\nConnection: close\r\n\r\n";
+    t.match(await said(origin, trailer), "HTTP/1.1 200 OK");
+    const image =
+      "GET /api/v1/next/SG HTTP/1.1\r\nHost: node\r\nReferer: http://elsewhere.example/\r\nConnection: close\r\n\r\n";
+    t.match(await said(origin, image), "HTTP/1.1 403 Forbidden");
+  });
+  await t.test("gRPC", async (t) => {
+    const client = new FolioClient({ addresses: [grpcAddress], apiKey: "key-of-erp" });
+    t.equal((await client.next("SG")).fullNumber, "SG000007");
+    const many = await Promise.all(Array.from({ length: 100 }, () => client.next("MANY")));
+    t.equal(new Set(many.map(({ counter }) => counter)).size, 100);
+    t.match(await client.status("MANY"), { currentCounter: 100 });
+    await t.rejects(client.status("NONE"), { code: "NOT_FOUND" });
+    for await (const event of client.events({ prefix: "MANY" })) {
+      t.match(event, { prefix: "MANY" });
+      break;
+    }
+    client.close();
+  });
+  await t.test("calls are counted where they would be, and written down with their callers", async (t) => {
+    const counted = async () => String((await asked("/metrics")).body["text"]);
+    await until(async () =>
+      /http_requests_total\{method="GET",route="\/api\/v1\/next\/:prefix",status="200"\} 4/.test(await counted()),
+    );
+    const answered = (route: string) => lines().find((line) => line["msg"] === "answered" && line["route"] === route);
+    t.match(answered("/api/v1/status/:prefix"), { caller: HOST, pid: node.pid });
+    t.match(answered("/api/v1/next/:prefix"), { caller: HOST });
+  });
+  await t.test("one that ends is replaced, and callers go on", async (t) => {
+    const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];
+    process.kill(Number(front), "SIGKILL");
+    await until(() => lines().some((line) => String(line["msg"]).startsWith("a front process ended")));
+    // Those who were connected with it connect anew.
+    await until(() => serves(origin));
+    t.match(await asked("/api/v1/next/SG"), { body: { full_number: "SG000008" } });
+  });
+  const events = await fetch(`${origin}/api/v1/events`, {
+    headers: { accept: "text/event-stream", "x-api-key": "key-of-erp" },
+  });
+  const seen = events.text();
+  const toldAt = performance.now();
+  node.signal("SIGTERM");
+  t.equal((await node.exited).code, 0);
+  t.match(await seen, "id: ", "whoever follows events is let go in order");
+  t.comment(`stopped after ${Math.round(performance.now() - toldAt)} ms`);
+  await t.rejects(fetch(`${origin}/livez`));
+});

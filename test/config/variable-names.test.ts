@@ -1,8 +1,0 @@
-import t from "tap";
-import { variableNames } from "../../src/config/config.js";
-
-t.test("the names of all variables are known to those who check deployment files", (t) => {
-  t.equal(variableNames.length, 82);
-  t.ok(variableNames.includes("PEERS"));
-  t.end();
-});

@@ -1,0 +1,202 @@
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import t from "tap";
+import { parse, parseAllDocuments } from "yaml";
+import { until } from "../cluster/harness/wait.js";
+
+const root = fileURLToPath(new URL("../../../", import.meta.url));
+const manifests = join(root, "cluster/kubernetes");
+const chart = join(manifests, "chart");
+const hasGo = spawnSync("go", ["version"]).status === 0;
+const skip = hasGo || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no Go here";
+
+interface Resource {
+  readonly kind: string;
+  readonly metadata: { readonly name: string };
+  readonly data?: Readonly<Record<string, string>>;
+  readonly spec?: { readonly replicas?: number; readonly template?: PodTemplate };
+}
+
+interface PodTemplate {
+  readonly metadata: { annotations?: Readonly<Record<string, string>> };
+  readonly spec: PodSpec;
+}
+
+interface Container {
+  readonly name: string;
+  readonly command?: readonly string[];
+  readonly env: readonly { readonly name: string; readonly value?: string }[];
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
+  readonly livenessProbe?: Probe;
+  readonly readinessProbe?: Probe;
+  readonly startupProbe?: Probe;
+}
+
+interface Probe {
+  readonly httpGet: { readonly scheme?: string };
+}
+
+interface PodSpec {
+  readonly initContainers?: readonly Container[];
+  readonly containers: readonly Container[];
+  readonly volumes?: readonly {
+    readonly name: string;
+    readonly projected?: { readonly sources: readonly object[] };
+    readonly secret?: object;
+  }[];
+}
+
+function resourcesIn(text: string): readonly Resource[] {
+  return parseAllDocuments(text).flatMap((document) => {
+    if (document.errors.length > 0) throw document.errors[0];
+    const resource = document.toJS() as Resource | null;
+    return resource === null ? [] : [resource];
+  });
+}
+
+const read = (...path: readonly string[]) => readFileSync(join(...path), "utf8");
+
+/** With Go's templates, which are Helm's. */
+const renderer = join(root, ".tap/render-chart.exe");
+if (hasGo) {
+  const env = { ...process.env, GO111MODULE: "off", GOFLAGS: "" };
+  execFileSync("go", ["build", "-o", renderer, join(root, "test/deploy/render-chart.go")], { env });
+}
+
+function render(values: object, release = "folio"): readonly Resource[] {
+  const preset = parse(read(chart, "values.yaml")) as object;
+  const files = readdirSync(join(chart, "templates")).map((name) => join(chart, "templates", name));
+  const { status, stdout, stderr } = spawnSync(renderer, files, {
+    input: JSON.stringify({ Values: { ...preset, ...values }, Release: { Name: release } }),
+    encoding: "utf8",
+  });
+  if (status !== 0) throw new Error(stderr);
+  return resourcesIn(stdout);
+}
+
+/** Plain manifests cannot know what their ConfigMap says. */
+function withoutChecksums(resources: readonly Resource[]): readonly Resource[] {
+  for (const { spec } of resources) delete spec?.template?.metadata.annotations;
+  return resources;
+}
+
+const byName = (resources: readonly Resource[]) =>
+  Object.fromEntries(resources.map((one) => [`${one.kind} ${one.metadata.name}`, one]));
+
+t.test("the chart renders to the plain manifests", { skip }, (t) => {
+  const schedule = { schedule: "17 2 * * *", keep: 7, storage: "20Gi" };
+  const all = ["folio", "learners", "backups", "ingress", "monitoring"].flatMap((name) =>
+    resourcesIn(read(manifests, `${name}.yaml`)),
+  );
+  t.ok(all.length > 10);
+  const whole = render({ learners: 5, backups: schedule, host: "folio.example", monitoring: true });
+  t.same(byName(withoutChecksums(whole)), byName(all));
+  const alone = withoutChecksums(render({}));
+  t.same(byName(alone), byName(resourcesIn(read(manifests, "folio.yaml"))), "by itself it is the cluster alone");
+  t.end();
+});
+
+t.test("five nodes, settings and another name reach all that they concern", { skip }, (t) => {
+  const settings = { LOG_ENTRIES_MAX: 1_000_000, LOG_REQUESTS: true, TIME_ZONE: "Europe/Berlin" };
+  const resources = render({ voters: [1, 2, 3, 4, 5], settings }, "numbers");
+  t.notOk(JSON.stringify(resources).includes('"folio-'), "nothing has the name of another release");
+  const found = byName(resources);
+  t.equal(found["StatefulSet numbers"]?.spec?.replicas, 5);
+  t.match(found["ConfigMap numbers"]?.data, {
+    PEERS: /^1=numbers-1\.numbers-peers:7070,.+,5=numbers-5\.numbers-peers:7070$/,
+    LOG_ENTRIES_MAX: "1000000",
+    LOG_REQUESTS: "true",
+    TIME_ZONE: "Europe/Berlin",
+  });
+  t.end();
+});
+
+t.test("callers reach the ports of older services that the settings open", { skip }, async (t) => {
+  const settings = { USERS_PORT: 8081, ORDERS_PORT: "8082", AUDIT_LOGS_PORT: 8083, INVENTORY_PORT: "" };
+  const found = byName(render({ settings }));
+  const portsOf = (name: string) =>
+    JSON.stringify(found[name])
+      .match(/(?<="port":)\w+/g)
+      ?.toSorted();
+  t.same(portsOf("Service folio"), ["8080", "8081", "8082", "8083", "9090"]);
+  t.same(portsOf("NetworkPolicy folio"), ["8081", "8082", "8083"]);
+});
+
+const podsOf = (resources: readonly Resource[]) =>
+  resources.flatMap(({ kind, spec }) => (spec?.template === undefined ? [] : [{ kind, spec, pod: spec.template }]));
+
+t.test("another setting restarts every node, and no upgrade changes how many learners there are", { skip }, (t) => {
+  const checksums = (values: object) =>
+    podsOf(render({ learners: 5, ...values })).map(({ pod }) => pod.metadata.annotations?.["checksum/config"] ?? "");
+  const [before, same, other] = [true, true, false].map((optional) =>
+    checksums({ tls: true, settings: { TLS_OPTIONAL: optional } }),
+  );
+  t.equal(before?.length, 2);
+  t.same(same, before);
+  for (const [place, checksum] of (other ?? []).entries()) t.not(checksum, before?.[place]);
+  const [learners] = podsOf(render({ learners: 5 })).filter(({ kind }) => kind === "Deployment");
+  t.equal(learners?.spec.replicas, undefined, "that is the autoscaler's");
+  t.end();
+});
+
+t.test("probes speak as the port does", { skip }, (t) => {
+  const schemes = (settings: object) =>
+    podsOf(render({ tls: true, learners: 5, settings })).flatMap(({ pod }) => {
+      const [node] = pod.spec.containers;
+      return [node?.startupProbe, node?.livenessProbe, node?.readinessProbe].map((probe) => probe?.httpGet.scheme);
+    });
+  t.same(schemes({}), Array(6).fill(undefined));
+  t.same(schemes({ TLS_DIR: "/tls" }), Array(6).fill("HTTPS"));
+  t.end();
+});
+
+t.test("with TLS a node sees its own key alone, and gets a renewed one without a restart", { skip }, async (t) => {
+  const [voter, learner] = podsOf(render({ tls: true, learners: 2 }).toReversed()).toSorted((one, other) =>
+    other.kind.localeCompare(one.kind),
+  );
+  const [node, helper] = voter?.pod.spec.containers ?? [];
+  for (const container of [node, learner?.pod.spec.containers[0]]) {
+    t.equal(container?.env.find(({ name }) => name === "PEER_TLS_DIR")?.value, "/tls");
+    t.same(
+      container?.volumeMounts.map(({ name }) => name),
+      ["data", "tmp", "tls"],
+    );
+  }
+  t.match(learner?.pod.spec.volumes?.at(-1), { name: "tls", secret: { secretName: "folio-node-auto" } });
+
+  const folder = mkdtempSync(join(tmpdir(), "folio-certificates-"));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  for (const id of [1, 2, 3]) {
+    mkdirSync(join(folder, `certificates/node-${id}`), { recursive: true });
+    writeFileSync(join(folder, `certificates/node-${id}/tls.key`), `key ${id}`);
+  }
+  mkdirSync(join(folder, "tls"));
+  /** What the container runs, on folders of this machine, and with less patience. */
+  const script = (container: Container | undefined) =>
+    (container?.command?.at(-1) ?? "").replace("20", "0.1").replaceAll(/(?<= )\/(?=certificates|tls)/g, `${folder}/`);
+  const env = { ...process.env, NODE_ID: "2" };
+  const [first] = voter?.pod.spec.initContainers ?? [];
+  t.equal(spawnSync("sh", ["-c", script(first)], { env }).status, 0);
+  t.same(readdirSync(join(folder, "tls")), ["tls.key"]);
+  t.equal(read(folder, "tls/tls.key"), "key 2");
+
+  const running = spawn("sh", ["-c", script(helper)], { env, stdio: "inherit" });
+  const ended = once(running, "exit");
+  t.teardown(() => running.kill("SIGKILL"));
+  await until(async () => {
+    writeFileSync(join(folder, "certificates/node-2/tls.key"), "renewed");
+    return read(folder, "tls/tls.key") === "renewed";
+  });
+  running.kill("SIGTERM");
+  t.same(await ended, [0, null], "it keeps no pod from ending");
+});
+
+t.test("chart and package have one version", (t) => {
+  const { version } = JSON.parse(read(root, "package.json")) as { readonly version: string };
+  t.match(parse(read(chart, "Chart.yaml")), { version, appVersion: version });
+  t.end();
+});

@@ -1,0 +1,362 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { parseEnv } from "node:util";
+import t from "tap";
+import { centrePorts, localPorts, storePorts } from "../../cluster/ports.js";
+import { backupCommand } from "../../src/cli/backup/backup.js";
+import { readSequencesFile } from "../../src/node/bootstrap/sequences-file.js";
+import { loadConfig, variableNames } from "../../src/node/config/config.js";
+import {
+  type Compose,
+  type ComposeNode,
+  compose,
+  environmentOf,
+  imageEnvironment,
+  instructions,
+  read,
+  root,
+} from "./container-files.js";
+
+const three = compose({});
+const five = compose(parseEnv(read("cluster/five.env")) as NodeJS.ProcessEnv);
+
+/** Without --scale. */
+function startedBy(file: Compose, profile: string | undefined): [string, ComposeNode][] {
+  return Object.entries(file.services).filter(
+    ([, { profiles, deploy }]) =>
+      deploy?.replicas !== 0 && (profiles === undefined || (profile !== undefined && profiles.includes(profile))),
+  );
+}
+
+const clusters = [
+  { title: "three nodes", nodes: startedBy(three, undefined), size: 3 },
+  { title: "five nodes", nodes: startedBy(five, "five"), size: 5 },
+];
+
+for (const { title, nodes, size } of clusters) {
+  t.test(`${title}: what Compose starts is exactly the founding members, each under its own name and id`, (t) => {
+    t.equal(nodes.length, size);
+    const members = nodes.map(([name], place) => ({ id: place + 1, address: `${name}:7070` }));
+    for (const [place, [name, node]] of nodes.entries()) {
+      const config = loadConfig(environmentOf(node));
+      t.equal(config.nodeId, place + 1);
+      t.strictSame(config.peers, members, `${name} knows all members`);
+      t.equal(config.advertiseAddress, name, "the others reach it by its name");
+      t.equal(config.host, "0.0.0.0", "a published port needs more than loopback");
+      t.equal(config.peerPort, 7070);
+      t.equal(config.dataDir, "/data");
+    }
+    t.end();
+  });
+
+  t.test(`${title}: all founders find the sample sequences where they look for them`, async (t) => {
+    for (const [name, { configs, environment }] of nodes) {
+      const mounted = configs.find(({ target }) => target === environment["SEQUENCES_FILE"]);
+      const { file } = three.configs[mounted?.source ?? ""] ?? { file: "" };
+      const { sequences } = await readSequencesFile(join(root, file));
+      t.strictSame(
+        sequences.map(({ prefix }) => prefix),
+        ["SG", "INV", "PO", "QUO"],
+        name,
+      );
+    }
+  });
+
+  t.test(`${title}: every variable is one that a node reads`, (t) => {
+    const known: readonly string[] = [...variableNames, "NODE_ENV"];
+    for (const [name, node] of nodes) {
+      const unknown = Object.keys(environmentOf(node)).filter((variable) => !known.includes(variable));
+      t.strictSame(unknown, [], name);
+    }
+    t.end();
+  });
+
+  t.test(`${title}: node i is published where a local cluster has it, on loopback only`, (t) => {
+    for (const [place, [, node]] of nodes.entries()) {
+      const { rest, grpc } = localPorts(place + 1);
+      const config = loadConfig(environmentOf(node));
+      t.strictSame(node.ports, [`127.0.0.1:${rest}:${config.port}`, `127.0.0.1:${grpc}:${config.grpcPort}`]);
+    }
+    t.end();
+  });
+
+  t.test(`${title}: each node has a volume of its own, time to stop, and a check of its readiness`, (t) => {
+    for (const [name, node] of nodes) {
+      t.strictSame(node.volumes, [`${name}:/data`, "/tmp"]);
+      t.equal(node.read_only, true, "nothing else is written");
+      t.ok(name in three.volumes, "the volume is declared");
+      t.match(node.stop_grace_period, /^[1-9]\d+s$/);
+      t.equal(node.restart, "unless-stopped");
+      const port = loadConfig(environmentOf(node)).port;
+      t.match(node.healthcheck.test.join(" "), `http://127.0.0.1:${port}/ready'`);
+    }
+    t.end();
+  });
+}
+
+t.test("stores and their centre are published where callers of the old system look, and the nodes make way", (t) => {
+  const file = compose(parseEnv(read("cluster/stores.env")) as NodeJS.ProcessEnv);
+  const all = startedBy(file, "stores");
+  const stock = all.filter(([, { profiles }]) => profiles !== undefined);
+  const published = (nodes: readonly [string, ComposeNode][]) =>
+    nodes.flatMap(([, { ports }]) => ports.map((port) => Number(port.split(":")[1])));
+  const { stock: centre, metrics } = centrePorts(0);
+  const stores = [1, 2, 3, 4].flatMap((place) => Object.values(storePorts(place, 0)));
+  t.strictSame(published(stock), [centre, metrics, ...stores]);
+  t.equal(new Set(published(all)).size, published(all).length, "nobody has the port of another one");
+  for (const [name, node] of stock) {
+    const { join, voter, stock: settings, store } = loadConfig(environmentOf(node));
+    t.strictSame(
+      [join.length, voter, store?.id],
+      [3, false, name === "stock" ? undefined : name.replace("store-", "")],
+    );
+    const inside = settings === undefined ? [store?.port, store?.pagePort] : [settings.port, settings.metricsPort];
+    t.strictSame(
+      node.ports.map((port) => Number(port.split(":")[2])),
+      inside,
+      name,
+    );
+    t.strictSame(node.volumes, [`${name}:/data`, "/tmp"], "what a store sold outlives its container");
+  }
+  t.end();
+});
+
+t.test("the backups of each day are a command that folio knows, of all founders, on a volume", async (t) => {
+  const service = three.services["backup"];
+  const [name = "", folder = "", ...options] = service?.command ?? [];
+  const command = backupCommand().exitOverride();
+  t.equal(command.name(), name);
+  command.action(() => undefined);
+  await command.parseAsync([folder, ...options], { from: "user" });
+  t.match(command.opts(), { every: 24 * 3_600_000, keep: 7 });
+  t.strictSame(service?.volumes, [`backups:${folder}`, "/tmp"]);
+  t.equal(folder, imageEnvironment()["DATA_DIR"], "there the image's user may write");
+  const { port } = loadConfig({});
+  const founders = startedBy(three, undefined).map(([founder]) => `http://${founder}:${port}`);
+  t.equal(service?.environment["FOLIO_SERVER"], founders.join(","));
+  t.strictSame(service?.profiles, ["backups"]);
+});
+
+t.test("one address leads to every node there may be, and only to those that are ready", (t) => {
+  const [rest = "", grpc = ""] = read("cluster/proxy/haproxy.cfg").split("\nbackend ").slice(1);
+  const { port, grpcPort } = loadConfig({});
+  const founders = startedBy(five, "five").map(([name]) => name);
+  const lines = (text: string) => [...text.matchAll(/^ {2}server (.+)$/gm)].map(([, line]) => line);
+  t.strictSame(
+    lines(rest),
+    founders.map((name) => `${name} ${name}:${port}`),
+  );
+  t.strictSame(
+    lines(grpc),
+    founders.map((name) => `${name} ${name}:${grpcPort} proto h2 check-proto h1 port ${port}`),
+  );
+  t.match(read("cluster/proxy/haproxy.cfg"), "option httpchk GET /ready\n");
+  const proxy = startedBy(three, "proxy").find(([name]) => name === "proxy")?.[1];
+  const binds = [...read("cluster/proxy/haproxy.cfg").matchAll(/^ {2}bind :(\d+)/gm)].map(([, bound]) => bound);
+  t.strictSame(
+    proxy?.ports,
+    binds.map((bound) => `127.0.0.1:${bound}:${bound}`),
+  );
+  t.strictSame(proxy?.volumes, ["./cluster/proxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]);
+  t.end();
+});
+
+const learner = three.services["learner"];
+const container = () => ({ eth0: [{ address: "172.18.0.7", internal: false }] });
+
+t.test("--scale learner=N starts learners that ask any founder to let them in and leave when they are stopped", (t) => {
+  if (learner === undefined) throw new Error("there is a service of learners");
+  t.equal(learner.deploy?.replicas, 0, "without --scale there is none");
+  const config = loadConfig(environmentOf(learner), container);
+  const founders = startedBy(three, undefined).map(([name]) => name);
+  t.match(config, { nodeId: "auto", peers: [], voter: false, leave: true, host: "0.0.0.0", dataDir: "/data" });
+  t.strictSame(
+    config.join,
+    founders.map((name) => `${name}:7070`),
+    "the names are the services', found by DNS",
+  );
+  t.equal(config.advertiseAddress, "172.18.0.7", "the container's own address: its name means all of them");
+  t.strictSame(learner.depends_on, founders, "they stop before those who remove them");
+  t.strictSame(learner.volumes, ["/tmp"], "a named volume would be shared by all of them");
+  t.match(learner.stop_grace_period, /^[1-9]\d+s$/);
+  const known: readonly string[] = [...variableNames, "NODE_ENV"];
+  t.strictSame(
+    Object.keys(environmentOf(learner)).filter((variable) => !known.includes(variable)),
+    [],
+  );
+  t.end();
+});
+
+t.test("learners are published on ports of their own, on loopback, as many as there may be", (t) => {
+  const ranges = (learner?.ports ?? []).map((port) =>
+    /^127\.0\.0\.1:(\d+)-(\d+):(\d+)$/.exec(port)?.slice(1).map(Number),
+  );
+  const config = loadConfig(environmentOf(learner ?? (startedBy(three, undefined)[0]?.[1] as ComposeNode)), container);
+  t.strictSame(
+    ranges.map((range) => range?.[2]),
+    [config.port, config.grpcPort],
+  );
+  const taken = [1, 2, 3, 4, 5].flatMap((id) => Object.values(localPorts(id)));
+  for (const [first = 0, last = 0] of ranges.map((range) => range ?? [])) {
+    t.equal(last - first, 9);
+    t.notOk(taken.some((port) => port >= first && port <= last));
+  }
+  t.end();
+});
+
+t.test("docs/operations/containers.md walks through scaling with the ports and variables of the Compose file", (t) => {
+  const section = read("docs/operations/containers.md").split("## Learners")[1]?.split("\n## ")[0] ?? "";
+  t.match(section, "--scale learner=2");
+  for (const [name, value] of Object.entries(learner?.environment ?? {})) {
+    if (["NODE_ID", "ADVERTISE_ADDRESS", "VOTER", "LEAVE"].includes(name)) t.match(section, `${name}=${value}`);
+  }
+  t.match(section, "8090");
+  t.end();
+});
+
+t.test("what is documented for Compose names services that there are, and loses no .env", (t) => {
+  const guide = read("docs/operations/containers.md");
+  const commands = guide.split("\n").filter((line) => line.startsWith("docker compose "));
+  t.ok(commands.length > 15);
+  for (const command of commands) {
+    for (const [name] of command.matchAll(/\bfolio-\d\b(?!\.|:)/g)) t.ok(name in five.services, command);
+    if (command.includes("exec "))
+      t.match(
+        command,
+        instructions("ENTRYPOINT")
+          .join()
+          .replaceAll(/"--[a-z-]+", |[[\]",]/g, ""),
+        command,
+      );
+    if (command.includes("cluster/five.env")) t.match(command, "--env-file .env --env-file cluster/five.env", command);
+  }
+  // Compose reads .env by itself only as long as no other file is named.
+  for (const file of ["docker-compose.yml", "cluster/five.env"])
+    t.match(read(file), "--env-file .env --env-file cluster/five.env");
+  const [, first, last] = /:(\d+)-(\d+):/.exec(learner?.ports[0] ?? "") ?? [];
+  t.equal(Number(last) - Number(first) + 1, 10);
+  t.match(guide, "The Compose file supports up to ten");
+  t.end();
+});
+
+t.test("no key is built in: without one, administrators are refused; nothing is open that nobody asked for", (t) => {
+  const ports = Object.values(three.services).flatMap((service) => service.ports ?? []);
+  t.ok(ports.every((port) => port.startsWith("127.0.0.1:")));
+  for (const [, node] of startedBy(five, "five")) {
+    const config = loadConfig(environmentOf(node));
+    t.strictSame([config.apiKeys, config.adminApiKeys], [[], []]);
+    t.strictSame(
+      [config.demoEnabled, config.stock, config.store, config.orders.atRest],
+      [false, undefined, undefined, false],
+    );
+  }
+  t.end();
+});
+
+t.test("what .env says of proxies, monitoring and orders reaches every node", (t) => {
+  const told = { TRUSTED_PROXIES: "172.16.0.0/12", MONITORING_KEYS: "watch-key", ORDERS_ENABLED: "true" };
+  const file = compose(Object.fromEntries(Object.entries(told).map(([name, value]) => [`FOLIO_${name}`, value])));
+  for (const [name, node] of [...startedBy(file, "five"), ["learner", file.services["learner"]] as const]) {
+    t.match(node?.environment, told, name);
+  }
+  t.end();
+});
+
+t.test("voters open the ports of older services that .env names, and drain for the proxy", async (t) => {
+  const file = compose({ FOLIO_USERS_PORT: "8081", FOLIO_ORDERS_PORT: "8082", FOLIO_AUDIT_LOGS_PORT: "8083" });
+  const checkMs = Number(/check inter (\d+)ms fall 1 /.exec(read("cluster/proxy/haproxy.cfg"))?.[1]);
+  const found = startedBy(file, undefined).map(([, node]) => {
+    const { orders, shutdownDrainMs } = loadConfig(environmentOf(node));
+    return [orders.users?.port, orders.orders?.port, orders.auditLogs?.port, shutdownDrainMs > checkMs];
+  });
+  t.strictSame(found, Array(3).fill([8081, 8082, 8083, true]));
+});
+
+t.test("every container's log has a size limit", async (t) => {
+  const unlimited = Object.entries(three.services).filter(([, { logging }]) => !logging?.options["max-size"]);
+  t.strictSame(unlimited, []);
+});
+
+t.test("one service, which every cluster has, builds the image that all run", (t) => {
+  const services = Object.entries(five.services).filter(([name]) => /^(folio-\d|learner)$/.test(name));
+  t.equal(services.length, 6);
+  const builders = services.filter(([, { build }]) => build !== undefined).map(([name]) => name);
+  t.strictSame(
+    builders,
+    startedBy(three, undefined)
+      .slice(0, 1)
+      .map(([name]) => name),
+  );
+  for (const [name, { image, pull_policy }] of services)
+    t.strictSame([image, pull_policy], ["folio:local", "never"], name);
+  t.end();
+});
+
+t.test("the image is built from what is in the repository and let through by .dockerignore", (t) => {
+  t.equal(startedBy(three, undefined)[0]?.[1].build, ".", "with the Dockerfile at the top");
+  const ignore = read(".dockerignore").split("\n");
+  t.ok(ignore.includes("*"), "everything is left out but what is named");
+  const copied = instructions("COPY").filter((line) => !line.startsWith("--from"));
+  const sources = copied.flatMap((line) => line.split(/\s+/).slice(0, -1));
+  t.ok(sources.length > 10);
+  const { workspaces } = JSON.parse(read("package.json")) as { readonly workspaces: readonly string[] };
+  const absent = workspaces.filter((folder) => !sources.includes(`${folder}/package.json`));
+  t.strictSame(absent, [], "npm sbom finds every workspace");
+  for (const source of sources) {
+    t.ok(existsSync(join(root, source)), `${source} exists`);
+    t.ok(ignore.includes(`!${source}`), `${source} is let through`);
+  }
+  t.end();
+});
+
+t.test("the tests run on the least Node that is supported, and on the one in the image", (t) => {
+  const { engines } = JSON.parse(read("package.json")) as { readonly engines: { readonly node: string } };
+  const releases = /^node_releases=\((.+)\)$/m.exec(read(".ci/run"))?.[1]?.split(" ") ?? [];
+  const majors = releases.map((release) => release.split(".")[0]);
+  const [, inImage] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
+  t.strictSame(majors, [/\d+/.exec(engines.node)?.[0], inImage]);
+  t.match(read("README.md"), `Node.js ${inImage}`);
+  t.end();
+});
+
+t.test("the image runs `folio node` without privileges, stops by SIGTERM and keeps data in a volume", (t) => {
+  const { bin, version, license } = JSON.parse(read("package.json")) as {
+    readonly bin: { readonly folio: string };
+    readonly version: string;
+    readonly license: string;
+  };
+  const images = instructions("FROM");
+  t.strictSame(images, ["node:24-bookworm-slim AS build", "debian:bookworm-slim"], "npm and compilers stay behind");
+  t.match(instructions("COPY").join("\n"), "--from=build /usr/local/bin/node /usr/local/bin/node");
+  t.strictSame(instructions("ENTRYPOINT"), [`["node", "--no-memory-reducer", "${bin.folio}"]`]);
+  t.strictSame(instructions("CMD"), ['["node"]']);
+  t.strictSame(instructions("USER"), ["1000"], "Kubernetes verifies numbers alone");
+  t.strictSame(instructions("STOPSIGNAL"), ["SIGTERM"]);
+  t.strictSame(instructions("VOLUME"), [imageEnvironment()["DATA_DIR"]]);
+  t.match(instructions("HEALTHCHECK")[0], "/livez'");
+  t.match(instructions("RUN").join("\n"), "npm ci --omit=dev --ignore-scripts && mv node_modules /libraries");
+  t.ok(instructions("COPY").includes("--from=build /libraries node_modules"));
+  const labels = instructions("LABEL").join(" ");
+  for (const [name, value] of Object.entries({ version, licenses: license })) {
+    t.match(labels, `org.opencontainers.image.${name}="${value}"`);
+  }
+  const { port, grpcPort, peerPort } = loadConfig({});
+  t.strictSame(instructions("EXPOSE"), [`${port} ${grpcPort} ${peerPort}`]);
+  t.end();
+});
+
+/** https://github.com/nodejs/release#release-schedule */
+const FIXED_UNTIL: Readonly<Record<string, string>> = { 24: "2028-04-30" };
+
+t.test("the Node of the image still gets security fixes: once this fails, take the next one", (t) => {
+  const [, major = ""] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
+  t.ok(Date.parse(FIXED_UNTIL[major] ?? "") > Date.now(), `Node ${major} has reached its end`);
+  t.end();
+});
+
+t.test("docs/configuration.md says of every variable what it means, and of no other", (t) => {
+  const rows = read("docs/configuration.md").matchAll(/^\| ((?:`[A-Z_]+`(?:, )?)+) \| .+ \| .+ \|$/gm);
+  const named = [...rows].flatMap(([, names = ""]) => names.replaceAll("`", "").split(", "));
+  t.strictSame(named.sort(), [...variableNames].sort());
+  t.end();
+});

@@ -1,0 +1,82 @@
+import { execFile, spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import type { Test } from "tap";
+import { stringify } from "yaml";
+import { freePorts } from "../../../cluster/free-ports.js";
+
+const { PATH = "", FOLIO_TEST_ALL: all } = process.env;
+const hasPrometheus = PATH.split(delimiter).some((folder) => existsSync(join(folder, "promtool")));
+
+/** For the option `skip` of a test. Where FOLIO_TEST_ALL is 1 nothing may be left out. */
+export const noPrometheus = hasPrometheus || all === "1" ? false : "left out: there is no Prometheus here";
+
+/** What compose gives to its containers. */
+export const MONITORING = fileURLToPath(new URL("../../../../cluster/monitoring/", import.meta.url));
+
+export async function temporaryFolder(t: Test): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), "folio-monitoring-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+/** @throws Error with what promtool says is wrong */
+export async function promtool(...parameters: string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)("promtool", parameters).catch((error: Error & { stdout?: string }) => {
+    throw new Error(`${error.message}\n${error.stdout ?? ""}`);
+  });
+  return stdout;
+}
+
+export interface Sample {
+  readonly metric: Readonly<Record<string, string>>;
+  readonly value: readonly [number, string];
+}
+
+export interface Prometheus {
+  query(expression: string): Promise<readonly Sample[]>;
+}
+
+/** A Prometheus that looks at the targets every second; it ends with the test. */
+export async function startPrometheus(
+  t: Test,
+  { targets, rules }: { readonly targets: readonly string[]; readonly rules: string },
+): Promise<Prometheus> {
+  const folder = await temporaryFolder(t);
+  const ports = await freePorts(1, "127.0.0.1");
+  const address = `127.0.0.1:${ports(1).rest}`;
+  const settings = {
+    global: { scrape_interval: "1s", evaluation_interval: "1s" },
+    rule_files: [rules],
+    scrape_configs: [{ job_name: "folio", static_configs: [{ targets }] }],
+  };
+  const file = join(folder, "prometheus.yml");
+  await writeFile(file, stringify(settings));
+  const running = spawn(
+    "prometheus",
+    [`--config.file=${file}`, `--storage.tsdb.path=${join(folder, "data")}`, `--web.listen-address=${address}`],
+    { stdio: "ignore" },
+  );
+  const ended = new Promise((resolve) => running.once("exit", resolve));
+  t.teardown(async () => {
+    running.kill();
+    await ended;
+  });
+  const isReady = async () => (await fetch(`http://${address}/-/ready`).catch(() => undefined))?.ok === true;
+  while (!(await isReady())) {
+    if (running.exitCode !== null) throw new Error(`Prometheus ended with ${running.exitCode}`);
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
+  return {
+    query: async (expression) => {
+      const response = await fetch(`http://${address}/api/v1/query?${new URLSearchParams({ query: expression })}`);
+      const answer = (await response.json()) as { data?: { result: Sample[] }; error?: string };
+      if (answer.data === undefined) throw new Error(`${expression}: ${answer.error}`);
+      return answer.data.result;
+    },
+  };
+}

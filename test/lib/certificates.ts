@@ -1,0 +1,47 @@
+import { existsSync } from "node:fs";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Test } from "tap";
+import { Authority, type Issued } from "../../src/lib/tls/certificate-authority.js";
+import { CertificateWatch } from "../../src/lib/tls/certificate-watcher.js";
+import { nodeName } from "../../src/lib/tls/node-names.js";
+
+/** An authority of its own for a test. */
+export async function testAuthority(): Promise<{ readonly authority: Authority; readonly cert: string }> {
+  const { authority, files } = await Authority.make(Date.now());
+  return { authority, cert: files.cert };
+}
+
+export function certify(authority: Authority, ...hosts: readonly string[]): Promise<Issued> {
+  return authority.certify({ subject: "test", hosts, now: Date.now(), days: 1 });
+}
+
+/** Of node `id`, for callers on this machine, too. */
+export function certifyNode(authority: Authority, id: number): Promise<Issued> {
+  return certify(authority, nodeName(id), "localhost", "127.0.0.1");
+}
+
+export async function putFiles(folder: string, { cert, key }: Issued, ca: string): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  await writeFile(join(folder, "ca.crt"), ca);
+  await writeFile(join(folder, "tls.key"), key);
+  await writeFile(join(folder, "tls.crt"), cert);
+}
+
+export interface Watched {
+  readonly folder: string;
+  readonly watch: CertificateWatch;
+  readonly notices: string[];
+}
+
+/** Files in a folder of the test's own, as a node watches them; read anew only when the test says so. */
+export async function watched(t: Test, name: string, issued: Issued, ca: string): Promise<Watched> {
+  // Another call would empty it.
+  const folder = join(existsSync(t.testdirName) ? t.testdirName : t.testdir(), name);
+  await putFiles(folder, issued, ca);
+  const notices: string[] = [];
+  const notice = (_level: string, message: string) => notices.push(message);
+  const watch = await CertificateWatch.open({ folder, notice, rereadMs: 3_600_000 });
+  t.teardown(() => watch.close());
+  return { folder, watch, notices };
+}

@@ -1,0 +1,77 @@
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { Writable } from "node:stream";
+import { pino } from "pino";
+import t from "tap";
+import { ConnectionCap } from "../../src/lib/net/connection-limit.js";
+import { startEdge } from "../api/harness/rest.js";
+import { until } from "../cluster/harness/wait.js";
+import { silentConnection, stayingConnections, takesTwoConnections } from "../support/silent-connection.js";
+
+t.test("the connection that was idle for longest makes room, and one line says so", async (t) => {
+  const { app, log } = await startEdge(t, { connectionsMax: 2 });
+  const url = await app.listen({ host: "127.0.0.1", port: 0 });
+  const port = Number(new URL(url).port);
+  await takesTwoConnections(t, port);
+  t.match(
+    log.filter(({ connections_max }) => connections_max !== undefined),
+    [{ level: 40, connections_max: 2, dropped: 1 }],
+  );
+  t.equal((await fetch(`${url}/livez`)).status, 200, "a new caller is served");
+});
+
+t.test("a connection stays while its request is under way, and makes room afterwards", async (t) => {
+  const { app } = await startEdge(t, { connectionsMax: 1 });
+  const port = await app.listenAt("127.0.0.1", 0);
+  const busy = await silentConnection(t, port);
+  busy.write("POST /api/v1/next HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n{");
+  await once(app.server, "request");
+  const refused = await silentConnection(t, port);
+  await until(() => refused.closed);
+  busy.write("}");
+  t.match(String(await once(busy, "data")), /^HTTP\/1.1 400/);
+  t.equal((await fetch(`http://127.0.0.1:${port}/livez`)).status, 200);
+  await until(() => busy.closed);
+});
+
+t.test("all addresses of a name share one limit", { timeout: 20_000 }, async (t) => {
+  const { app } = await startEdge(t, { connectionsMax: 2, lookup: async () => ["127.0.0.1", "127.0.0.2"] });
+  const port = await app.listenAt("several.test", 0);
+  t.equal(await stayingConnections(t, port, ["127.0.0.1", "127.0.0.2"]), 2);
+});
+
+/** A limit beyond which connections are dropped by hand, and what the log tells of them. */
+function scriptedCap(sayEveryMs: number) {
+  const told: unknown[] = [];
+  const sink = new Writable({
+    write: (chunk: Buffer, _encoding, done) => {
+      told.push((JSON.parse(chunk.toString()) as { dropped: unknown }).dropped);
+      done();
+    },
+  });
+  const cap = new ConnectionCap({ edge: "REST", connectionsMax: 2, logger: pino(sink), sayEveryMs });
+  const server = createServer();
+  cap.watch(server);
+  return { cap, told, drop: () => server.emit("drop") };
+}
+
+t.test("the log tells of the first one that is dropped, and later of all that followed, without another", async (t) => {
+  const { cap, told, drop } = scriptedCap(20);
+  for (let connection = 0; connection < 5; connection += 1) drop();
+  t.strictSame(told, [1]);
+  await until(() => told.length === 2);
+  t.strictSame(told, [1, 4]);
+  drop();
+  await until(() => told.length === 3);
+  t.strictSame(told, [1, 4, 1]);
+  cap.close();
+});
+
+t.test("what was dropped and not told yet is told at the end", async (t) => {
+  const { cap, told, drop } = scriptedCap(3_600_000);
+  for (let connection = 0; connection < 5; connection += 1) drop();
+  cap.close();
+  t.strictSame(told, [1, 4]);
+  cap.close();
+  t.strictSame(told, [1, 4]);
+});

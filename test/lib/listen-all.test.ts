@@ -1,0 +1,46 @@
+import t from "tap";
+import { bindEverywhere } from "../../src/lib/net/listen-all.js";
+
+/** Of an attempt: the code of its failure, or the port that it got. */
+type Attempt = string | number;
+
+async function bound(port: number, attempts: Readonly<Record<string, Attempt>>) {
+  const tried: string[] = [];
+  const result = await bindEverywhere({
+    host: "several.test",
+    port,
+    lookup: async () => Object.keys(attempts),
+    bind: async (address, wanted) => {
+      tried.push(`${address} ${wanted}`);
+      const attempt = attempts[address] ?? "";
+      if (typeof attempt === "number") return attempt;
+      throw Object.assign(new Error(`${attempt} at ${address}`), { code: attempt });
+    },
+  }).catch((error: Error) => error.message);
+  return { result, tried };
+}
+
+t.test("whatever keeps one address from being listened at, the others are", async (t) => {
+  for (const code of ["EADDRNOTAVAIL", "EAFNOSUPPORT", "EINVAL", "EACCES", "ENODEV"]) {
+    t.match(await bound(0, { "::2": code, "127.0.0.2": 4711, "::3": code, "127.0.0.3": 4711 }), {
+      result: 4711,
+      tried: ["::2 0", "127.0.0.2 0", "::3 4711", "127.0.0.3 4711"],
+    });
+  }
+});
+
+t.test(
+  "a port that another process has at one of the addresses is refused: its callers would reach the wrong one",
+  async (t) => {
+    t.match(await bound(7, { "127.0.0.2": 7, "127.0.0.3": "EADDRINUSE" }), { result: "EADDRINUSE at 127.0.0.3" });
+    t.match(await bound(7, { "127.0.0.2": "EADDRINUSE", "127.0.0.3": 7 }), { result: "EADDRINUSE at 127.0.0.2" });
+  },
+);
+
+t.test("a free port that is free at one address only is listened at there", async (t) => {
+  t.match(await bound(0, { "127.0.0.2": 4711, "127.0.0.3": "EADDRINUSE" }), { result: 4711 });
+});
+
+t.test("where no address can be listened at, the first failure is told", async (t) => {
+  t.match(await bound(7, { "::2": "EINVAL", "127.0.0.3": "EADDRNOTAVAIL" }), { result: "EINVAL at ::2" });
+});

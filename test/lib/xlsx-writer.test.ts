@@ -1,0 +1,50 @@
+import t from "tap";
+import { sheetRows } from "../../src/admin/spreadsheet/xlsx.js";
+import { WorkbookWriter } from "../../src/lib/xlsx-writer.js";
+import { domainBackend } from "../api/harness/domain-backend.js";
+import { startEdge } from "../api/harness/rest.js";
+import { draw, World } from "../sequence/world.js";
+
+function tablesOf(file: Uint8Array): (readonly string[])[][] {
+  return sheetRows(Buffer.from(file)).map((sheet) => {
+    const rows: (readonly string[])[] = [];
+    sheet.each((cells) => rows.push(cells));
+    return rows;
+  });
+}
+
+t.test("a full sheet continues on the next, and every value stays as it is", async (t) => {
+  const workbook = new WorkbookWriter(["a", "b"], 3);
+  const rows = [
+    ["007", "=1+1"],
+    [undefined, Number.MAX_SAFE_INTEGER],
+    ["<&]]>", 5],
+  ];
+  for (const row of rows) workbook.add(row);
+  workbook.end();
+  t.same(tablesOf(workbook.take()), [
+    [
+      ["a", "b"],
+      ["007", "=1+1"],
+      ["", "9007199254740991"],
+    ],
+    [
+      ["a", "b"],
+      ["<&]]>", "5"],
+    ],
+  ]);
+});
+
+t.test("an export of many pages is one workbook, even if no record is chosen", async (t) => {
+  const world = new World();
+  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const documents = Array.from({ length: 300 }, (_, place) => `order-${place}`);
+  for (const documentRef of documents) world.apply(draw("INV", { documentRef }));
+  const exported = async (query: string) => {
+    const { rawPayload } = await app.inject({ url: `/api/v1/export/INV?format=xlsx${query}` });
+    const [names = [], ...rows] = tablesOf(rawPayload).flat();
+    return rows.map((row) => row[names.indexOf("document_ref")]);
+  };
+  t.same(await exported(""), documents);
+  t.same(await exported("&document_period=2020"), []);
+});

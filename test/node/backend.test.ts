@@ -1,0 +1,108 @@
+import t from "tap";
+import type { MemberView } from "../../src/api/backend.js";
+import { NodeBackend } from "../../src/node/backend.js";
+import { proposed } from "../../src/node/replica-calls.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
+import type { Command } from "../../src/sequence/command.js";
+import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
+import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
+import { VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
+
+/** What the edges of a node of the virtual cluster see of it. */
+function backendOf({ id, replica, time }: VirtualNode): NodeBackend {
+  if (replica === undefined) throw new Error(`node ${id} does not run`);
+  const state = openMemoryStateStore({ disk: new MemoryDisk(), nodeId: id, storeId: "0".repeat(32) });
+  const machine = new SequenceMachine(state);
+  return new NodeBackend({
+    nodeId: id,
+    replica,
+    queries: new SequenceQueries(state, machine, {
+      pause: () => Promise.resolve(),
+      appliedIndex: () => replica.appliedIndex,
+      setBackMs: () => replica.setBackMs,
+    }),
+    requestDeadlineMs: 10_000,
+    wall: () => time.wall(),
+    seed: {
+      command: {
+        kind: "seedSettings",
+        provenance: { principal: "node", clientId: "", generatedBy: "", correlationId: "", requestId: "" },
+        autoCreate: true,
+        idempotencyRetentionMs: 1000,
+        idempotencyKeysMax: 1000,
+      },
+      isApplied: () => true,
+    },
+  });
+}
+
+function roleOf(backend: NodeBackend, id: number): MemberView["role"] | undefined {
+  return backend.cluster().nodes.find((node) => node.id === id)?.role;
+}
+
+t.test("a node that is out of reach has no known role, whatever it was when it was last heard", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const { leader, followers } = cluster;
+  const [asked, other] = followers;
+  if (asked === undefined || other === undefined) throw new Error("there are two followers");
+  const backend = backendOf(asked);
+  cluster.time.until(() => roleOf(backend, leader.id) === "leader" && roleOf(backend, other.id) === "follower");
+  t.equal(roleOf(backend, asked.id), "follower", "itself");
+  // Its process is gone, and so is the stream; the others go on with a leader of their own.
+  await leader.crash();
+  cluster.time.until(() => backend.cluster().nodes.some(({ id, reachable }) => id === leader.id && !reachable));
+  t.equal(roleOf(backend, leader.id), "unknown");
+  cluster.time.until(() => [asked, other].some((node) => roleOf(backend, node.id) === "leader"));
+  t.equal(backend.cluster().nodes.filter(({ role }) => role === "leader").length, 1, "there are no two leaders");
+  // The network is cut, both live: each is out of reach of the other.
+  cluster.network.cut(asked.id, other.id);
+  cluster.time.until(() => roleOf(backend, other.id) === "unknown");
+  // Back again, each says anew what it is.
+  cluster.network.heal(asked.id, other.id);
+  await leader.start();
+  const rolesOf = () => backend.cluster().nodes.map(({ role }) => role);
+  cluster.time.until(() => rolesOf().toSorted().join(" ") === "follower follower leader");
+});
+
+t.test("a command waits until every member of the cluster knows it", async (t) => {
+  const cluster = new VirtualCluster(3, 1);
+  const [, , old] = cluster.nodes;
+  if (old === undefined) throw new Error("there are three nodes");
+  old.newestLevel = 1;
+  await cluster.start();
+  cluster.untilReady();
+  const backend = backendOf(cluster.leader);
+  const provenance = { principal: "ops", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
+  const command: Command = { kind: "delete", provenance, prefix: "SG", reason: "slip", force: false };
+  await t.rejects(backend.propose(command), { code: "NOT_EXECUTED", message: /upgrade all of them/ });
+  t.equal(backend.callsWaiting, 0, "it was not even proposed");
+});
+
+t.test("any number of callers may name a number at once, and few may search all sequences", async (t) => {
+  const cluster = await new VirtualCluster(1).start();
+  cluster.untilReady();
+  const backend = backendOf(cluster.leader);
+  const ask = (prefix: string | undefined) => backend.query({ kind: "number", fullNumber: "INV1", prefix }, "local");
+  const answersTo = (prefix: string | undefined) => Promise.allSettled(Array.from({ length: 200 }, () => ask(prefix)));
+  const [named, searched] = [await answersTo("INV"), await answersTo(undefined)];
+  t.ok(named.every(({ status }) => status === "fulfilled"));
+  t.ok(searched.some(({ status }) => status === "rejected"));
+});
+
+t.test("a new cluster that has not reached its level yet is starting, and asks for no upgrade", async (t) => {
+  const refusals: Promise<unknown>[] = [];
+  const command = { machine: 1, payload: new Uint8Array() };
+  for (const size of [1, 3, 5]) {
+    const cluster = await new VirtualCluster(size).start();
+    cluster.time.until(() => {
+      const below = cluster.nodes.flatMap(({ replica }) => replica ?? []).filter(({ level }) => level < NEWEST_LEVEL);
+      const calls = below.map((replica) => proposed(replica, command, { level: NEWEST_LEVEL, deadlineMs: 1000 }));
+      refusals.push(...calls.map((call) => call.catch(({ code, message }) => `${code}: ${message}`)));
+      return below.length === 0;
+    });
+  }
+  t.same([...new Set(await Promise.all(refusals))], ["NOT_EXECUTED: The node is still starting."]);
+});

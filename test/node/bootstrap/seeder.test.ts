@@ -1,0 +1,148 @@
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { pino } from "pino";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { OperatingFailure } from "../../../src/lib/errors.js";
+import { loadConfig, type NodeConfig } from "../../../src/node/config/config.js";
+import { type RunningNode, startNode } from "../../../src/node/node.js";
+import type { Draw } from "../../../src/sequence/command.js";
+import type { CommandResult } from "../../../src/sequence/result.js";
+
+const HOST = "127.0.0.1";
+const NOBODY = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
+const DRAW: Draw = {
+  kind: "draw",
+  prefix: "INV",
+  count: 1,
+  provenance: NOBODY,
+  batch: false,
+  contiguous: false,
+  scope: { site: "", partition: "", documentType: "" },
+  documentDate: "",
+  documentRef: "",
+  idempotencyKey: "",
+};
+
+async function configOf(t: Test, content: string, env: NodeJS.ProcessEnv = {}): Promise<NodeConfig> {
+  const folder = await mkdtemp(join(tmpdir(), "folio-founding-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const file = join(folder, "sequences.yaml");
+  await writeFile(file, content);
+  const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
+  const config = loadConfig({
+    PEERS: `1=${HOST}:${peer}`,
+    ...{ PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) },
+    ...{ DATA_DIR: join(folder, "data"), ELECTION_TIMEOUT_MS: "50", HEARTBEAT_MS: "10" },
+    SEQUENCES_FILE: file,
+    ...env,
+  });
+  return { ...config, nodeId: Number(config.nodeId) };
+}
+
+function start(config: NodeConfig): Promise<RunningNode> {
+  const fatal = (failure: Error) => {
+    throw failure;
+  };
+  return startNode({ loneFounderMs: 0, config, version: "test", logger: pino({ level: "silent" }), fatal });
+}
+
+/** As an eager caller draws: from the first moment, and again at once while nothing happens. */
+async function drawEagerly({ backend }: RunningNode): Promise<CommandResult> {
+  for (;;) {
+    try {
+      return await backend.propose(DRAW);
+    } catch (error) {
+      if (!(error instanceof OperatingFailure && error.code === "NOT_EXECUTED")) throw error;
+      await pause(1);
+    }
+  }
+}
+
+const YEARLY = `sequences:\n  INV:\n    format_template: "{PREFIX}{YYYY}-{SEQ:4}"\n    reset_rule: yearly\n`;
+const RESETS = { kind: "definition", definition: { resetRule: "yearly", version: 1, explicit: true } };
+
+t.test("a new cluster has the sequences of its file before the first draw", async (t) => {
+  // A setting that the cluster knows only from a later level on than it begins with,
+  const file = `${YEARLY}    any_date: true\n`;
+  // and a longer retention than it takes: both keep nobody waiting for ever.
+  const node = await start(await configOf(t, file, { IDEMPOTENCY_RETENTION_HOURS: "87840" }));
+  t.match(await drawEagerly(node), { kind: "drawn", period: /^\d{4}$/, ranges: [{ first: 1, last: 1 }] });
+  const { answer } = await node.backend.query({ kind: "definition", prefix: "INV" }, "linearizable");
+  t.match(answer, { ...RESETS, definition: { ...RESETS.definition, anyDate: true } });
+  await node.stop(1000);
+});
+
+t.test("the file changes nothing in a cluster that has begun, and keeps no node from starting", async (t) => {
+  const config = await configOf(t, YEARLY);
+  const first = await start(config);
+  await drawEagerly(first);
+  await first.stop(1000);
+  await writeFile(config.sequencesFile, "half a fi");
+  const second = await start(config);
+  t.match(await drawEagerly(second), { kind: "drawn", ranges: [{ first: 2, last: 2 }] });
+  const { answer } = await second.backend.query({ kind: "definition", prefix: "INV" }, "linearizable");
+  t.match(answer, RESETS);
+  await second.stop(1000);
+});
+
+t.test("a founder that is let into a cluster later brings it none of its sequences", async (t) => {
+  const first = await configOf(t, YEARLY, { ADMIN_API_KEYS: "boss" });
+  const oldest = await start(first);
+  await drawEagerly(oldest);
+  const others = "sequences:\n  QUO:\n";
+  const peer = (await freePorts(1, HOST))(1).peer;
+  const peers = { PEERS: `1=${HOST}:${first.peerPort},2=${HOST}:${peer}`, NODE_ID: "2", PEER_PORT: String(peer) };
+  const late = await start(await configOf(t, others, peers));
+  const added = await fetch(`http://${HOST}:${first.port}/api/v1/cluster/members`, {
+    method: "POST",
+    headers: { "x-api-key": "boss", "content-type": "application/json" },
+    body: JSON.stringify({ id: 2, address: `${HOST}:${peer}`, voter: true }),
+  });
+  t.equal(added.status, 200, await added.text());
+  t.match(await drawEagerly(late), { kind: "drawn", ranges: [{ first: 2, last: 2 }] });
+  // What it proposed before this draw has its place in the log before it.
+  const { answer } = await late.backend.query({ kind: "definition", prefix: "QUO" }, "linearizable");
+  t.match(answer, { kind: "absent" });
+  await late.stop(1000);
+  await oldest.stop(1000);
+});
+
+t.test("a new cluster has the time zone of its configuration, and keeps it", async (t) => {
+  const config = await configOf(t, YEARLY, { TIME_ZONE: "Asia/Singapore" });
+  const node = await start(config);
+  await drawEagerly(node);
+  t.match(await node.backend.propose({ ...DRAW, prefix: "NEW" }), { kind: "drawn", created: true });
+  for (const prefix of ["INV", "NEW"]) {
+    const { answer } = await node.backend.query({ kind: "definition", prefix }, "linearizable");
+    t.match(answer, { definition: { timeZone: "Asia/Singapore", hasChosenZone: true } }, prefix);
+  }
+  t.equal(node.backend.cluster().timeZone, "Asia/Singapore");
+  await node.stop(1000);
+  const later = await start({ ...config, timeZone: "Mars/Olympus" });
+  await drawEagerly(later);
+  t.equal(later.backend.cluster().timeZone, "Asia/Singapore", "a later change has no effect");
+  await later.stop(1000);
+  const unknown = await configOf(t, YEARLY, { TIME_ZONE: "Mars/Olympus" });
+  await t.rejects(start({ ...unknown, sequencesFile: "" }), { name: "ConfigError", variable: "TIME_ZONE" });
+});
+
+for (const [content, message] of [
+  ["sequences:\n  INV:\n    start: -1\n", /line 3: INV: start must be an integer/],
+  ["sequences:\n  SG:\n  INV:\n    reset_rule: yearly\n", /line 3: INV: .*\./],
+  ["sequences:\n  INV:\n    time_zone: Mars/Olympus\n", /line 2: INV: time_zone must be the name of a time zone/],
+  [
+    'sequences:\n  C1:\n    format_template: "1{SEQ:8}"\n  C10:\n    format_template: "10{SEQ:7}"\n',
+    /line 4: C10 and C1 could both write numbers such as 10\d{7}/,
+  ],
+] as const) {
+  t.test(`a new node does not start with a file that is wrong: ${message.source}`, async (t) => {
+    const config = await configOf(t, content);
+    const expected = { name: "ConfigError", variable: "SEQUENCES_FILE", message };
+    await t.rejects(start(config), expected);
+    await writeFile(config.sequencesFile, YEARLY);
+    await (await start(config)).stop(1000);
+  });
+}

@@ -1,0 +1,129 @@
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { parseSequences, readSequencesFile } from "../../../src/node/bootstrap/sequences-file.js";
+
+async function fileOf(t: Test, content: string | Uint8Array): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), "folio-sequences-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const path = join(folder, "sequences.yaml");
+  await writeFile(path, content);
+  return path;
+}
+
+const SAMPLE = `sequences:
+  INV:
+    format_template: "{PREFIX}{YYYY}-{SEQ:4}"
+    reset_rule: yearly
+    description: Rechnungen für Zürich
+  SG:
+`;
+
+t.test("YAML and JSON say the same, in whichever order and encoding", async (t) => {
+  const { sequences, hash } = parseSequences(SAMPLE);
+  t.match(sequences, [
+    {
+      prefix: "INV",
+      change: { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", description: "Rechnungen für Zürich" },
+      line: 2,
+    },
+    { prefix: "SG", change: {}, line: 6 },
+  ]);
+  const [inv] = sequences;
+  const json = JSON.stringify({ sequences: { SG: {}, INV: { ...inv?.settings, scope: null } } }, undefined, "\t");
+  const saved = {
+    json,
+    "a byte-order mark": `\ufeff${SAMPLE}`,
+    "lines of Windows": SAMPLE.replaceAll("\n", "\r\n"),
+    "lines of old Macs": SAMPLE.replaceAll("\n", "\r"),
+    "UTF-16": Buffer.from(`\ufeff${SAMPLE}`, "utf16le"),
+    "UTF-16, the other way round": Buffer.from(`\ufeff${SAMPLE}`, "utf16le").swap16(),
+  };
+  for (const [how, content] of Object.entries(saved)) {
+    t.equal((await readSequencesFile(await fileOf(t, content))).hash, hash, how);
+  }
+  t.not(parseSequences(SAMPLE.replace("yearly", "monthly")).hash, hash);
+});
+
+t.test("what looks like a number, a date or a flag stays text where text belongs", (t) => {
+  const { sequences } = parseSequences(`sequences:
+  007: { description: 2026, separator: "~", padding_length: 04, is_active: False }
+  1e3: { description: 2026-01-01, separator: ~ }
+  NO: { description: "null", separator: "" }`);
+  t.match(sequences, [
+    { prefix: "007", change: { description: "2026", separator: "~", padding: 4, isActive: false } },
+    { prefix: "1e3", change: { description: "2026-01-01", separator: "~" } },
+    { prefix: "NO", change: { description: "null", separator: "" } },
+  ]);
+  t.end();
+});
+
+t.test("sequences may share settings by reference", (t) => {
+  const { sequences } = parseSequences(`sequences:
+  A: &yearly { reset_rule: yearly, format_template: "{PREFIX}{YYYY}-{SEQ:4}" }
+  B: { <<: *yearly, description: second }`);
+  t.match(sequences[1], { prefix: "B", change: { resetRule: "yearly", description: "second" } });
+  t.end();
+});
+
+const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> = {
+  "nothing at all": ["", /^expected sequences: and below it/],
+  "a list": ["- INV\n", /^expected sequences:/],
+  "no sequence": ["sequences:\n", /^line 1: expected sequences:/],
+  "a name beside them": ["INV:\n  start: 1\n", /^line 1: "INV" stands here; expected sequences:/],
+  "a broken prefix": ["sequences:\n  A B:\n", /^line 2: "A B" is no prefix: a prefix is 1 to 50 of/],
+  "a list for a prefix": ["sequences:\n  [A]: {}\n", /^line 1: .* is no prefix/],
+  "text for settings": ["sequences:\n  INV: yearly\n", /^line 2: INV: expected settings below it/],
+  "an unknown setting": [
+    "sequences:\n  INV:\n    start: 1\n    template: x\n",
+    /^line 4: INV: "template" is no setting; expected one of format_template, padding_length/,
+  ],
+  "a number that is none": [
+    "sequences:\n  INV:\n    start: 1\n    padding_length: four\n",
+    /^line 4: INV: padding_length must be an integer from 0 to/,
+  ],
+  "a flag that is none": ["sequences:\n  INV:\n    is_active: yes\n", /^line 3: INV: is_active must be true or false/],
+  "an unknown word": [
+    "sequences:\n  INV:\n    reset_rule: jährlich\n",
+    /^line 3: INV: reset_rule must be one of never, daily, weekly, monthly, quarterly, yearly/,
+  ],
+  "a value that a comment swallowed": [
+    "sequences:\n  INV:\n    separator: #\n",
+    /^line 3: INV: separator has no value; an empty text is written ""/,
+  ],
+  "a template without quotes": [
+    "sequences:\n  INV:\n    format_template: {PREFIX}{SEQ}\n",
+    /^line 3: it is not valid YAML .* goes in quotes/,
+  ],
+  "a template that is a map": [
+    "sequences:\n  INV:\n    format_template: {SEQ}\n",
+    /^line 3: INV: format_template must be text.*goes in quotes/,
+  ],
+  tabs: ["sequences:\n\tINV:\n", /^line 2: lines must be indented by spaces, not by tabs/],
+  "a sequence twice": ["sequences:\n  INV: {}\n  INV: {}\n", /^line 3: this name stands here for the second time/],
+  "two documents": ["sequences:\n  INV: {}\n---\na: 1\n", /^line 3: the file must hold one document/],
+  "a reference to nothing": ["sequences:\n  INV: *gone\n", /line 2|gone/],
+  "a thousand levels": [`sequences: ${"[".repeat(100_000)}`, /nested too deeply|not valid YAML/],
+  "too many": [
+    `sequences:\n${Array.from({ length: 1001 }, (_, place) => `  P${place}:\n`).join("")}`,
+    /it has 1001 sequences; expected at most 1000/,
+  ],
+};
+
+for (const [what, [text, message]] of Object.entries(wrong)) {
+  t.test(`${what}: the message names the place and what was expected`, (t) => {
+    t.throws(() => parseSequences(text), { name: "SequencesFileFault", message });
+    t.end();
+  });
+}
+
+t.test("a file that is none, or not text, says so", async (t) => {
+  await t.rejects(readSequencesFile("/nowhere/sequences.yaml"), { message: "there is no such file" });
+  await t.rejects(readSequencesFile(tmpdir()), { message: "it is a folder, not a file" });
+  const latin1 = await fileOf(t, Buffer.from(SAMPLE, "latin1"));
+  await t.rejects(readSequencesFile(latin1), { message: "line 5: it must be text in UTF-8: save it so" });
+  const unmarked = await fileOf(t, Buffer.from(SAMPLE.replace("ü", "u"), "utf16le"));
+  await t.rejects(readSequencesFile(unmarked), { message: /UTF-8/ });
+  await t.rejects(readSequencesFile(await fileOf(t, "#".repeat(1_048_577))), { message: /at most 1048576 bytes/ });
+});

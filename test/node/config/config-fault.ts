@@ -1,0 +1,13 @@
+import { loadConfig } from "../../../src/node/config/config.js";
+import { ConfigError } from "../../../src/node/config/parsers.js";
+
+/** What a wrong variable leads to: which one is named, and the sentence. */
+export function fault(env: NodeJS.ProcessEnv): { variable: string; message: string } {
+  try {
+    loadConfig(env);
+  } catch (error) {
+    if (error instanceof ConfigError) return { variable: error.variable, message: error.message };
+    throw error;
+  }
+  return { variable: "none", message: "" };
+}

@@ -1,0 +1,130 @@
+import { execFile, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import t, { type Test } from "tap";
+import { startNode } from "../../../src/node/embedded/start-node.js";
+
+const MODULE = JSON.stringify(new URL("../../../src/node/embedded/start-node.js", import.meta.url));
+
+interface Program {
+  readonly path: string;
+  readonly dataDir: string;
+}
+
+/** A program that has `startNode` and `dataDir`. */
+async function program(t: Test, text: string): Promise<Program> {
+  const folder = t.testdir();
+  const [path, dataDir] = [join(folder, "program.mjs"), join(folder, "numbers")];
+  await writeFile(path, `import { startNode } from ${MODULE}; const dataDir = ${JSON.stringify(dataDir)};\n${text}`);
+  return { path, dataDir };
+}
+
+t.test("a program draws numbers, ends without a word, and goes on the next time", async (t) => {
+  const { path, dataDir } = await program(
+    t,
+    `const folio = await startNode({ dataDir }); console.log((await folio.next("INV")).counter);`,
+  );
+  for (const counter of [1, 2]) {
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, [path]);
+    t.same([stdout, stderr], [`${counter}\n`, ""]);
+  }
+  const folio = await startNode({ dataDir });
+  t.match(await folio.next("INV", { documentRef: "invoice-3" }), { counter: 3, replayed: false });
+  const seen: number[] = [];
+  for await (const { ranges } of folio.events({ prefix: "INV", kind: "drawn" })) {
+    seen.push(ranges[0]?.firstCounter ?? 0);
+    if (seen.length === 3) break;
+  }
+  t.same(seen, [1, 2, 3], "streams come through the thread as well");
+  t.match((await folio.health()).details, { version: /^\d+\.\d+\.\d+/ });
+  await t.rejects(startNode({ dataDir }), /open in this process already/);
+  await folio.close();
+  await t.rejects(folio.next("INV"), { code: "NOT_EXECUTED" });
+  const again = await startNode({ dataDir });
+  t.match(await again.next("INV", { documentRef: "invoice-3" }), { counter: 3, replayed: true });
+  await again.close();
+});
+
+t.test("a program that is killed at any moment loses and repeats nothing, whatever else it tries", async (t) => {
+  const { path } = await program(
+    t,
+    `const folio = await startNode({ dataDir });
+     await startNode({ dataDir }).catch(() => undefined);
+     for (;;) console.log((await folio.next("INV")).counter);`,
+  );
+  let drawn = 0;
+  for (const atLeast of [1, 7, 40]) {
+    const child = spawn(process.execPath, [path], { stdio: ["ignore", "pipe", "inherit"] });
+    let output = "";
+    child.stdout.on("data", (chunk: Buffer) => {
+      output += chunk.toString();
+      if (output.split("\n").length > atLeast) child.kill("SIGKILL");
+    });
+    await once(child, "close");
+    const counters = output.split("\n").slice(0, -1).map(Number);
+    // One more may have been drawn, and not said.
+    t.ok([drawn + 1, drawn + 2].includes(counters[0] ?? 0), `${counters[0]} follows ${drawn}`);
+    t.same(
+      counters,
+      counters.map((_, place) => (counters[0] ?? 0) + place),
+      "each once, in order",
+    );
+    drawn = counters.at(-1) ?? 0;
+  }
+});
+
+t.test("what is wrong with the options is told by name", async (t) => {
+  await t.rejects(startNode({ dataDir: "numbers" }), { code: "VALIDATION_ERROR", field: "dataDir" });
+  const dataDir = join(t.testdir(), "numbers");
+  await t.rejects(startNode({ dataDir, settings: { TIMEZONE: "Europe/Berlin" } }), {
+    code: "VALIDATION_ERROR",
+    field: "TIMEZONE",
+    message: /did you mean TIME_ZONE/,
+  });
+  await t.rejects(startNode({ dataDir, settings: { PORT: "x" } }), { code: "VALIDATION_ERROR", field: "PORT" });
+});
+
+t.test("two clusters in one program never meet", async (t) => {
+  const folder = t.testdir();
+  const [one, other] = await Promise.all(["one", "other"].map((name) => startNode({ dataDir: join(folder, name) })));
+  t.equal((await one?.nextBatch("INV", 3))?.lastCounter, 3);
+  t.equal((await other?.next("INV"))?.counter, 1);
+  await Promise.all([one?.close(), other?.close()]);
+});
+
+t.test(
+  "the code of LevelDB outlives the node, as its thread does",
+  { skip: process.platform === "linux" ? false : "only Linux tells what is loaded" },
+  async (t) => {
+    const folio = await startNode({ dataDir: join(t.testdir(), "numbers") });
+    await folio.close();
+    t.match(await readFile("/proc/self/maps", "utf8"), "classic-level.node");
+  },
+);
+
+// The program lifts its limit before the restart. Otherwise the first checkpoint may hit it again.
+const hasPrlimit = spawnSync("prlimit", ["--version"]).status === 0;
+const skip = hasPrlimit || process.env["FOLIO_TEST_ALL"] === "1" ? false : "prlimit(1) of util-linux is missing";
+
+t.test("a node that can write no more says so, and the program can start it again", { skip }, async (t) => {
+  const { path } = await program(
+    t,
+    `const folio = await startNode({ dataDir, onFailure: ({ message }) => console.log("failed:", message) });
+     let error;
+     let drawn = 0;
+     while (error === undefined) await folio.nextBatch("INV", 1, { clientId: "x".repeat(200) }).then(() => drawn++, (reason) => { error = reason; });
+     console.log(error.name, error.code);
+     await folio.close();
+     (await import("node:child_process")).execFileSync("prlimit", ["--pid=" + process.pid, "--fsize=unlimited"]);
+     const again = await startNode({ dataDir });
+     console.log((await again.next("INV")).counter - drawn);`,
+  );
+  // Files may not grow beyond that many blocks.
+  const { stdout } = await promisify(execFile)("sh", [
+    "-c",
+    `trap "" XFSZ; ulimit -S -f 64; exec "${process.execPath}" "${path}"`,
+  ]);
+  t.match(stdout, /^failed: .+\nFolioError (OUTCOME_UNKNOWN|NOT_EXECUTED)\n[12]\n$/);
+});

@@ -1,0 +1,48 @@
+import { mock } from "node:test";
+import t from "tap";
+import { TestFolio } from "../../../src/node/embedded/testing.js";
+
+t.test("the turn of the year takes one line", async (t) => {
+  const folio = new TestFolio({ now: "2026-12-31T23:59:59Z" });
+  await folio.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
+  t.equal((await folio.next("INV")).fullNumber, "INV2026-0001");
+  t.equal((await folio.next("INV", { documentRef: "invoice-2" })).fullNumber, "INV2026-0002");
+  folio.now = "2027-01-01T00:00:00Z";
+  t.equal((await folio.next("INV")).fullNumber, "INV2027-0001");
+  const again = await folio.next("INV", { documentRef: "invoice-2" });
+  t.match(again, { fullNumber: "INV2026-0002", replayed: true });
+  t.throws(() => {
+    folio.now = "2026-12-31";
+  }, /must not go back/);
+});
+
+t.test("every call answers and refuses as a cluster does", async (t) => {
+  const folio = new TestFolio({ now: "2026-11-20T08:00:00Z" });
+  const batch = await folio.nextBatch("SG", 3);
+  t.equal(batch.fullNumbers.length, 3);
+  const held = await folio.reserve("SG", { ttlSeconds: 60 });
+  await folio.release(held.reservationId, { reason: "not needed" });
+  t.match(await folio.validate("SG"), { valid: true });
+  await t.rejects(folio.next("S G"), { name: "FolioError", code: "VALIDATION_ERROR", field: "prefix" });
+  await t.rejects(folio.status("NEVER"), { code: "NOT_FOUND" });
+  const lines: string[] = [];
+  for await (const line of folio.exportRecords("SG")) lines.push(line);
+  t.ok(lines.length > 0);
+  const seen: string[] = [];
+  for await (const event of folio.events({ prefix: "SG" })) {
+    seen.push(event.kind);
+    if (seen.length === 2) break;
+  }
+  t.equal(seen.length, 2);
+  t.match(await folio.checkpoints(), { checkpoints: [{ prefix: "SG" }] });
+  t.match(await folio.health(), { serving: true });
+  folio.close();
+});
+
+t.test("tests that stop all timers get their numbers, too", async (t) => {
+  mock.timers.enable();
+  t.teardown(() => mock.timers.reset());
+  const folio = new TestFolio({ now: "2026-11-20" });
+  t.equal((await folio.next("INV")).counter, 1);
+  t.match(await folio.gaps("INV"), { gaps: [] });
+});

@@ -1,0 +1,342 @@
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join as pathOf } from "node:path";
+import { pino } from "pino";
+import t, { type Test } from "tap";
+import { clearDirectory, readClaim, writeClaim } from "../../../src/node/data-dir/identity.js";
+import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
+import {
+  becomeVoter,
+  claimIdentity,
+  Interrupted,
+  isIdentityKnown,
+  type Joining,
+  join,
+  leave,
+} from "../../../src/node/join/join.js";
+import { type KnownMember, NodeMembership } from "../../../src/node/join/membership.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import {
+  type ChangeMembersReply,
+  type ChangeMembersRequest,
+  PeerCallFailure,
+} from "../../../src/raft/transport/transport.js";
+
+const STORE = "0123456789abcdef0123456789abcdef";
+
+function reply(outcome: ChangeMembersReply["outcome"], extra: Partial<ChangeMembersReply> = {}): ChangeMembersReply {
+  const configuration = { clusterId: "c", members: [] };
+  return { outcome, reason: "", leaderAddress: "", nodeId: 0, configuration, ...extra };
+}
+
+/** A cluster that lets in whoever asks and lets go whoever leaves, as the leader would: an id is one store's. */
+class Cluster {
+  readonly asked: ChangeMembersRequest[] = [];
+  readonly members = new Map<number, string>();
+  /** Addresses at which nobody is any more. */
+  readonly gone = new Set<string>();
+  answer: (request: ChangeMembersRequest) => ChangeMembersReply = (request) => this.#decide(request);
+
+  #decide(request: ChangeMembersRequest): ChangeMembersReply {
+    if (request.kind === "remove") {
+      if (this.members.get(request.nodeId) === request.storeId) this.members.delete(request.nodeId);
+      return reply("done");
+    }
+    if (request.kind !== "add") return reply("done");
+    const { nodeId, storeId } = request;
+    const known = [...this.members].find(([, holder]) => holder === storeId)?.[0];
+    const id = nodeId === 0 ? (known ?? 4 + this.members.size) : nodeId;
+    const holder = this.members.get(id) ?? storeId;
+    if (holder !== storeId) return reply("refused", { reason: `the id ${id} is taken` });
+    this.members.set(id, storeId);
+    return reply("done", { nodeId: id });
+  }
+}
+
+function joiner(t: Test, cluster = new Cluster(), dataDir = t.testdir()) {
+  const notices: string[] = [];
+  const joining: Joining = {
+    ask: async (address, request) => {
+      if (cluster.gone.has(address)) throw new PeerCallFailure("unreachable", `${address} cannot be reached`);
+      cluster.asked.push(request);
+      return cluster.answer(request);
+    },
+    addresses: ["10.0.0.1:7070"],
+    address: "10.0.0.4:7070",
+    dataDir,
+    randomId: () => STORE,
+    notice: (message) => notices.push(message),
+  };
+  return { cluster, dataDir, joining, notices };
+}
+
+t.test("with an id of its own, a node needs no claim", async (t) => {
+  const { cluster, dataDir, joining } = joiner(t);
+  t.equal(await isIdentityKnown(dataDir, 4), true);
+  t.same(await claimIdentity(joining, 4), { nodeId: 4, store: undefined });
+  t.same(cluster.asked, []);
+  t.equal(await readClaim(dataDir), undefined);
+});
+
+t.test("with NODE_ID=auto the leader assigns the id, once: it is noted with the store that asked", async (t) => {
+  const { cluster, dataDir, joining } = joiner(t);
+  t.equal(await isIdentityKnown(dataDir, "auto"), false);
+  t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: false } });
+  t.equal(await isIdentityKnown(dataDir, "auto"), true);
+  t.same(cluster.asked, [{ kind: "add", nodeId: 0, storeId: STORE, address: "10.0.0.4:7070", level: NEWEST_LEVEL }]);
+  t.same(await readClaim(dataDir), { nodeId: 4, storeId: STORE, stage: "claimed" });
+  t.same(
+    await claimIdentity(joining, "auto"),
+    { nodeId: 4, store: { id: STORE, exists: false } },
+    "a restart asks nobody",
+  );
+  t.equal(cluster.asked.length, 1);
+  await writeClaim(dataDir, { nodeId: 4, storeId: STORE, stage: "opened" });
+  t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: true } });
+  await writeClaim(dataDir, { nodeId: 4, storeId: STORE, stage: "leaving" });
+  t.equal(await isIdentityKnown(dataDir, 4), false, "it has to make sure first that it has left");
+});
+
+t.test("an id that the node's certificate is not for is given back", async (t) => {
+  const { cluster, dataDir, joining } = joiner(t);
+  await t.rejects(claimIdentity({ ...joining, leastId: 10_000 }, "auto"), {
+    message: /assigned the id 4, which this node's certificate is not for: upgrade the other nodes first/,
+  });
+  t.match(cluster.asked, [
+    { nodeId: 0, leastId: 10_000 },
+    { kind: "remove", nodeId: 4, storeId: STORE },
+  ]);
+  t.equal(cluster.members.size, 0);
+  t.match(await readClaim(dataDir), { nodeId: undefined });
+  cluster.answer = () => reply("done", { nodeId: 10_000 });
+  t.match(await claimIdentity({ ...joining, leastId: 10_000 }, "auto"), { nodeId: 10_000 });
+});
+
+t.test(
+  "a store that was made once is not made again under its name: it would not remember what it promised",
+  async (t) => {
+    const dataDir = t.testdir();
+    const notice = () => undefined;
+    const fresh = { dataDir, nodeId: 4, store: { id: STORE, exists: false }, notice };
+    const stores = await openStores(fresh);
+    t.equal(stores.log.storeId, STORE);
+    await closeStores(stores);
+    const known = { ...fresh, store: { id: STORE, exists: true } };
+    await closeStores(await openStores(known));
+    await t.rejects(openStores({ ...known, store: { id: "f".repeat(32), exists: true } }), { code: "FOREIGN" });
+    rmSync(pathOf(dataDir, "log"), { recursive: true });
+    await t.rejects(openStores(known), { code: "DAMAGED", message: /is missing, though it was made before.*--rejoin/ });
+  },
+);
+
+t.test("a crash before the answer was noted asks again under the same store, and gets the same id", async (t) => {
+  const { cluster, dataDir, joining } = joiner(t);
+  await writeClaim(dataDir, { storeId: STORE, nodeId: undefined, stage: "claimed" });
+  cluster.members.set(7, STORE);
+  const another = { ...joining, randomId: () => "f".repeat(32) };
+  t.same(await claimIdentity(another, "auto"), { nodeId: 7, store: { id: STORE, exists: false } });
+});
+
+t.test("a refusal is told once, and asking goes on until the cluster lets the node in", async (t) => {
+  const { cluster, joining, notices } = joiner(t);
+  let refusals = 3;
+  const decide = cluster.answer;
+  cluster.answer = (request) =>
+    refusals-- > 0 ? reply("refused", { reason: "a change is under way" }) : decide(request);
+  const configuration = await join(joining, { nodeId: 4, storeId: STORE });
+  t.same(configuration, { clusterId: "c", members: [] });
+  t.equal(cluster.asked.length, 4);
+  t.same(notices, ["Not let in yet, asking on: the cluster refuses: a change is under way"]);
+});
+
+t.test("a node that is told to stop asks nobody a second time", async (t) => {
+  const stopping = new AbortController();
+  const { cluster, joining, dataDir } = joiner(t);
+  cluster.answer = () => {
+    stopping.abort();
+    return reply("notLeader");
+  };
+  const told = { ...joining, addresses: ["10.0.0.1:7070", "10.0.0.2:7070"], stopping: stopping.signal };
+  await t.rejects(claimIdentity(told, "auto"), Interrupted);
+  t.equal(cluster.asked.length, 1);
+  t.same(await readClaim(dataDir), { nodeId: undefined, storeId: STORE, stage: "claimed" }, "and may go on later");
+});
+
+t.test("what it is given just then is noted, and it goes no further", async (t) => {
+  const stopping = new AbortController();
+  const { cluster, joining, dataDir } = joiner(t);
+  const decide = cluster.answer;
+  cluster.answer = (request) => {
+    stopping.abort();
+    return decide(request);
+  };
+  const told = { ...joining, stopping: stopping.signal };
+  const { nodeId } = await claimIdentity(told, "auto");
+  t.equal((await readClaim(dataDir))?.nodeId, nodeId);
+  await t.rejects(join(told, { nodeId, storeId: STORE }), Interrupted);
+  t.equal(cluster.asked.length, 1);
+  const last = new AbortController();
+  cluster.answer = (request) => {
+    last.abort();
+    return decide(request);
+  };
+  await t.rejects(join({ ...joining, stopping: last.signal }, { nodeId, storeId: STORE }), Interrupted);
+});
+
+t.test("a learner that leaves just before a crash leaves for certain, and the directory begins anew", async (t) => {
+  for (const holder of [STORE, undefined, "f".repeat(32)]) {
+    const cluster = new Cluster();
+    if (holder !== undefined) cluster.members.set(4, holder);
+    const dataDir = t.testdir();
+    await writeClaim(dataDir, { storeId: STORE, nodeId: 4, stage: "leaving" });
+    for (const name of ["log", "state", "state-12", "statement"]) mkdirSync(pathOf(dataDir, name));
+    const { joining } = joiner(t, cluster, dataDir);
+    const fresh = { ...joining, randomId: () => "a".repeat(32) };
+    const claimed = await claimIdentity(fresh, "auto");
+    t.equal(claimed.store?.id, "a".repeat(32));
+    t.equal(cluster.members.get(4) === holder, holder === "f".repeat(32), "nobody else is removed");
+    t.notOk([...cluster.members.values()].includes(STORE), "the old store is no member");
+    for (const name of ["log", "state", "state-12"]) t.notOk(existsSync(pathOf(dataDir, name)), name);
+    t.ok(existsSync(pathOf(dataDir, "statement")), "what is not a store stays");
+  }
+});
+
+t.test("as long as it is not certain that the node has left, the directory stays and asking goes on", async (t) => {
+  const { cluster, dataDir, joining, notices } = joiner(t);
+  cluster.members.set(4, STORE);
+  await writeClaim(dataDir, { storeId: STORE, nodeId: 4, stage: "leaving" });
+  mkdirSync(pathOf(dataDir, "log"));
+  const decide = cluster.answer;
+  const passing = [
+    reply("refused", { reason: "Another change of membership is under way." }),
+    reply("refused", { reason: "The node is shutting down." }),
+  ];
+  cluster.answer = (request) => {
+    t.ok(existsSync(pathOf(dataDir, "log")), "nothing is cleared while it asks");
+    return passing.shift() ?? decide(request);
+  };
+  t.same(await claimIdentity(joining, 5), { nodeId: 5, store: undefined });
+  t.same([...cluster.members], [], "the old id is free");
+  t.same(
+    cluster.asked,
+    Array.from({ length: 3 }, () => ({ kind: "remove", nodeId: 4, storeId: STORE })),
+  );
+  t.match(notices, [/still leaving.* is under way/i, /still leaving.*shutting down/i, /has left the cluster before/]);
+  t.notOk(existsSync(pathOf(dataDir, "log")));
+});
+
+t.test("a node that leaves notes it first, and only what the leader calls done counts as done", async (t) => {
+  const store = { nodeId: 4, storeId: STORE };
+  const { cluster, dataDir, joining } = joiner(t);
+  const decide = cluster.answer;
+  cluster.answer = () => reply("refused", { reason: "Another change of membership is under way." });
+  t.equal(await leave(joining, store, 1000), "Another change of membership is under way.");
+  t.same(await readClaim(dataDir), { ...store, stage: "leaving" });
+  cluster.answer = decide;
+  for (const holder of [STORE, undefined, "f".repeat(32)]) {
+    if (holder !== undefined) cluster.members.set(4, holder);
+    t.equal(await leave(joining, store, 1000), undefined, "as a member, as none, and where another store has the id");
+  }
+  t.same([...cluster.members], [[4, "f".repeat(32)]], "nobody else is removed");
+});
+
+t.test("clearing the directory can be repeated, and ends with the note", async (t) => {
+  const dataDir = t.testdir({ log: { CURRENT: "x" }, "other.txt": "x" });
+  await writeClaim(dataDir, { storeId: STORE, nodeId: 4, stage: "leaving" });
+  await clearDirectory(dataDir);
+  await clearDirectory(dataDir);
+  t.equal(await readClaim(dataDir), undefined);
+  t.ok(existsSync(pathOf(dataDir, "other.txt")));
+});
+
+t.test("a damaged claim stops the start with the way out", async (t) => {
+  const { dataDir, joining } = joiner(t);
+  await writeClaim(dataDir, { storeId: STORE, nodeId: 65_535, stage: "claimed" });
+  const path = pathOf(dataDir, "claim");
+  const sound = readFileSync(path, "latin1");
+  for (const text of ["", sound.slice(0, -1), sound.replace("65535", "0"), sound.replace("store=0", "store=")]) {
+    writeFileSync(path, text);
+    const refused = {
+      name: "StorageFailure",
+      code: "DAMAGED",
+      message: /note of who this node is.*claim\).*folio repair --rejoin/,
+    };
+    await t.rejects(claimIdentity(joining, "auto"), refused, text);
+    await t.rejects(claimIdentity(joining, "auto"), { message: JSON.stringify(text) }, "what may still tell the id");
+  }
+});
+
+t.test("a learner asks for a vote until it has one", async (t) => {
+  const { cluster, joining, notices } = joiner(t);
+  let refusals = 2;
+  cluster.answer = () => (refusals-- > 0 ? reply("refused", { reason: "it has not caught up" }) : reply("done"));
+  let kind: "voter" | "learner" | undefined;
+  becomeVoter(asking(joining), 4, () => kind);
+  await until(() => notices.length === 0);
+  t.same(cluster.asked, [], "one that is no member has nothing to ask for");
+  kind = "learner";
+  await until(() => cluster.asked.length === 3);
+  kind = "voter";
+  t.same(notices, ["Not a voter yet: it has not caught up"]);
+  t.match(cluster.asked[2], { kind: "promote", nodeId: 4 });
+});
+
+function membershipOf({ joining }: { readonly joining: Joining }, leaves: boolean, members: readonly KnownMember[]) {
+  return new NodeMembership({
+    config: { nodeId: 4, voter: !leaves, leave: leaves },
+    storeId: STORE,
+    joining,
+    logger: pino({ level: "silent" }),
+    members: () => members,
+  });
+}
+
+const other = { id: 7, kind: "voter", address: "10.0.0.7:7070" } as const;
+
+t.test(
+  "where all of JOIN was replaced meanwhile, the members that the node knows are asked for its vote",
+  async (t) => {
+    const node = joiner(t);
+    node.cluster.gone.add("10.0.0.1:7070");
+    const membership = membershipOf(node, false, [{ id: 4, kind: "learner", address: "10.0.0.4:7070" }, other]);
+    membership.start();
+    await until(() => node.cluster.asked.length === 1);
+    membership.stop();
+    t.same(node.cluster.asked, [{ kind: "promote", nodeId: 4 }]);
+  },
+);
+
+t.test("a learner with LEAVE leaves the cluster, or makes sure that it has; a voter stays", async (t) => {
+  const own = (kind: "voter" | "learner") => [{ id: 4, kind, address: "10.0.0.4:7070" }, other] as const;
+  const removal = { kind: "remove", nodeId: 4, storeId: STORE };
+  for (const members of [own("learner"), [other], []]) {
+    const node = joiner(t);
+    t.equal(await membershipOf(node, true, members).giveUp(), true);
+    t.same(node.cluster.asked, [removal]);
+  }
+  const voter = joiner(t);
+  t.equal(await membershipOf(voter, true, own("voter")).giveUp(), false);
+  t.equal(await membershipOf(voter, false, own("learner")).giveUp(), false, "without LEAVE it comes back as itself");
+  t.same(voter.cluster.asked, []);
+  t.equal(await readClaim(voter.dataDir), undefined);
+});
+
+t.test("a voter asks for nothing, and a node that stops asks no more", async (t) => {
+  const { cluster, joining } = joiner(t);
+  becomeVoter(asking(joining), 4, () => "voter");
+  cluster.answer = () => reply("refused", { reason: "not caught up" });
+  const promotion = becomeVoter(asking(joining), 4, () => "learner");
+  await until(() => cluster.asked.length === 1);
+  promotion.stop();
+  const { length } = cluster.asked;
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  t.ok(cluster.asked.length <= length, "nothing more was asked");
+});
+
+/** As a node that runs asks: whom, it looks up each time. */
+function asking({ addresses, ...joining }: Joining) {
+  return { ...joining, addresses: () => addresses };
+}
+
+async function until(holds: () => boolean): Promise<void> {
+  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5));
+}

@@ -1,0 +1,75 @@
+import { pino } from "pino";
+import t from "tap";
+import { CertificateWatch } from "../../../src/lib/tls/certificate-watcher.js";
+import { JOINER_NAME } from "../../../src/lib/tls/node-names.js";
+import { loadConfig } from "../../../src/node/config/config.js";
+import { openSecurity, plainPeersDoubt } from "../../../src/node/join/tls.js";
+import { SecurePeers } from "../../../src/raft/transport/grpc/tls.js";
+import { certify, certifyNode, putFiles, testAuthority, watched } from "../../lib/certificates.js";
+
+const logger = pino({ level: "silent" });
+
+t.test("a node does not start with a folder that holds no certificate of its own", async (t) => {
+  const { authority, cert } = await testAuthority();
+  const { folder } = await watched(t, "two", await certifyNode(authority, 2), cert);
+  const started = (env: NodeJS.ProcessEnv) => openSecurity(loadConfig(env), logger);
+  await t.rejects(started({ NODE_ID: "1", PEER_TLS_DIR: folder }), {
+    variable: "PEER_TLS_DIR",
+    message: /certificate is that of node 2; expected node 1's, with the DNS name node-1\.folio/,
+  });
+  await t.rejects(started({ TLS_DIR: t.testdirName }), { variable: "TLS_DIR", message: /tls\.crt cannot be read/ });
+  const two = await started({ NODE_ID: "2", PEERS: "2=127.0.0.1:7070", PEER_TLS_DIR: folder, TLS_DIR: folder });
+  t.ok(two.callers);
+  two.close();
+  const joining = { NODE_ID: "auto", JOIN: "127.0.0.1:7070", DATA_DIR: "/data", PEER_TLS_DIR: folder };
+  await t.rejects(started(joining), {
+    message: /that of node 2; with NODE_ID=auto it needs the DNS name joiner\.folio, as `folio certs --joiners`/,
+  });
+  const { folder: joiners } = await watched(t, "auto", await certify(authority, JOINER_NAME), cert);
+  for (const id of ["auto", "10000"]) (await started({ ...joining, NODE_ID: id, PEER_TLS_DIR: joiners })).close();
+  await t.rejects(started({ ...joining, NODE_ID: "4", PEER_TLS_DIR: joiners }), {
+    message: /that of nodes with NODE_ID=auto; expected node 4's/,
+  });
+});
+
+t.test("a renewal that cannot serve leaves the certificate before in force, with a warning", async (t) => {
+  const { authority, cert } = await testAuthority();
+  const [first, next, another] = [
+    await certifyNode(authority, 1),
+    await certifyNode(authority, 1),
+    await certifyNode(authority, 2),
+  ];
+  const folder = t.testdir();
+  await putFiles(folder, first, cert);
+  const notices: string[] = [];
+  const notice = (level: string, message: string) => notices.push(`${level}: ${message}`);
+  const watch = await CertificateWatch.open({ folder, notice, rereadMs: 3_600_000, nodeId: 1 });
+  t.teardown(() => watch.close());
+  // Makes use of each new one at once.
+  t.ok(new SecurePeers({ certificates: watch, isChangingOver: false }));
+  const cutOff = { ...next, cert: `${next.cert}\n${cert.slice(0, cert.length / 2)}` };
+  for (const [issued, why] of [
+    [cutOff, /^warn: .*stay in force: .*tls\.crt.* cannot serve: bad end line/],
+    [another, /^warn: .*stay in force: the certificate is that of node 2; expected node 1's/],
+  ] as const) {
+    await putFiles(folder, issued, cert);
+    await watch.reread();
+    t.match(notices.pop(), why);
+    t.equal(watch.current.cert, first.cert);
+  }
+  await putFiles(folder, next, cert);
+  await watch.reread();
+  t.equal(watch.current.cert, next.cert);
+});
+
+t.test("a peer port beyond this machine without TLS is doubted, with what to do about it", (t) => {
+  const doubt = (env: NodeJS.ProcessEnv) => plainPeersDoubt(loadConfig(env));
+  const beyond = { HOST: "10.0.0.1" };
+  t.match(doubt(beyond), {
+    problem: /peer port 7070 speaks without TLS on 10\.0\.0\.1/,
+    remedy: /folio certs.*PEER_TLS_DIR/,
+  });
+  t.match(doubt({ ...beyond, PEER_TLS_DIR: "/tls", TLS_OPTIONAL: "true" }), { remedy: /remove TLS_OPTIONAL/ });
+  for (const env of [{}, { HOST: "localhost" }, { ...beyond, PEER_TLS_DIR: "/tls" }]) t.equal(doubt(env), undefined);
+  t.end();
+});

@@ -1,0 +1,89 @@
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { credentials, status } from "@grpc/grpc-js";
+import { pino } from "pino";
+import t, { type Test } from "tap";
+import { freePorts } from "../../cluster/free-ports.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { StockServiceClient } from "../../src/generated/stock/stock.js";
+import { loadConfig } from "../../src/node/config/config.js";
+import { MemoryState } from "../../src/node/embedded/memory-state.js";
+import { requirePorts } from "../../src/node/join/port-check.js";
+import { startNode } from "../../src/node/node.js";
+import type { Guest } from "../../src/node/plugins/plugin.js";
+import { GUESTS } from "../../src/node/plugins/registry.js";
+
+const HOST = "127.0.0.1";
+
+/** Draws over gRPC and REST at a real node, and looks for the shop wherever it would show. */
+async function visit(t: Test, guests: readonly Guest[]) {
+  const dataDir = await mkdtemp(join(tmpdir(), "folio-guests-"));
+  const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
+  const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
+  const config = { ...loadConfig({ ...ports, DATA_DIR: dataDir, ORDERS_ENABLED: "true" }), nodeId: 1 };
+  const logger = pino({ level: "silent" });
+  const node = await startNode({ config, guests, logger, version: "test", loneFounderMs: 0, fatal: t.error });
+  const client = new FolioClient({ addresses: [`${HOST}:${grpc}`] });
+  const stock = new StockServiceClient(`${HOST}:${grpc}`, credentials.createInsecure());
+  t.teardown(async () => {
+    client.close();
+    stock.close();
+    await node.stop(0);
+    await rm(dataDir, { recursive: true, force: true });
+  });
+  const get = (path: string) => fetch(`http://${HOST}:${rest}${path}`);
+  const shows = async (path: string, text: string) => (await (await get(path)).text()).includes(text);
+  const first = await client.next("INV");
+  const second = (await (await get("/api/v1/next/INV")).json()) as { readonly counter: number };
+  return {
+    counters: [first.counter, second.counter],
+    route: (await get("/api/v1/products")).status,
+    rpc: await new Promise((resolve) => stock.getProduct({ productId: "A" }, (error) => resolve(error?.code))),
+    metrics: await shows("/metrics", "inventory_updates_total"),
+    pages: await shows("/api/v1/cluster", '"serves_orders":true'),
+  };
+}
+
+t.test("a node without any guest gives out numbers, and has nothing of the shop", async (t) => {
+  t.strictSame(await visit(t, []), {
+    counters: [1, 2],
+    route: 404,
+    rpc: status.UNIMPLEMENTED,
+    metrics: false,
+    pages: false,
+  });
+});
+
+t.test("the shop brings its routes, RPCs, metrics and pages", async (t) => {
+  t.strictSame(await visit(t, GUESTS), {
+    counters: [1, 2],
+    route: 200,
+    rpc: status.NOT_FOUND,
+    metrics: true,
+    pages: true,
+  });
+});
+
+t.test("tools that apply the log without a node mount the machines of every guest", async (t) => {
+  const { state, machines } = new MemoryState({ now: Date.now, defer: queueMicrotask });
+  const { sequence, ...offline } = machines;
+  const mounted = GUESTS.flatMap((guest) => guest.mount(state, sequence.senderProblem).machines);
+  t.strictSame(
+    Object.values(offline).map(({ id }) => id),
+    mounted.map(({ id }) => id),
+  );
+});
+
+t.test("a node doesn't ask to join while a port of a guest is taken", async (t) => {
+  const server = createServer().listen(0, HOST);
+  t.teardown(() => void server.close());
+  await once(server, "listening");
+  const taken = String((server.address() as AddressInfo).port);
+  for (const variable of ["INVENTORY_PORT", "USERS_PORT", "ORDERS_PORT", "AUDIT_LOGS_PORT"]) {
+    const config = { ...loadConfig({ [variable]: taken }), port: 0, grpcPort: 0, peerPort: 0 };
+    await t.rejects(requirePorts(config), { code: "EADDRINUSE" }, variable);
+  }
+});

@@ -1,0 +1,63 @@
+import { Registry } from "prom-client";
+import t from "tap";
+import { ApiKeys } from "../../src/api/auth/api-keys.js";
+import { loadConfig } from "../../src/node/config/config.js";
+import { GUESTS } from "../../src/node/plugins/registry.js";
+import { safetyNotes } from "../../src/node/security-warnings.js";
+import { registerSafetyGauge } from "../../src/node/telemetry/metrics/security.js";
+
+function notesOf(env: NodeJS.ProcessEnv, hasBackup = true) {
+  const config = loadConfig(env);
+  const access = new ApiKeys({ clients: config.apiKeys, admins: config.adminApiKeys });
+  return safetyNotes({
+    config,
+    access,
+    guests: GUESTS,
+    lastBackup: hasBackup ? { time: 1, index: 1, bytes: 1 } : undefined,
+  });
+}
+
+const beyond = { HOST: "10.0.0.1" };
+const closed = { API_KEYS: "a-key", ADMIN_API_KEYS: "another-key", TLS_DIR: "/tls", PEER_TLS_DIR: "/tls" };
+
+t.test("a node says what is open, to whom, and which setting closes it", async (t) => {
+  t.same(notesOf({ ...beyond, ...closed }), []);
+  for (const [env, about, problem, remedy] of [
+    [{ API_KEYS: "" }, "draws", /over the network can draw numbers and read everything without a key/, /API_KEYS/],
+    [{ ADMIN_API_KEYS: "admin-demo" }, "administration", /change everything with .*admin-demo/, /ADMIN_API_KEYS/],
+    [{ DEMO_ENABLED: "true" }, "demonstrations", /demo mode is on/, /DEMO_ENABLED=false/],
+    [{ TLS_DIR: "" }, "callers", /unencrypted/, /TLS_DIR/],
+    [{ PEER_TLS_DIR: "" }, "peers", /peer port 7070 speaks without TLS on 10\.0\.0\.1/, /PEER_TLS_DIR/],
+    [{ USERS_PORT: "8091" }, "orders", /without logging in/, /AUTH_JWT_SECRET/],
+  ] as const) {
+    t.match(notesOf({ ...beyond, ...closed, ...env }), [{ about, problem, remedy, isExposed: true }], about);
+  }
+  const withStock = notesOf({ ...beyond, ...closed, API_KEYS: "", INVENTORY_PORT: "8081" });
+  t.match(withStock[1], { about: "stock", problem: /built-in key demo/, remedy: "set API_KEYS" });
+  t.match(notesOf({ ...beyond, ...closed }, false), [{ about: "backups", remedy: /folio backup/ }]);
+});
+
+t.test("what only this machine can reach is no warning", async (t) => {
+  const notes = notesOf({ ADMIN_API_KEYS: "admin-demo", DEMO_ENABLED: "true" }, false);
+  t.match(
+    notes.map(({ about }) => about),
+    ["draws", "administration", "demonstrations", "backups"],
+  );
+  t.match(notes[0]?.problem, /^anyone on this machine can draw/);
+  t.ok(notes.every(({ isExposed }) => !isExposed));
+});
+
+t.test("draws and peers that a network reaches without protection show in a metric", async (t) => {
+  const shown = async (env: NodeJS.ProcessEnv) => {
+    const registry = new Registry();
+    registerSafetyGauge(registry, () => notesOf(env));
+    return (await registry.metrics()).split("\n").filter((line) => line.startsWith("unprotected_access"));
+  };
+  const to = (draws: number, peers: number) => [
+    `unprotected_access{to="draws"} ${draws}`,
+    `unprotected_access{to="peers"} ${peers}`,
+  ];
+  t.same(await shown(beyond), to(1, 1));
+  t.same(await shown({ ...beyond, API_KEYS: "a-key" }), to(0, 1));
+  t.same(await shown({}), to(0, 0));
+});

@@ -1,0 +1,25 @@
+import { pino } from "pino";
+import t from "tap";
+import { startUpkeep } from "../../../src/node/tasks/idempotency-sweep.js";
+
+t.test("keys are looked through again once there is a new entry, and not before", async (t) => {
+  let looks = 0;
+  // Three looks belong to the first round, the fourth finds nothing new.
+  const replica = {
+    get appliedIndex() {
+      looks += 1;
+      return looks <= 4 ? 5 : 6;
+    },
+  };
+  const sweptAfter: number[] = [];
+  await new Promise<void>((resolve) => {
+    const sweep = async () => {
+      sweptAfter.push(looks);
+      if (sweptAfter.length === 2) resolve();
+      return { examined: 0, deleted: 0, wrapped: true };
+    };
+    const upkeep = startUpkeep({ sweep }, replica, pino({ level: "silent" }));
+    t.teardown(() => upkeep.stop());
+  });
+  t.same(sweptAfter, [2, 5]);
+});

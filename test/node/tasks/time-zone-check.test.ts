@@ -1,0 +1,54 @@
+import { pino } from "pino";
+import t, { type Test } from "tap";
+import type { Backend } from "../../../src/api/backend.js";
+import { expandZone } from "../../../src/api/sequences/zone-transitions.js";
+import { compareZones } from "../../../src/node/tasks/time-zone-check.js";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { startEdge } from "../../api/harness/rest.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { configure, World } from "../../sequence/world.js";
+
+const BERLIN = expandZone("Europe/Berlin");
+/** As if summer time had been given up since it was configured. */
+const OUTDATED = { timeZone: "Europe/Berlin", zoneTransitions: BERLIN.zoneTransitions.slice(0, -20) };
+
+/** What a node that starts finds, and says. */
+async function compared(backend: Backend) {
+  const lines: string[] = [];
+  const logger = pino({}, { write: (line: string) => lines.push(line) });
+  const { signal } = new AbortController();
+  return { found: await compareZones(backend, { logger, pause: () => Promise.resolve(), signal }), lines };
+}
+
+async function clusterWith(t: Test): Promise<{ world: World; backend: Backend; server: string }> {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  const { app } = await startEdge(t, { backend });
+  for (let place = 100; place < 250; place++) world.apply(configure(`P${place}`, {}));
+  world.apply(configure("NEW", BERLIN));
+  world.apply(configure("OLD", { ...OUTDATED, template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" }));
+  world.apply(configure("ELSEWHERE", { timeZone: "Not/Here", zoneTransitions: [{ from: 0, offsetSeconds: 60 }] }));
+  return { world, backend, server: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
+}
+
+t.test("time-zone data that governments have changed are told, and one command renews them", async (t) => {
+  const { world, backend, server } = await clusterWith(t);
+  const before = await compared(backend);
+  t.same(before.found, ["OLD"]);
+  t.match(JSON.parse(before.lines[0] ?? ""), { sequences: ["OLD"], count: 1, msg: /folio config refresh-zones/ });
+
+  world.apply({ ...configure("ELSEWHERE", { timeZone: "UTC" }) });
+  const definitionOf = (prefix: string) => world.machine.tables.sequence(prefix)?.definition;
+  const old = definitionOf("OLD");
+  const { code, stdout, stderr } = await folio(`config refresh-zones --api-key admin-key --server ${server}`);
+  t.equal(code, 0, stderr);
+  t.match(JSON.parse(stdout), { renewed: [{ prefix: "OLD", version: 2 }] });
+  const { zoneTransitions } = BERLIN;
+  t.same(definitionOf("OLD"), { ...old, version: 2, zoneTransitions, updatedAt: world.time }, "nothing else changed");
+  t.equal(definitionOf("NEW")?.version, 1);
+  t.equal(definitionOf("P100")?.version, 1);
+
+  t.same(await compared(backend), { found: [], lines: [] });
+  const again = await folio(`config refresh-zones -o table --api-key admin-key --server ${server}`);
+  t.match(again.stdout, /^all sequences have the newest/);
+});

@@ -1,0 +1,58 @@
+import { pino } from "pino";
+import t from "tap";
+import { expandZone } from "../../../src/api/sequences/zone-transitions.js";
+import { warnOfYearEnd } from "../../../src/node/tasks/year-end-warning.js";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { zoneDoubt } from "../../../src/sequence/definition/zone-warning.js";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { call, startEdge } from "../../api/harness/rest.js";
+import { World } from "../../sequence/world.js";
+
+const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
+
+t.test("a year that ends by a time zone that nobody chose is told in the month before", async (t) => {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  const definitions: Readonly<Record<string, DefinitionChange>> = {
+    YEARLY,
+    DATED: { template: "{YY}-{SEQ}" },
+    APRIL: { ...YEARLY, template: "{FY}-{SEQ}", fiscalYearStart: 4 },
+    PLAIN: {},
+    MEANT: { ...YEARLY, timeZone: "UTC" },
+    ELSEWHERE: { ...YEARLY, ...expandZone("Europe/Berlin") },
+  };
+  for (const [prefix, change] of Object.entries(definitions)) world.configured(prefix, change);
+  const lines: string[] = [];
+  const logger = pino({}, { write: (line: string) => lines.push(line) });
+  const doubtful = (month: number, day: number) => warnOfYearEnd(backend, logger, Date.UTC(2026, month - 1, day));
+  t.same(await doubtful(11, 30), []);
+  t.same(lines, []);
+  t.same(await doubtful(12, 1), ["DATED", "YEARLY"]);
+  t.match(JSON.parse(lines[0] ?? ""), { level: 40, count: 2, sequences: ["DATED", "YEARLY"], msg: /time_zone/ });
+  t.same(await doubtful(3, 31), ["APRIL"]);
+
+  world.time = Date.UTC(2026, 11, 31);
+  t.match(
+    zoneDoubt(world.configured("YEARLY", { step: 2 }).definition, world.time),
+    /ends its year 2026 at midnight in UTC/,
+  );
+  const chosen = world.configured("YEARLY", { timeZone: "UTC" }).definition;
+  t.match(chosen, { hasChosenZone: true, version: 3 });
+  t.equal(zoneDoubt(chosen, world.time), "");
+});
+
+t.test("the last day of a range is told in the month before", async (t) => {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  const lines: string[] = [];
+  const logger = pino({}, { write: (line: string) => lines.push(line) });
+  world.configured("GRANTED", { start: 501, maximum: 1500, validUntil: "2026-09-30" });
+  world.configured("OFF", { validUntil: "2026-09-30", isActive: false });
+  t.same(await warnOfYearEnd(backend, logger, Date.UTC(2026, 7, 30)), []);
+  t.same(await warnOfYearEnd(backend, logger, Date.UTC(2026, 7, 31)), ["GRANTED"]);
+  t.match(JSON.parse(lines[0] ?? ""), { level: 40, sequences: ["GRANTED"], msg: /valid_until/ });
+  const { app } = await startEdge(t, { backend });
+  world.configured("PAST", { validUntil: "2020-12-31" });
+  const { body } = await call(app, { url: "/api/v1/config/PAST" });
+  t.match(body, { warning: /^PAST took documents until 2020-12-31 only/ });
+});

@@ -1,0 +1,106 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { pino } from "pino";
+import { Registry } from "prom-client";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { RequestLog } from "../../../src/api/observability/request-log.js";
+import { startOpenTelemetry } from "../../../src/node/telemetry/open-telemetry.js";
+import { openTelemetrySettings } from "../../../src/node/telemetry/open-telemetry-settings.js";
+import { until } from "../../cluster/harness/wait.js";
+import { collector } from "./collector.js";
+
+/** With variables in the environment, where OpenTelemetry's libraries look for them. */
+function started(t: Test, endpoint: string, env: Readonly<Record<string, string>> = {}) {
+  const variables = { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint, ...env };
+  Object.assign(process.env, variables);
+  t.teardown(() => {
+    for (const name of Object.keys(variables)) delete process.env[name];
+  });
+  const warn = (sentence: string) => t.fail(sentence);
+  return startOpenTelemetry({ endpoint, nodeId: 1, version: "1", registry: new Registry(), warn });
+}
+
+t.test("the variables of OpenTelemetry's specification count, and what they cannot mean is told", async (t) => {
+  const warnings: string[] = [];
+  const samplerOf = (name: string, share?: string) => {
+    const env = { OTEL_TRACES_SAMPLER: name, ...(share === undefined ? {} : { OTEL_TRACES_SAMPLER_ARG: share }) };
+    return String(openTelemetrySettings(env, (sentence) => warnings.push(sentence)).sampler);
+  };
+  t.match(samplerOf(""), /^ParentBased\{root=AlwaysOnSampler/);
+  t.match(samplerOf("parentbased_always_off"), /^ParentBased\{root=AlwaysOffSampler/);
+  t.match(samplerOf("parentbased_traceidratio", "0.25"), /^ParentBased\{root=TraceIdRatioBased\{0\.25\}/);
+  t.equal(samplerOf("always_on"), "AlwaysOnSampler");
+  t.equal(samplerOf("always_off"), "AlwaysOffSampler");
+  t.equal(samplerOf("traceidratio", "0.5"), "TraceIdRatioBased{0.5}");
+  t.same(warnings, []);
+  t.match(samplerOf("jaeger_remote"), /^ParentBased\{root=AlwaysOnSampler/);
+  t.equal(samplerOf("traceidratio", "2"), "AlwaysOnSampler");
+  const env = { OTEL_BSP_SCHEDULE_DELAY: "100", OTEL_METRIC_EXPORT_INTERVAL: "soon", OTEL_METRICS_EXPORTER: "none" };
+  t.match(
+    openTelemetrySettings(env, (sentence) => warnings.push(sentence)),
+    {
+      spans: { scheduledDelayMillis: 100 },
+      metrics: { exportIntervalMillis: 60_000 },
+      sendsTraces: true,
+      sendsMetrics: false,
+    },
+  );
+  t.match(warnings, [/^OTEL_TRACES_SAMPLER /, /^OTEL_TRACES_SAMPLER_ARG /, /^OTEL_METRIC_EXPORT_INTERVAL /]);
+});
+
+t.test("spans carry the resource that was asked for, and only the node's own faults are errors", async (t) => {
+  const { endpoint, spans, resource } = await collector(t);
+  const attributes = "deployment.environment.name=shop,service.name=hidden";
+  const env = { OTEL_RESOURCE_ATTRIBUTES: attributes, OTEL_SERVICE_NAME: "numbers" };
+  const tracing = started(t, endpoint, env);
+  const log = new RequestLog({ logger: pino({ enabled: false }), tracing });
+  const answered = (edge: "rest" | "grpc", status: number | string, problem?: string) => {
+    const call = { edge, method: "GET", route: "", status, problem, seconds: 0.001 };
+    log.answered(call, () => ({ request_id: "r", caller: "c" }), log.begin(String(status), undefined));
+  };
+  answered("rest", 200);
+  answered("rest", 404, "NOT_FOUND");
+  answered("rest", 503, "NOT_EXECUTED");
+  answered("grpc", "INVALID_ARGUMENT", "VALIDATION_ERROR");
+  answered("grpc", "UNAVAILABLE", "NOT_EXECUTED");
+  await tracing?.stop();
+  t.same(
+    spans()
+      .filter(({ status }) => status.code === 2)
+      .map(({ name, status }) => [name, status.message]),
+    [
+      ["503", "NOT_EXECUTED"],
+      ["UNAVAILABLE", "NOT_EXECUTED"],
+    ],
+  );
+  t.equal(spans().length, 5);
+  t.match(resource(), {
+    "deployment.environment.name": "shop",
+    "service.name": "numbers",
+    "service.instance.id": "node-1",
+  });
+});
+
+t.test("OTEL_SDK_DISABLED sends nothing, and a sampler that keeps nothing passes no trace on", async (t) => {
+  const { endpoint, spans } = await collector(t);
+  t.equal(started(t, endpoint, { OTEL_SDK_DISABLED: "true" }), undefined);
+  delete process.env["OTEL_SDK_DISABLED"];
+  const tracing = started(t, endpoint, { OTEL_TRACES_SAMPLER: "always_off" });
+  const span = tracing?.begin("call", undefined);
+  t.equal(span?.traceparent, undefined);
+  span?.end({});
+  await tracing?.stop();
+  t.same(spans(), []);
+});
+
+t.test("a node does not wait for a collector that is gone", async (t) => {
+  const { rest: port } = (await freePorts(1, "127.0.0.1"))(1);
+  const tracing = started(t, `http://127.0.0.1:${port}`);
+  tracing?.begin("call", undefined).end({});
+  // The exporter itself gives up after ten seconds.
+  const stopped = tracing?.stop().then(() => "stopped");
+  t.equal(await Promise.race([stopped, pause(5000, "waited", { ref: false })]), "stopped");
+  // Ends the retries for spans and metrics, which would keep this process alive.
+  const { sent } = await collector(t, port);
+  await until(() => sent.length === 2);
+});

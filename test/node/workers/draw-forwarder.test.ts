@@ -1,0 +1,105 @@
+import fc from "fast-check";
+import { pino } from "pino";
+import t from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import type { DrawBackend } from "../../../src/api/backend.js";
+import { drawCommand } from "../../../src/api/numbers/draw.js";
+import { Admission } from "../../../src/node/workers/admission.js";
+import { CarriedCredentials } from "../../../src/node/workers/credentials.js";
+import { CarriedDraws } from "../../../src/node/workers/draw-forwarder.js";
+import type { ToNode } from "../../../src/node/workers/messages.js";
+import type { Draw } from "../../../src/sequence/command.js";
+import { holds } from "../../sequence/holds.js";
+
+const KEYS = { clients: [{ name: "erp", key: "key-1" }], admins: [{ name: "ops", key: "key-2" }] };
+const TOKENS = {
+  areNeeded: true,
+  bearer: async (token: string) => ({ principal: `token:${token}`, role: "drawer" }) as const,
+};
+
+/** Both sides, and what came to the backend. What they tell each other is copied, as between processes. */
+function joined() {
+  const proposed: Draw[] = [];
+  const backend: DrawBackend & { isLeader: boolean } = {
+    isLeader: false,
+    propose: async (command) => {
+      if (command.kind === "draw") proposed.push(command);
+      return { kind: "refused", code: "CONFLICT", field: "", detail: "seen" };
+    },
+  };
+  const crash = (violation: Error) => {
+    throw violation;
+  };
+  const access = new ApiKeys(KEYS, undefined, TOKENS);
+  const admission = new Admission({ access, backend, logger: pino({ level: "silent" }), crash });
+  const messages: ToNode[] = [];
+  const credentials = new CarriedCredentials(true);
+  const draws: CarriedDraws = new CarriedDraws(credentials, (message) => {
+    messages.push(message);
+    const told = structuredClone(message);
+    if (told.kind !== "calls") return;
+    void Promise.all(told.draws.map((draw) => admission.draw(draw))).then((answers) =>
+      draws.take(structuredClone(answers)),
+    );
+  });
+  const propose = (principal: string) =>
+    draws.propose(drawCommand({ prefix: "SG", idempotencyKey: "k", clientId: "c" }, { principal, requestId: "r" }));
+  return { backend, draws, credentials, proposed, messages, propose };
+}
+
+t.test("the node knows whose a draw is; the process that read it knows no key", async (t) => {
+  const { credentials, proposed, messages, propose } = joined();
+  const principalOf = async (key?: string, token?: string) => {
+    const authorisation = credentials.authorise(
+      key,
+      "drawer",
+      (token && (await credentials.tokens?.bearer(token))) || undefined,
+    );
+    return authorisation.ok ? authorisation.principal : "";
+  };
+  const results = await Promise.allSettled([
+    propose(await principalOf("key-1")),
+    propose(await principalOf("key-2")),
+    propose(await principalOf("", "abc")),
+    propose(await principalOf("wrong")),
+    propose(await principalOf()),
+  ]);
+  t.match(results, [
+    { value: { detail: "seen" } },
+    { value: { detail: "seen" } },
+    { value: { detail: "seen" } },
+    { reason: { code: "UNAUTHENTICATED", principal: "anonymous" } },
+    { reason: { code: "UNAUTHENTICATED" } },
+  ]);
+  t.match(proposed, [
+    { provenance: { principal: "erp", clientId: "c", requestId: "r" }, earlierPrincipals: [/^key:/] },
+    { provenance: { principal: "ops", isAdministrator: true } },
+    { provenance: { principal: "token:abc" } },
+  ]);
+  t.equal(proposed.length, 3);
+  t.equal(messages.length, 1, "what comes at once goes in one message");
+});
+
+t.test("a front process learns with each answer whether its node leads", async (t) => {
+  const { backend, draws, credentials, propose } = joined();
+  for (const isLeader of [true, false]) {
+    backend.isLeader = isLeader;
+    const authorisation = credentials.authorise("key-1", "drawer");
+    await propose(authorisation.ok ? authorisation.principal : "");
+    t.equal(draws.isLeader, isLeader);
+  }
+});
+
+t.test("what a caller sent is sealed where its name would stand", (t) => {
+  const credentials = new CarriedCredentials(true);
+  holds(
+    t,
+    fc.property(fc.string({ minLength: 8, unit: "binary" }), (key) => {
+      const [one, two] = [1, 2].map(() => credentials.authorise(key, "drawer"));
+      if (!one?.ok || !two?.ok) return false;
+      const { principal } = one;
+      return principal !== two.principal && !principal.includes(key) && credentials.open(principal).text === key;
+    }),
+  );
+  t.end();
+});

@@ -1,0 +1,73 @@
+import t from "tap";
+import { heartbeatDeadline } from "../../../src/raft/core/leader.js";
+import { NO_ROUND } from "../../../src/raft/core/types.js";
+import { led } from "./harness/cluster.js";
+
+t.test("a commit is announced at once where nothing else leaves, and opens no round", (t) => {
+  const cluster = led();
+  const leader = cluster.node(1);
+  cluster.propose(leader, "a");
+  cluster.settle([1, 2]);
+  t.equal(leader.core.commitIndex, 2);
+  const announcements = cluster
+    .take(1, 3)
+    .filter((message) => message.type === "appendRequest" && message.entries.length === 0);
+  t.match(announcements.at(-1), { leaderCommit: 2, round: NO_ROUND });
+  t.end();
+});
+
+t.test("where nobody waits for an entry, its commit is told with the next request", (t) => {
+  const cluster = led();
+  const leader = cluster.node(1);
+  const commits = () => cluster.nodes.map(({ core }) => core.commitIndex);
+  cluster.propose(leader, "a", new Set([1, 2]));
+  cluster.settle();
+  t.same(commits(), [2, 2, 1]);
+  cluster.propose(leader, "b", new Set([1]));
+  cluster.settle();
+  t.same(commits(), [3, 2, 2], "the request with the entry told of the one before");
+  cluster.timeOut(leader);
+  cluster.settle();
+  t.same(commits(), [3, 3, 3], "a heartbeat tells at the latest");
+  t.end();
+});
+
+t.test("heartbeats are seldom where every peer has all there is, and knows it", (t) => {
+  const cluster = led();
+  const leader = cluster.node(1);
+  const pause = () => {
+    const { state } = leader.core;
+    return state.role.name === "leader" ? Math.round(heartbeatDeadline(state, state.role) - state.role.heartbeatAt) : 0;
+  };
+  t.equal(pause(), 33, "three in an election timeout");
+  cluster.propose(leader, "a", new Set([1]));
+  cluster.settle();
+  t.equal(pause(), 20, "the others have not heard that it has committed");
+  cluster.timeOut(leader);
+  cluster.settle();
+  t.equal(pause(), 33);
+  t.end();
+});
+
+t.test("an answer of a peer is no news, unless something follows from it", (t) => {
+  const cluster = led();
+  const leader = cluster.node(1);
+  const { core } = leader;
+  const answer = (matchIndex: number) => {
+    const { term } = core;
+    return core.receive(
+      { type: "appendReply", from: 2, to: 1, term, round: 1, outcome: { kind: "match", matchIndex } },
+      cluster.now,
+    );
+  };
+  t.notOk(answer(core.lastIndex));
+  cluster.propose(leader, "a");
+  cluster.turn(leader);
+  cluster.completeWrite(leader);
+  t.notOk(answer(core.lastIndex - 1));
+  t.ok(answer(core.lastIndex), "the entry has committed");
+  t.notOk(answer(core.lastIndex));
+  core.readIndex(1, cluster.now);
+  t.ok(answer(core.lastIndex), "a read waits for answers");
+  t.end();
+});

@@ -1,0 +1,161 @@
+import t from "tap";
+import type { Entry } from "../../../src/raft/core/types.js";
+import { Applier } from "../../../src/raft/replica/applier.js";
+import { EntryCache } from "../../../src/raft/replica/entry-cache.js";
+import { LIMITS } from "../../../src/raft/replica/options.js";
+import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
+import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
+import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
+import { entry, group, registrationOf, World } from "../state-machine/world.js";
+
+const ENTRIES = 100;
+const SLOW = 8;
+const TALLY = 7;
+const COMMAND_MS = 4;
+const LONG = 50;
+/** A command of this machine has as many parts. */
+const LISTS = 9;
+
+/** Applies on a clock that only the slow machine moves. */
+function slowApplier(t: Pick<typeof import("tap").t, "fail">, list: readonly Entry[]) {
+  let now = 0;
+  const slow: Machine = {
+    id: SLOW,
+    name: "slow",
+    localRanges: [],
+    apply: () => {
+      now += COMMAND_MS;
+      return { result: now, record: new Uint8Array(1) };
+    },
+    judge: () => ({ verdict: "acts", output: "" }),
+    flush: () => undefined,
+    reload: () => undefined,
+    outcomeOf: () => undefined,
+  };
+  const lists: Machine = {
+    ...slow,
+    id: LISTS,
+    name: "lists",
+    *applying(payload, context) {
+      for (let part = 1; part < LONG; part++) {
+        slow.apply(payload, context);
+        yield;
+      }
+      return slow.apply(payload, context);
+    },
+  };
+  const world = new World({ machines: [slow, lists] });
+  const { state, replicated } = world;
+  const log = openMemoryLogStore({ disk: new MemoryDisk(), nodeId: 1, randomId: () => "e".repeat(32) });
+  const entries = new EntryCache(log, { nextIndex: 1, bytesMax: 1_000_000 });
+  for (const one of list) entries.add(one);
+  const settled: number[] = [];
+  const applied: number[] = [];
+  const applier = new Applier({
+    replicated,
+    state,
+    clock: { monotonic: () => now, wall: () => now },
+    observer: { entryApplied: ({ index }) => applied.push(index), checkpointWritten: () => undefined },
+    applyObserver: { applied: () => false, checkpointedAt: () => undefined },
+    failed: (failure) => t.fail(failure.message),
+    resumed: () => undefined,
+  });
+  const own = {
+    session: 1,
+    nonce: "",
+    registered: () => undefined,
+    settled: (request: number) => settled.push(request),
+  };
+  return {
+    world,
+    applier,
+    settled,
+    applied,
+    now: () => now,
+    /** One turn. Returns whether there is more to do. */
+    turn: () => applier.applyUpTo(list.length, entries, own),
+  };
+}
+
+/** Commands that take long and others, in turn: what they come to depends on their order. */
+function longEntry(index: number) {
+  const commands = Array.from({ length: LONG }, (_, place) => place + 1 + index * LONG);
+  return entry(
+    index,
+    index,
+    ...commands.map((request) => group(1, 1, [[request, `line ${request}`]], request % 2 === 0 ? SLOW : TALLY)),
+  );
+}
+
+t.test("a log that takes long to apply is applied with pauses, whole and in order", async (t) => {
+  const list = [entry(1, 1, registrationOf(1, "n"))];
+  for (let index = 2; index <= ENTRIES; index++) list.push(entry(index, index, group(1, 1, [[index, "x"]], SLOW)));
+  const { applier, turn, now } = slowApplier(t, list);
+  let turns = 1;
+  for (; turn(); turns++) {
+    t.ok(now() <= turns * (LIMITS.applyMsPerTurnMax + COMMAND_MS), `turn ${turns} ended after ${now()} ms`);
+  }
+  t.equal(applier.appliedIndex, ENTRIES);
+  t.ok(turns > 10, `${turns} turns`);
+});
+
+t.test("an entry that takes long is applied with pauses, and comes to the same as at once", async (t) => {
+  const list = [entry(1, 1, registrationOf(1, "n")), longEntry(2), longEntry(3)];
+  const { world, applier, turn, now, settled } = slowApplier(t, list);
+  const paused = { inTheMiddle: 0, turns: 1 };
+  for (; turn(); paused.turns++) {
+    t.ok(now() <= paused.turns * (LIMITS.applyMsPerTurnMax + COMMAND_MS), `turn ${paused.turns} ended in time`);
+    t.equal(settled.length % LONG, 0, "whoever waits hears of a whole entry");
+    if (settled.length < LONG * 2) paused.inTheMiddle++;
+  }
+  t.ok(paused.inTheMiddle > 10, `${paused.inTheMiddle} pauses`);
+  t.equal(applier.appliedIndex, 3);
+  const atOnce = slowApplier(t, list);
+  for (const one of list) atOnce.world.apply(one);
+  t.same(world.replicated.digest, atOnce.world.replicated.digest);
+  for (const { replicated, state } of [world, atOnce.world]) {
+    replicated.flush();
+    t.ok(state.get("h/header"));
+  }
+  t.same(world.state.get("h/header"), atOnce.world.state.get("h/header"));
+});
+
+t.test(
+  "a command that takes long is applied with pauses, and whoever needs the whole state finds it whole",
+  async (t) => {
+    const list = [entry(1, 1, registrationOf(1, "n")), entry(2, 2, group(1, 1, [[1, "x"]], LISTS)), longEntry(3)];
+    const { applier, turn, now, applied, settled } = slowApplier(t, list);
+    for (let turns = 1; turns <= 5; turns++) {
+      t.equal(turn(), true);
+      t.ok(now() <= turns * (LIMITS.applyMsPerTurnMax + COMMAND_MS), `turn ${turns} ended in time`);
+    }
+    t.same([applied, settled], [[1], []]);
+    await applier.reading(async () => t.same([applied, settled], [[1, 2], [1]]));
+  },
+);
+
+t.test("whoever needs the whole state finds no entry in the middle", async (t) => {
+  const list = [entry(1, 1, registrationOf(1, "n")), longEntry(2), longEntry(3)];
+  const { applier, turn, applied, world } = slowApplier(t, list);
+  t.equal(turn(), true);
+  t.same(applied, [1]);
+  const reading = applier.reading(async () => {
+    t.same(applied, [1, 2], "a query has the entry under way applied to its end");
+    t.equal(turn(), false);
+    t.same(applied, [1, 2, 3], "and no other one is left in the middle while it reads");
+  });
+  await reading;
+  const late = slowApplier(t, list);
+  t.equal(late.turn(), true);
+  let isWritten = false;
+  late.applier.checkpoint(() => {
+    isWritten = true;
+  });
+  t.same(late.applied, [1, 2], "a checkpoint is of whole entries");
+  late.world.settleWrites();
+  t.ok(isWritten);
+  t.equal(late.applier.checkpointed.position.index, 2);
+  t.equal(late.turn(), true);
+  late.applier.hold(() => t.same(late.applied, [1, 2, 3], "and so is what a snapshot replaces"));
+  t.same(world.replicated.digest, late.world.replicated.digest);
+});

@@ -1,0 +1,24 @@
+import t from "tap";
+import { TimeAhead } from "../../../../src/raft/replica/leadership/clock-ahead.js";
+
+t.test("the log says once that the cluster's clock is ahead, and once that it is not any more", (t) => {
+  let wall = 1_000_000;
+  const notices: string[] = [];
+  const time = new TimeAhead({
+    skewMaxMs: 2000,
+    stampedAt: () => 1_100_000,
+    clock: { wall: () => wall },
+    observer: { notice: (level, message) => notices.push(`${level}: ${message}`) },
+  });
+  time.watch();
+  time.watch();
+  t.match(notices, [/^warn: The cluster's clock is 100 s ahead of this node's/]);
+  t.equal(notices.length, 1);
+  wall = 1_096_000;
+  t.equal(time.aheadMs, 4000, "both clocks may be off a little");
+  time.watch();
+  t.match(notices[1], /^info: .*not ahead of this node's any more/);
+  wall = 2_000_000;
+  t.equal(time.aheadMs, 0);
+  t.end();
+});

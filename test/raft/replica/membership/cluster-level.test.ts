@@ -1,0 +1,192 @@
+import t from "tap";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { Load } from "../harness/load.js";
+import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+
+// Nodes of two versions in one cluster: nothing that the older ones do not know comes before they know it.
+
+/** Of which the last `old` nodes run a version that knows the first level only. */
+async function mixedCluster(size: number, old: number): Promise<VirtualCluster> {
+  const cluster = new VirtualCluster(size, 1);
+  for (const node of cluster.nodes.slice(size - old)) node.newestLevel = 1;
+  await cluster.start();
+  cluster.untilReady();
+  return cluster;
+}
+
+async function upgrade(node: VirtualNode): Promise<void> {
+  await node.crash();
+  node.newestLevel = NEWEST_LEVEL;
+  await node.start();
+}
+
+function levels(cluster: VirtualCluster): (number | undefined)[] {
+  return cluster.nodes.map(({ replica }) => replica?.level);
+}
+
+t.test("a new cluster goes by the newest level from its first command on", async (t) => {
+  const cluster = await mixedCluster(3, 0);
+  t.equal(cluster.leader.replica?.level, NEWEST_LEVEL);
+  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+  t.ok(cluster.leader.notices.some((notice) => notice.includes(`goes by level ${NEWEST_LEVEL} now`)));
+});
+
+t.test("a cluster is upgraded node by node under load: the level rises with the last one", async (t) => {
+  const cluster = await mixedCluster(3, 3);
+  const load = new Load(cluster);
+  for (const node of [...cluster.nodes]) {
+    load.run(cluster.nodes, 50);
+    t.same(levels(cluster), [1, 1, 1], `before node ${node.id} is upgraded`);
+    await upgrade(node);
+    cluster.untilReady();
+    load.run(cluster.nodes, 50);
+  }
+  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+  load.run(cluster.nodes, 50);
+  load.untilAnswered();
+  t.equal(load.violation(), undefined);
+  t.same(
+    cluster.nodes.flatMap(({ failures }) => failures),
+    [],
+  );
+});
+
+t.test("one member that holds the level keeps the way back open, until it is started without that", async (t) => {
+  const cluster = await mixedCluster(3, 3);
+  const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
+  third.holdsLevel = true;
+  for (const node of [third, first, second]) await upgrade(node);
+  cluster.untilReady();
+  const load = new Load(cluster);
+  load.run(cluster.nodes, 50);
+  cluster.time.advance(3000);
+  t.same(levels(cluster), [1, 1, 1], "all know the next one");
+  t.ok(third.notices.some((notice) => notice.includes("holds the cluster at its level")));
+
+  await first.crash();
+  first.newestLevel = 1;
+  await first.start();
+  load.run(cluster.nodes, 50);
+  t.ok(first.isReady, "the version before goes on with what the new one has written");
+  await upgrade(first);
+
+  await third.crash();
+  third.holdsLevel = false;
+  await third.start();
+  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+  load.untilAnswered();
+  t.equal(load.violation(), undefined);
+});
+
+t.test("who joins is let in though it holds the level, also after a restart before it has caught up", async (t) => {
+  const cluster = new VirtualCluster(3, 1);
+  await cluster.start();
+  cluster.untilReady();
+  const joiner = cluster.joiner(4);
+  joiner.holdsLevel = true;
+  await joiner.start();
+  const { storeId, address } = joiner;
+  cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: NEWEST_LEVEL });
+  cluster.time.until(() => joiner.replica?.core !== undefined);
+  await joiner.crash();
+  await joiner.start();
+  t.equal(joiner.replica?.level, 1, "it has applied nothing yet");
+  cluster.time.until(() => joiner.isReady);
+  t.equal(joiner.replica?.level, NEWEST_LEVEL);
+});
+
+t.test("a new cluster has no way back, and is held by nobody", async (t) => {
+  const cluster = new VirtualCluster(3, 1);
+  for (const node of cluster.nodes) node.holdsLevel = true;
+  await cluster.start();
+  cluster.untilReady();
+  t.same(levels(cluster), [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
+  const [node] = cluster.nodes as [VirtualNode];
+  await node.crash();
+  await node.start();
+  cluster.untilReady();
+  t.equal(node.replica?.level, NEWEST_LEVEL);
+});
+
+t.test("among members of three versions, the cluster goes by what the oldest one knows", async (t) => {
+  const cluster = await mixedCluster(3, 3);
+  const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
+  await upgrade(first);
+  await upgrade(second);
+  cluster.time.advance(3000);
+  t.same(levels(cluster), [1, 1, 1]);
+  await third.crash();
+  third.newestLevel = 2;
+  await third.start();
+  cluster.time.until(() => levels(cluster).every((level) => level === 2));
+  cluster.time.advance(3000);
+  t.same(levels(cluster), [2, 2, 2]);
+  await upgrade(third);
+  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+});
+
+t.test("a member that is away holds the level back: nobody knows what it will come back with", async (t) => {
+  const cluster = await mixedCluster(3, 1);
+  const [, , old] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
+  await old.crash();
+  cluster.time.advance(5000);
+  t.equal(cluster.leader.replica?.level, 1);
+  const { members = [] } = cluster.leader.replica?.view() ?? {};
+  t.match(members[2], { id: 3, reachable: false, newestLevel: 1, version: "test" });
+  old.newestLevel = NEWEST_LEVEL;
+  await old.start();
+  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+});
+
+t.test(
+  "without the member that an upgrade waits for, the cluster goes on, and has it back once upgraded",
+  async (t) => {
+    const cluster = await mixedCluster(4, 1);
+    const old = cluster.nodes[3] as VirtualNode;
+    cluster.changed({ kind: "remove", nodeId: 4 });
+    cluster.time.until(() => cluster.leader.replica?.level === NEWEST_LEVEL);
+    cluster.time.advance(3000);
+    t.same(old.failures, [], "it never saw the command that it does not know");
+    const { storeId, address } = old;
+    const asked = cluster.leader.change({ kind: "add", nodeId: 4, storeId, address, level: 1 });
+    cluster.time.until(() => asked.reply !== undefined);
+    t.match(asked.reply, {
+      outcome: "refused",
+      reason: new RegExp(
+        `The newcomer runs a version of Folio that knows levels up to 1, and the cluster goes by level ${NEWEST_LEVEL}: start it`,
+      ),
+    });
+    await upgrade(old);
+    cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: NEWEST_LEVEL });
+    cluster.time.until(() => old.isReady);
+    t.equal(old.replica?.level, NEWEST_LEVEL);
+  },
+);
+
+t.test("a newcomer of an old version is let in while the cluster goes by its level, and holds it there", async (t) => {
+  const cluster = await mixedCluster(3, 1);
+  const joiner = cluster.joiner(4);
+  joiner.newestLevel = 1;
+  await joiner.start();
+  const { storeId, address } = joiner;
+  cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: 1 });
+  await upgrade(cluster.nodes[2] as VirtualNode);
+  cluster.time.until(() => joiner.isReady);
+  cluster.time.advance(3000);
+  t.equal(cluster.leader.replica?.level, 1);
+  await upgrade(joiner);
+  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+});
+
+t.test("a member that comes back with an old version does not start, and says what to do", async (t) => {
+  const cluster = await mixedCluster(3, 0);
+  const [node] = cluster.followers as [VirtualNode];
+  cluster.time.until(() => node.replica?.level === NEWEST_LEVEL);
+  const stopped = node.replica?.stop();
+  cluster.time.advance(100);
+  await stopped;
+  await node.crash();
+  node.newestLevel = 1;
+  const refusal = `goes by level ${NEWEST_LEVEL}, and this version of Folio knows levels up to 1: start the version`;
+  await t.rejects(node.start(), new RegExp(refusal));
+});

@@ -1,0 +1,221 @@
+import t from "tap";
+import type { Configuration, Member } from "../../../../src/raft/core/types.js";
+import { Identities } from "../../../../src/raft/replica/membership/identities.js";
+import type { Hello, PeerMessage } from "../../../../src/raft/transport/transport.js";
+
+// Who is heard, and with what (src/raft/replica/README.md, Identity).
+
+const ASKS: readonly PeerMessage["type"][] = [
+  "appendRequest",
+  "installSnapshot",
+  "voteRequest",
+  "timeoutNow",
+  "readRequest",
+  "readReply",
+  "forward",
+  "forwardRejected",
+  "status",
+];
+const COUNTS: readonly PeerMessage["type"][] = ["voteReply", "appendReply"];
+
+function member(id: number, storeId = `store-${id}`): Member {
+  return { id, kind: "voter", storeId, address: `node-${id}:7070` };
+}
+
+function configuration(members: readonly Member[], clusterId = "c1"): Configuration {
+  return { clusterId, members };
+}
+
+const THREE = configuration([member(1), member(2), member(3)]);
+
+function hello(nodeId: number, over: Partial<Hello> = {}): Hello {
+  return {
+    type: "hello",
+    nodeId,
+    storeId: `store-${nodeId}`,
+    clusterId: "c1",
+    empty: false,
+    seen: [],
+    configuration: THREE,
+    address: `node-${nodeId}:7070`,
+    version: "test",
+    level: 1,
+    ...over,
+  };
+}
+
+/** Node 1, which goes by a configuration of a cluster whose name has committed, or has not yet. */
+function identitiesOf(
+  own: Configuration | undefined,
+  { isNamed = true, storeId = "store-1", empty = false } = {},
+): Identities {
+  const self = { nodeId: 1, storeId, address: "node-1:7070", version: "test", level: 1 };
+  const identities = new Identities({ self, levelInForce: () => 1, founders: [], configuration: own, empty });
+  if (isNamed && own !== undefined) identities.named();
+  return identities;
+}
+
+function heardOf(identities: Identities, from: Hello): { readonly asks: boolean; readonly counts: boolean } {
+  identities.received(from);
+  const asks = new Set(ASKS.map((type) => identities.admits(from.nodeId, type)));
+  const counts = new Set(COUNTS.map((type) => identities.admits(from.nodeId, type)));
+  if (asks.size !== 1 || counts.size !== 1) throw new Error("messages of one kind fare alike");
+  return { asks: asks.has(true), counts: counts.has(true) };
+}
+
+t.test("the store of a member is heard with everything", async (t) => {
+  t.same(heardOf(identitiesOf(THREE), hello(2)), { asks: true, counts: true });
+  t.equal(identitiesOf(THREE).admits(2, "appendRequest"), false, "not before it has said who it is");
+});
+
+t.test("a wiped voter never counts, and is not heard at all before it has joined", async (t) => {
+  const wiped = hello(2, { storeId: "empty", clusterId: "", empty: true, configuration: undefined });
+  t.same(heardOf(identitiesOf(THREE), wiped), { asks: false, counts: false });
+  t.match(identitiesOf(THREE).refusal(2), undefined);
+  const identities = identitiesOf(THREE);
+  identities.received(wiped);
+  t.match(identities.refusal(2), /holds store empty, which is no member/);
+});
+
+t.test("another store under a member's id never counts, whatever it says of itself", async (t) => {
+  const replaced = configuration([member(1), member(2, "new"), member(3)]);
+  t.same(heardOf(identitiesOf(THREE), hello(2, { storeId: "new", configuration: replaced })), {
+    asks: true,
+    counts: false,
+  });
+});
+
+t.test("a leader outside of this node's configuration is heard, and its answers do not count (§4.1)", async (t) => {
+  const grown = configuration([...THREE.members, member(4)]);
+  t.same(heardOf(identitiesOf(THREE), hello(4, { configuration: grown })), { asks: true, counts: false });
+});
+
+t.test("a leader that removes itself is heard to the end", async (t) => {
+  const shrunk = configuration([member(1), member(3)]);
+  t.same(heardOf(identitiesOf(shrunk), hello(2, { configuration: shrunk })), { asks: true, counts: false });
+});
+
+t.test("a store that knows its id to be another's is not heard", async (t) => {
+  const replaced = configuration([member(1), member(2, "new"), member(3)]);
+  t.same(heardOf(identitiesOf(replaced), hello(2, { configuration: replaced })), { asks: false, counts: false });
+});
+
+t.test("two clusters never mix, not even where a store is a member of both", async (t) => {
+  const other = configuration(THREE.members, "c2");
+  t.same(heardOf(identitiesOf(THREE), hello(2, { clusterId: "c2", configuration: other })), {
+    asks: false,
+    counts: false,
+  });
+  const identities = identitiesOf(THREE);
+  identities.received(hello(2, { clusterId: "c2" }));
+  t.match(identities.refusal(2), /belongs to cluster c2, this node to c1/);
+});
+
+t.test(
+  "before a name has committed, the store alone decides: two foundings of one cluster have to be mended",
+  async (t) => {
+    const founding = configuration(THREE.members, "mine, uncommitted");
+    const identities = identitiesOf(founding, { isNamed: false });
+    t.equal(identities.hello().clusterId, "", "a name that has not committed is told to nobody");
+    t.same(heardOf(identities, hello(2, { clusterId: "" })), { asks: true, counts: true });
+    t.same(heardOf(identities, hello(4, { clusterId: "theirs" })), { asks: false, counts: false });
+    t.same(heardOf(identities, hello(2, { clusterId: "theirs" })), { asks: true, counts: true });
+  },
+);
+
+t.test(
+  "a node that does not know yet that its name has committed hears a leader outside of its founding",
+  async (t) => {
+    const grown = configuration([...THREE.members, member(4)]);
+    const leader = hello(4, { configuration: grown });
+    t.same(
+      heardOf(identitiesOf(THREE, { isNamed: false }), leader),
+      { asks: true, counts: false },
+      "the name that has committed there stands in this log",
+    );
+    const late = identitiesOf(configuration(THREE.members, ""), { isNamed: false });
+    t.same(heardOf(late, leader), { asks: false, counts: false }, "anybody could say so");
+    late.received(hello(2));
+    t.same(heardOf(late, leader), { asks: true, counts: false }, "a member of its founding says so");
+    late.received(hello(3, { clusterId: "c2" }));
+    t.same(heardOf(late, leader), { asks: false, counts: false }, "they are not of one mind");
+  },
+);
+
+t.test("a cluster that was recovered under a new name does not hear the old one, from the start", async (t) => {
+  const identities = identitiesOf(configuration([member(1)], "new name"));
+  t.same(heardOf(identities, hello(2)), { asks: false, counts: false });
+});
+
+t.test("what is meant for a member does not go out to another store", async (t) => {
+  const replaced = configuration([member(1), member(2, "new"), member(3)]);
+  const identities = identitiesOf(replaced);
+  t.equal(identities.mayHear(2), true, "who has not said yet who it is may be it");
+  identities.received(hello(2));
+  t.equal(identities.mayHear(2), false);
+  identities.received(hello(2, { storeId: "new" }));
+  t.equal(identities.mayHear(2), true);
+  identities.received(hello(4));
+  t.equal(identities.mayHear(4), true, "who departs is told so");
+});
+
+t.test("a node finds itself in whichever hello names it, and waits otherwise", async (t) => {
+  const joining = identitiesOf(undefined, { storeId: "joins", empty: true });
+  t.same(joining.membershipState(), { kind: "joining" });
+  joining.received(hello(2));
+  t.same(joining.membershipState(), { kind: "joining" });
+  const grown = configuration([...THREE.members, member(1, "joins")]);
+  joining.received(hello(3, { configuration: grown }));
+  t.same(joining.membershipState(), { kind: "member", configuration: grown });
+});
+
+t.test("a node that was removed is told from one whose id was given away", async (t) => {
+  const without = configuration([member(2), member(3)]);
+  t.same(identitiesOf(without).membershipState(), { kind: "removed" });
+  t.equal(identitiesOf(without).isMember, false);
+  t.match(identitiesOf(configuration([member(1, "new"), member(2)])).membershipState(), {
+    kind: "foreign",
+    why: /knows node 1 by store new/,
+  });
+  t.equal(identitiesOf(THREE).isMember, true);
+});
+
+t.test("a peer counts this store only if its own configuration does", async (t) => {
+  const identities = identitiesOf(THREE);
+  t.equal(identities.isCountedBy(2), false);
+  identities.received(hello(2));
+  t.equal(identities.isCountedBy(2), true);
+  identities.received(hello(2, { configuration: configuration([member(1, "the store before"), member(2)]) }));
+  t.equal(identities.isCountedBy(2), false);
+});
+
+t.test(
+  "the store that was a member last is heard with its answers, and counts nowhere; another one is not",
+  async (t) => {
+    const identities = new Identities({
+      self: { nodeId: 1, storeId: "store-1", address: "node-1:7070", version: "test", level: 1 },
+      levelInForce: () => 1,
+      founders: [],
+      configuration: THREE,
+      empty: false,
+    });
+    identities.named();
+    identities.received(hello(3));
+    t.ok(identities.counts(3));
+    identities.adopt(configuration([member(1), member(2)]));
+    t.ok(
+      COUNTS.every((type) => identities.admits(3, type)),
+      "its leader learns whether it knows of its removal",
+    );
+    t.notOk(identities.counts(3));
+    identities.received(hello(3, { storeId: "other" }));
+    t.notOk(COUNTS.some((type) => identities.admits(3, type)));
+    identities.adopt(configuration([member(1), member(2), member(3, "other")]));
+    t.ok(identities.counts(3), "the id is its own now");
+    identities.received(hello(3));
+    t.notOk(
+      COUNTS.some((type) => identities.admits(3, type)),
+      "and the former store's no more",
+    );
+  },
+);

@@ -1,0 +1,44 @@
+import t from "tap";
+import { RepeatingTimer } from "../../../src/raft/replica/repeating-timer.js";
+import { VirtualTime } from "./harness/virtual-time.js";
+
+function timerOf({ isIdle }: { isIdle: boolean }) {
+  const time = new VirtualTime();
+  const calls: number[] = [];
+  const timer = new RepeatingTimer({
+    timers: {
+      after: (delayMs, callback) => time.schedule(delayMs, callback),
+      afterInput: (callback) => void time.schedule(0, callback),
+    },
+    intervalMs: 100,
+    idleIntervalMs: 500,
+    run: () => {
+      calls.push(time.now);
+      if (isIdle) timer.idle();
+    },
+  });
+  timer.start();
+  return { time, calls, timer };
+}
+
+t.test("it calls at its interval, and seldom while there is little to do", async (t) => {
+  const busy = timerOf({ isIdle: false });
+  busy.time.advance(350);
+  t.same(busy.calls, [100, 200, 300]);
+  const idle = timerOf({ isIdle: true });
+  idle.time.advance(1200);
+  t.same(idle.calls, [100, 600, 1100]);
+});
+
+t.test("whoever begins to wait is looked after within the shorter interval, once", async (t) => {
+  const { time, calls, timer } = timerOf({ isIdle: true });
+  time.advance(150);
+  timer.hasten();
+  timer.hasten();
+  time.advance(1000);
+  t.same(calls, [100, 250, 750]);
+  timer.cancel();
+  timer.hasten();
+  time.advance(1000);
+  t.same(calls, [100, 250, 750], "a cancelled one stays silent");
+});

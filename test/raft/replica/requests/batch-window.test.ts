@@ -1,0 +1,27 @@
+import t from "tap";
+import { Gathering } from "../../../../src/raft/replica/requests/batch-window.js";
+
+t.test("callers that were just answered are waited for, and no longer than they take", (t) => {
+  const gathering = new Gathering();
+  t.notOk(gathering.waits(1, 0), "nobody was answered");
+  gathering.answered(3, 0);
+  t.same(
+    [1, 2, 3, 1].map((queued) => gathering.waits(queued, 0)),
+    [true, true, false, false],
+    "all three are back",
+  );
+  gathering.answered(1, 0);
+  t.notOk(gathering.waits(1, 0), "whoever calls alone waits for nobody");
+  t.end();
+});
+
+t.test("nobody waits for callers that stay away", (t) => {
+  const gathering = new Gathering();
+  gathering.answered(9, 0);
+  const turns = Array.from({ length: 10 }, () => gathering.waits(1, 0));
+  t.ok(turns[0]);
+  t.notOk(turns.slice(5).some(Boolean), "beyond some turns");
+  gathering.answered(9, 0);
+  t.notOk(gathering.waits(1, 1000), "nor for long");
+  t.end();
+});

@@ -1,0 +1,39 @@
+import t from "tap";
+import { type ForwardedGroup, Inbox } from "../../../../src/raft/replica/requests/inbox.js";
+
+const group = (from: number, text: string, registersSession = false): ForwardedGroup => ({
+  from,
+  forwardId: 0,
+  bytes: new TextEncoder().encode(text),
+  commandCount: 1,
+  registersSession,
+});
+
+const LIMIT = { commands: 100, bytes: 10_000 };
+const taken = (inbox: Inbox) => inbox.take(LIMIT).map(({ bytes }) => new TextDecoder().decode(bytes));
+
+// Found by the simulator (seed 10232).
+t.test("of a node's repeated registrations only the newest waits, where the first one did", async (t) => {
+  const inbox = new Inbox();
+  inbox.add(group(1, "one registers", true));
+  inbox.add(group(2, "two draws"));
+  inbox.add(group(1, "one registers again", true));
+  inbox.add(group(3, "three registers", true));
+  t.same(taken(inbox), ["one registers again"]);
+  t.same(taken(inbox), ["two draws"]);
+  t.same(taken(inbox), ["three registers"]);
+  t.equal(inbox.isEmpty, true);
+});
+
+// Found by the simulator (seed 110003281): with a disk that takes seconds, each part is seconds more.
+t.test("a registration does not part what the others sent, and is next", async (t) => {
+  const inbox = new Inbox();
+  inbox.add(group(2, "two draws"));
+  inbox.add(group(1, "one registers", true));
+  inbox.add(group(2, "two draws again"));
+  inbox.add(group(3, "three draws"));
+  t.same(taken(inbox), ["two draws", "two draws again", "three draws"]);
+  inbox.add(group(2, "two draws later"));
+  t.same(taken(inbox), ["one registers"]);
+  t.same(taken(inbox), ["two draws later"]);
+});

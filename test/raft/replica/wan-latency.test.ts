@@ -1,0 +1,73 @@
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import t from "tap";
+import { VirtualCluster } from "./harness/virtual-cluster.js";
+
+/** There and back between two sites. */
+const ROUND_TRIP_MS = 30;
+
+/** @param sites of each node, by its place */
+async function over(sites: readonly number[], leadingSite: number): Promise<VirtualCluster> {
+  const cluster = new VirtualCluster(sites.length);
+  const near = cluster.networkMs(1, 2);
+  cluster.networkMs = (from, to) => (sites[from - 1] === sites[to - 1] ? near : ROUND_TRIP_MS / 2);
+  await cluster.start();
+  cluster.untilReady();
+  const successor = sites.indexOf(leadingSite) + 1;
+  cluster.changed({ kind: "transfer", nodeId: successor });
+  cluster.time.until(() => cluster.node(successor).replica?.isLeader === true);
+  cluster.untilReady();
+  cluster.time.advance(1000);
+  return cluster;
+}
+
+/** How long a draw at this node takes, without what it takes within one site, ms. */
+function wait(cluster: VirtualCluster, id: number): number {
+  const begun = cluster.time.now;
+  const answer = cluster.node(id).propose(`at ${id}`);
+  cluster.time.until(() => answer.result !== undefined || answer.failure !== undefined);
+  if (answer.result === undefined) throw new Error(answer.reason);
+  return Math.floor((cluster.time.now - begun) / 15) * 15;
+}
+
+/** Nodes in sites 1, 2 and 3, and where the leader is. */
+const ROWS: readonly (readonly [row: string, sites: readonly (readonly number[])[], leading: number])[] = [
+  ["3 in one site", [[1, 1, 1]], 1],
+  [
+    "2 + 1 or 3 + 2, leader in the larger site",
+    [
+      [1, 1, 2],
+      [1, 1, 1, 2, 2],
+    ],
+    1,
+  ],
+  [
+    "2 + 1 or 3 + 2, leader in the smaller site",
+    [
+      [1, 1, 2],
+      [1, 1, 1, 2, 2],
+    ],
+    2,
+  ],
+  [
+    "1 + 1 + 1 or 2 + 2 + 1",
+    [
+      [1, 2, 3],
+      [1, 1, 2, 2, 3],
+    ],
+    1,
+  ],
+];
+
+t.test("draws wait over distance for as long as docs/operations/planning.md says", async (t) => {
+  const page = readFileSync(fileURLToPath(new URL("../../../../docs/operations/planning.md", import.meta.url)), "utf8");
+  for (const [row, layouts, leading] of ROWS) {
+    for (const sites of layouts) {
+      const cluster = await over(sites, leading);
+      const own = wait(cluster, cluster.leader.id);
+      const elsewhere = cluster.nodes.filter(({ id }) => sites[id - 1] !== leading).map(({ id }) => wait(cluster, id));
+      const others = elsewhere.length === 0 ? "–" : `${Math.max(...elsewhere)} ms`;
+      t.ok(page.includes(`| ${row} | ${own} ms | ${others} |`), `${row}: ${own} ms, ${elsewhere.join(", ")} ms`);
+    }
+  }
+});

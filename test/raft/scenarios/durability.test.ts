@@ -1,0 +1,313 @@
+import { story } from "./story.js";
+
+story(
+  "term and vote in two writes: the core asks for one, which a crash does or undoes as a whole",
+  `
+  3 nodes
+  disk of 2: 1 1, term 4, vote for 3
+  disk of 1: 1 1, term 4
+  1 times out
+  deliver among 1
+  deliver 1 -> 2
+  deliver 2 -> 1
+  disk of 1 writes
+  deliver 1 -> 2
+  # The vote for node 1 in term 5 is one write in flight. Here a disk does a write as a whole or not at all by itself;
+  # that the log store does is for test/raft/storage to show.
+  expect term of 2 is 5
+  expect disk of 2 holds term 4 and vote for 3
+  2 crashes
+  expect disk of 2 holds term 4 and vote for 3
+  2 restarts
+  # The request comes again.
+  300 ms pass
+  1 times out
+  deliver 1 -> 2
+  deliver 2 -> 1
+  disk of 1 writes
+  deliver 1 -> 2
+  2 crashes, its write done
+  expect disk of 2 holds term 6 and vote for 1
+  2 restarts
+  expect 2 voted for 1
+  `,
+);
+
+story(
+  "vote forgotten on step-down: a candidate that follows the leader of its term does not vote again in it",
+  `
+  5 nodes
+  # Nodes 1, 2 and 3 stand in term 1, each with its own vote. Nodes 4 and 5 vote for node 1.
+  1 times out
+  2 times out
+  3 times out
+  deliver 1 -> 4 5
+  deliver 2 -> 4 5
+  deliver 3 -> 4 5
+  deliver 4 -> 1 2 3
+  deliver 5 -> 1 2 3
+  lose 3 -> 2
+  disk of 1 writes
+  disk of 2 writes
+  disk of 3 writes
+  keep 3 -> 2 as request
+  deliver 1 -> 4 5
+  disk of 4 writes
+  disk of 5 writes
+  deliver 4 -> 1
+  deliver 5 -> 1
+  expect 1 leads term 1
+  # Node 2 hears the leader of its own term, by a heartbeat, and follows it.
+  lose everything
+  expect 2 is candidate
+  1 times out
+  deliver 1 -> 2
+  expect 2 follows 1
+  expect term of 2 is 1
+  2 crashes, its write done
+  2 restarts
+  expect 2 follows nobody
+  # Now the request of node 3 arrives. Node 2 gave its vote of this term to itself.
+  deliver request
+  expect 2 -> 3: vote no in term 1
+  expect 2 voted for 2
+  expect disk of 2 holds term 1 and vote for 2
+  `,
+);
+
+story(
+  "vote forgotten on step-down: a leader that steps down within its term does not vote again in it",
+  `
+  3 nodes
+  # Nodes 1 and 2 stand in term 1, and node 1 wins. The request of node 2 is late.
+  1 times out
+  2 times out
+  deliver 1 -> 3
+  deliver 2 -> 3
+  deliver 3 -> 1 2
+  lose 2 -> 1
+  disk of 1 writes
+  disk of 2 writes
+  keep 2 -> 1 as request
+  deliver 1 -> 3
+  disk of 3 writes
+  deliver 3 -> 1
+  expect 1 leads term 1
+  disk of 1 writes
+  lose everything
+  # No majority answers any more.
+  300 ms pass
+  1 looks at the clock
+  expect 1 is follower
+  expect 1 follows nobody
+  expect term of 1 is 1
+  # Node 2 is still a candidate of that term.
+  expect 2 is candidate
+  deliver request
+  expect 1 -> 2: vote no in term 1
+  expect 1 voted for 1
+  expect disk of 1 holds term 1 and vote for 1
+  `,
+);
+
+story(
+  "replying before the hard state is durable: a vote leaves when it is on disk",
+  `
+  3 nodes
+  1 times out
+  deliver 1 -> 2
+  expect 2 -> 1: preVote yes in term 1
+  deliver 2 -> 1
+  # The candidate itself asks for votes only when its own is on disk.
+  expect 1 is candidate
+  lose 1 -> 3
+  expect 1 -> 2: nothing
+  disk of 1 writes
+  expect 1 -> 2: vote for term 1, log ends 0/0
+  deliver 1 -> 2
+  expect 2 voted for 1
+  expect 2 -> 1: nothing
+  disk of 2 writes
+  expect 2 -> 1: vote yes in term 1
+  `,
+);
+
+story(
+  "entries: an append is acknowledged when it is on disk, a heartbeat at once with what is there",
+  `
+  3 nodes
+  1 times out
+  deliver everything
+  1 proposes a
+  deliver 1 -> 2
+  expect log of 2 is 1 1
+  expect disk of 2 is 1
+  expect 2 -> 1: nothing
+  # The disk of node 2 is slow. A heartbeat is answered all the same, so that it does not look dead.
+  1 times out
+  deliver 1 -> 2
+  expect 2 -> 1: match 1
+  deliver 2 -> 1
+  expect 1 knows 2 at 1
+  disk of 2 writes
+  expect 2 -> 1: match 2
+  `,
+);
+
+story(
+  "the term changes while a write is under way: its promise is not made any more",
+  `
+  3 nodes
+  1 times out
+  deliver everything
+  1 proposes a
+  deliver 1 -> 2 3
+  disk of 3 writes
+  lose everything
+  # While node 2 writes entry 2 of term 1, node 3 stands, wins the PreVote and asks for votes in term 2.
+  200 ms pass
+  3 times out
+  deliver 3 -> 2
+  deliver 2 -> 3
+  disk of 3 writes
+  deliver 3 -> 2
+  expect term of 2 is 2
+  # The write of term 1 ends. Its acknowledgement was for the leader of term 1: it stays unsaid.
+  disk of 2 writes
+  expect 2 -> 1: nothing
+  expect durable of 2 is 2
+  # The vote of term 2 waits for the next write.
+  expect 2 -> 3: nothing
+  disk of 2 writes
+  expect 2 -> 3: vote yes in term 2
+  `,
+);
+
+story(
+  "a completion credited after truncation: a new leader hears nothing before the older write is over",
+  `
+  3 nodes
+  1 times out
+  deliver everything
+  # Node 1 writes entry 2 of term 1, which nobody else gets.
+  1 proposes a
+  lose everything
+  expect log of 1 is 1 1
+  # Node 2 is elected by node 3, and has an entry 2 of term 2.
+  200 ms pass
+  2 times out
+  deliver among 2 3
+  expect 2 leads term 2
+  expect disk of 3 is 1 2
+  # It reaches node 1 while that write is still in flight.
+  lose 2 -> 1
+  2 times out
+  deliver 2 -> 1
+  expect term of 1 is 2
+  expect durable of 1 is 1
+  # The answer promises term 2, so it waits for a write after the one in flight. As entries follow
+  # only an answer, no truncation can ever meet entries of an older term on their way to the disk.
+  expect 1 -> 2: nothing
+  disk of 1 writes
+  expect durable of 1 is 2
+  expect 1 -> 2: nothing
+  disk of 1 writes
+  deliver among 1 2
+  expect disk of 1 is 1 2
+  expect durable of 1 is 2
+  `,
+);
+
+story(
+  "a cut in flight when the tail is truncated earns nothing of that tail, nor of what takes its place",
+  `
+  3 nodes
+  disk of 1: 1 1 3, term 3
+  disk of 2: 1 1, term 3
+  disk of 3: 1 1 2 2, term 2
+  1 times out
+  deliver among 1 2
+  expect 1 leads term 4
+  expect commit of 1 is 4
+  # Node 3 hears of the commit, and not yet of what its entries 3 and 4 are to be.
+  lose 1 -> 3
+  1 times out
+  deliver 1 -> 3
+  disk of 3 writes
+  deliver 3 -> 1
+  deliver 1 -> 3
+  expect commit of 3 is 2
+  expect log of 3 is 1 1 2 2
+  # It cuts its log, and while that is written, without any entry, its tail is replaced.
+  3 compacts to 2
+  deliver 3 -> 1
+  deliver 1 -> 3
+  expect log of 3 is [2/1] 3 4
+  expect durable of 3 is 2
+  disk of 3 writes
+  expect disk of 3 is [2/1] 2 2
+  # The disk holds as many entries as the log, but others.
+  expect durable of 3 is 2
+  disk of 3 writes
+  expect disk of 3 is [2/1] 3 4
+  expect durable of 3 is 4
+  `,
+);
+
+story(
+  "the leader counts its own unsynced entry: alone, nothing commits before it is on disk",
+  `
+  1 node
+  1 times out
+  disk of 1 writes
+  expect 1 leads term 1
+  expect log of 1 is 1
+  expect commit of 1 is 0
+  disk of 1 writes
+  expect commit of 1 is 1
+  1 proposes a
+  expect commit of 1 is 1
+  1 crashes
+  1 restarts
+  # Power was lost: the entry is gone, and nobody had been told that it was there.
+  expect log of 1 is 1
+  `,
+);
+
+story(
+  "a leader with a slow disk: two followers are a majority without it, and apply waits for its own disk",
+  `
+  3 nodes
+  1 times out
+  deliver everything
+  disk of 1 is stuck
+  1 proposes a
+  deliver among 1 2
+  expect 1 knows 2 at 2
+  expect commit of 1 is 1
+  deliver among 1 3
+  expect commit of 1 is 2
+  expect 1 may apply up to 1
+  disk of 1 writes
+  expect 1 may apply up to 2
+  `,
+);
+
+story(
+  "a learner beside a voter that is alone: the term is on disk before the learner hears of it",
+  `
+  1 node and 1 learner
+  1 times out
+  expect 1 is candidate
+  expect 1 -> 2: nothing
+  1 crashes
+  1 restarts
+  expect term of 1 is 0
+  1 times out
+  disk of 1 writes
+  expect 1 leads term 1
+  expect 1 -> 2: append nothing after 0/0, commit 0
+  deliver everything
+  expect disk of 2 is 1
+  `,
+);

@@ -1,0 +1,88 @@
+import t from "tap";
+import type { Command } from "../../../src/sequence/command.js";
+import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
+import { SEQUENCE_MACHINE_ID, SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import type { CommandResult } from "../../../src/sequence/result.js";
+import { batch, configure, draw, seed } from "../../sequence/world.js";
+import { aFollower, fetched, SMALL, setApart } from "../replica/harness/lagging-node.js";
+import { VirtualCluster, type VirtualNode } from "../replica/harness/virtual-cluster.js";
+
+// Stories about what a snapshot brings beside the log's position, told by the numbers that are drawn after it: each node
+// answers from its own state, so what is missing there shows in the answers of that node.
+
+/** Sends it on its way; the result is there when the node has applied it. */
+function ask(node: VirtualNode, command: Command): { result: CommandResult | undefined } {
+  const answer: { result: CommandResult | undefined } = { result: undefined };
+  node.replica?.propose({ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }, 10_000, {
+    settle: (result) => {
+      answer.result = result as CommandResult;
+    },
+    fail: (_code, message) => t.fail(message),
+  });
+  return answer;
+}
+
+/** Three nodes that draw numbers INV 1, 2, 3 and so on, and cut their logs soon. */
+async function drawingCluster() {
+  const cluster = new VirtualCluster(3);
+  cluster.options = SMALL;
+  cluster.machines = (state) => [new SequenceMachine(state)];
+  await cluster.start();
+  cluster.untilReady();
+  const answered = (node: VirtualNode, command: Command): CommandResult => {
+    const answer = ask(node, command);
+    cluster.time.until(() => answer.result !== undefined);
+    if (answer.result === undefined) throw new Error("it was answered");
+    return answer.result;
+  };
+  answered(cluster.leader, seed({ autoCreate: false }));
+  answered(cluster.leader, configure("INV", { template: "%s%d" }));
+  return { cluster, answered };
+}
+
+const numbers = (first: number, last = first) => ({ kind: "drawn", ranges: [{ first, last }] });
+
+t.test(
+  "a snapshot without sessions, idempotency records or lastApplied: restored by one, a node repeats no number",
+  async (t) => {
+    const { cluster, answered } = await drawingCluster();
+    const away = aFollower(cluster);
+    // It has the series in memory as of number 1.
+    t.match(answered(away, draw("INV")), numbers(1));
+    // A draw of its own reaches the leader, and the answer does not come back.
+    const unanswered = ask(away, draw("INV"));
+    cluster.filter = (_from, to, messages) => (to === away.id ? [] : messages);
+    cluster.time.advance(2);
+    setApart(cluster, away, true);
+    cluster.filter = (_from, _to, messages) => messages;
+    // While it is away, a key is used, and more is drawn than the log keeps.
+    const { leader } = cluster;
+    const order = batch("INV", 3, { idempotencyKey: "order" });
+    t.match(answered(leader, order), { ...numbers(3, 5), replayed: false });
+    const awayAt = away.replica?.core?.lastIndex ?? 0;
+    let last = 5;
+    while ((leader.replica?.core?.baseIndex ?? 0) <= awayAt) {
+      answered(leader, draw("INV"));
+      last++;
+      cluster.time.advance(5);
+    }
+    t.equal(unanswered.result, undefined);
+    setApart(cluster, away, false);
+    cluster.time.until(() => unanswered.result !== undefined);
+    cluster.untilReady();
+    t.equal(fetched(away), 1, "it came with a snapshot, not with entries");
+    t.match(unanswered.result, numbers(2), "its own draw acted before the snapshot, and acts no second time");
+    t.match(answered(away, order), { ...numbers(3, 5), replayed: true }, "the key's own numbers");
+    // Each draw goes on where the one before it ended, wherever it is asked for: commands of all sessions act on all nodes.
+    t.match(answered(away, draw("INV")), numbers(last + 1));
+    t.match(answered(leader, draw("INV")), numbers(last + 2));
+    t.match(answered(away, draw("INV")), numbers(last + 3));
+    t.match(answered(leader, order), { ...numbers(3, 5), replayed: true });
+    cluster.settledLines();
+    t.equal(fetched(away), 1);
+    for (const node of cluster.nodes) {
+      t.same(node.failures, []);
+      t.same(node.divergences, []);
+    }
+  },
+);

@@ -1,0 +1,158 @@
+import t from "tap";
+import type { Entry } from "../../../src/raft/core/types.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { Command } from "../../../src/sequence/command.js";
+import type { CommandResult, Drawn } from "../../../src/sequence/result.js";
+import { configure, DAY_MS, draw, fullNumbers, NOBODY, seed, World } from "../../sequence/world.js";
+import { LogWriter, madeOf, SequenceNode } from "./sequence-node.js";
+import { levelRaise } from "./world.js";
+
+const YEAR_MS = 365 * DAY_MS;
+const PRESENT = Date.UTC(2026, 10, 20, 8);
+const SET_BACK: Command = { kind: "setClockBack", provenance: NOBODY, reason: "a wrong time server" };
+
+/** A cluster of one session, whose leader's clock is `clock`. */
+class Cluster {
+  readonly node = new SequenceNode();
+  readonly #log = new LogWriter();
+  readonly #session: number;
+  #request = 0;
+  clock = PRESENT;
+
+  constructor(level = NEWEST_LEVEL) {
+    this.#session = this.#append(this.#log.register(1)).index;
+    if (level > 1) this.#append(this.#log.raise(levelRaise(level)));
+    this.run(seed({ retentionMs: DAY_MS }));
+  }
+
+  get entries(): readonly Entry[] {
+    return this.#log.entries;
+  }
+
+  #append(entry: Entry): Entry {
+    this.node.apply(entry);
+    return entry;
+  }
+
+  /** What commands of one entry come to. */
+  run(...commands: readonly Command[]): CommandResult[] {
+    this.#log.time = this.clock;
+    const tagged = commands.map((command) => ({ session: this.#session, request: ++this.#request, command }));
+    const results = this.node.apply(this.#log.run(tagged), this.#session);
+    return tagged.map(({ request }) => results.get(request) as CommandResult);
+  }
+
+  drawn(prefix: string, idempotencyKey = ""): Drawn {
+    const [result] = this.run(draw(prefix, { idempotencyKey }));
+    if (result?.kind !== "drawn") throw new Error(`not drawn: ${JSON.stringify(result)}`);
+    return result;
+  }
+
+  number(prefix: string): string {
+    return fullNumbers(this.drawn(prefix)).join();
+  }
+}
+
+const YEARLY = configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
+
+t.test("numbers are of the present again, and those of the future stay issued", async (t) => {
+  const cluster = new Cluster();
+  cluster.run(YEARLY);
+  t.equal(cluster.number("INV"), "INV2026-0001");
+  cluster.clock += YEAR_MS;
+  t.equal(cluster.number("INV"), "INV2027-0001");
+  cluster.clock = PRESENT + 1000;
+  t.equal(cluster.number("INV"), "INV2027-0002", "by itself, time never goes back");
+
+  const done = { kind: "clockSetBack", from: PRESENT + YEAR_MS, to: cluster.clock };
+  const [, first, repeated, between] = cluster.run(draw("A"), SET_BACK, SET_BACK, draw("INV"));
+  t.same([first, repeated], [done, done]);
+  t.match(between, { kind: "drawn", period: "2027" }, "an entry has one time");
+  t.equal(cluster.node.replicated.time, cluster.clock);
+  t.equal(cluster.number("INV"), "INV2026-0002");
+  t.match(cluster.run(SET_BACK), [{ from: cluster.clock, to: cluster.clock }], "there is nothing to set back");
+  cluster.clock += YEAR_MS;
+  t.equal(cluster.number("INV"), "INV2027-0004");
+});
+
+t.test(
+  "a key lives as long as it was to live, and what had expired stays so, whether or not its row is there",
+  async (t) => {
+    const cluster = new Cluster();
+    cluster.drawn("P", "before");
+    cluster.clock += YEAR_MS;
+    cluster.drawn("P", "ahead");
+    const { node: swept } = cluster;
+    const lazy = new SequenceNode();
+    for (const entry of cluster.entries) lazy.apply(entry);
+    swept.checkpoint();
+    const sweeping = swept.machine.sweep(100);
+    swept.checkpoint();
+    t.match(await sweeping, { examined: 2, deleted: 1 });
+
+    cluster.clock = PRESENT + 1000;
+    const applied = cluster.entries.length;
+    cluster.run(SET_BACK);
+    t.equal(cluster.drawn("P", "ahead").replayed, true);
+    t.equal(cluster.drawn("P", "before").replayed, false, "it had expired");
+    t.equal(cluster.drawn("P", "before").replayed, true);
+    t.equal(swept.machine.tables.keyUsage().total, 2);
+    cluster.clock += DAY_MS - 2000;
+    t.equal(cluster.drawn("P", "ahead").replayed, true, "a second before its day is over");
+    cluster.clock += 2000;
+    t.equal(cluster.drawn("P", "ahead").replayed, false);
+    cluster.clock += DAY_MS + 3_600_000;
+    cluster.drawn("P", "last");
+    t.equal(swept.machine.tables.keyUsage().total, 1, "no key of the future counts for a year");
+
+    for (const entry of cluster.entries.slice(applied)) lazy.apply(entry);
+    t.same(lazy.replicated.digest, swept.replicated.digest);
+  },
+);
+
+t.test("a restart and a snapshot keep the order", async (t) => {
+  const cluster = new Cluster();
+  cluster.clock += YEAR_MS;
+  cluster.drawn("P", "ahead");
+  cluster.clock = PRESENT;
+  cluster.run(SET_BACK);
+  cluster.node.checkpoint();
+  const copy = madeOf(cluster.node);
+  const applied = cluster.entries.length;
+  t.equal(copy.replicated.time, PRESENT);
+  t.equal(cluster.drawn("P", "ahead").replayed, true);
+  cluster.clock += DAY_MS + 1;
+  t.equal(cluster.drawn("P", "ahead").replayed, false);
+  for (const entry of cluster.entries.slice(applied)) copy.apply(entry);
+  cluster.node.checkpoint();
+  copy.checkpoint();
+  t.same(copy.rows(), cluster.node.rows());
+});
+
+t.test("the audit trail finds by time what came after, too", async (t) => {
+  const world = new World();
+  world.drawn(draw("P"));
+  world.time += YEAR_MS;
+  world.drawn(draw("P"));
+  world.aheadMs = YEAR_MS - 1000;
+  world.apply(SET_BACK);
+  await world.restart();
+  world.drawn(draw("P"));
+  world.time += DAY_MS;
+  world.drawn(draw("P"));
+  const timesOf = async (filter: { readonly from?: number; readonly to?: number }) => {
+    const answer = await world.query({ kind: "audit", prefix: "P", after: "", limit: 100, filter });
+    return answer.kind === "audit" ? answer.records.map(({ time }) => time - PRESENT) : answer;
+  };
+  t.same(await timesOf({ to: PRESENT + DAY_MS }), [0, 1000]);
+  t.same(await timesOf({ from: PRESENT + DAY_MS }), [YEAR_MS, 1000 + DAY_MS]);
+});
+
+t.test("before every member knows the command, it changes nothing", async (t) => {
+  const cluster = new Cluster(1);
+  cluster.clock += YEAR_MS;
+  cluster.drawn("P");
+  cluster.clock = PRESENT;
+  t.match(cluster.run(SET_BACK), [{ kind: "refused", code: "NOT_EXECUTED" }]);
+  t.equal(cluster.node.replicated.time, PRESENT + YEAR_MS);
+});

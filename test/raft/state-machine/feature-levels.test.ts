@@ -1,0 +1,82 @@
+import t from "tap";
+import { FIRST_LEVEL, NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
+import { identityText } from "../storage/identity-text.js";
+import { entry, group, levelRaise, registrationOf, World } from "./world.js";
+
+/** Notes the level that each of its commands was applied by. */
+function witness(): { readonly machine: Machine; readonly levels: number[] } {
+  const levels: number[] = [];
+  const record = Uint8Array.of(1);
+  const machine: Machine = {
+    ...{ id: 8, name: "witness", localRanges: [] },
+    apply: (_payload, { level }) => {
+      levels.push(level);
+      return { result: undefined, record };
+    },
+    flush: () => undefined,
+    reload: () => undefined,
+    outcomeOf: () => undefined,
+  };
+  return { machine, levels };
+}
+
+function draw(session: number, request: number): Uint8Array {
+  return group(session, 1, [[request, "draw"]], 8);
+}
+
+t.test("commands before the raise go by the old level, those after it by the new one, in one entry too", async (t) => {
+  const { machine, levels } = witness();
+  const world = new World({ machines: [machine] });
+  t.equal(world.replicated.level, FIRST_LEVEL);
+  world.apply(entry(1, 100, registrationOf(1, "this life")));
+  world.apply(entry(2, 100, draw(1, 1), levelRaise(2), draw(1, 2)));
+  world.apply(entry(3, 100, draw(1, 3)));
+  t.same(levels, [1, 2, 2]);
+  t.equal(world.replicated.level, 2);
+});
+
+t.test("a node that starts again applies the rest of its log by the same levels", async (t) => {
+  const before = new World();
+  before.apply(entry(1, 100, registrationOf(1, "this life")));
+  before.checkpoint();
+  before.apply(entry(2, 100, levelRaise(2)));
+  const { machine, levels } = witness();
+  before.disk.crash("lost");
+  const after = new World({ disk: before.disk, machines: [machine] });
+  t.equal(after.replicated.level, FIRST_LEVEL, "the raise was not durable yet");
+  after.apply(entry(2, 100, levelRaise(2)));
+  after.apply(entry(3, 100, draw(1, 1)));
+  after.checkpoint();
+  t.equal(after.reopened().replicated.level, 2, "and now it is");
+  t.same(levels, [2]);
+});
+
+t.test("a raise that comes late, or again, changes nothing", async (t) => {
+  const world = new World();
+  world.apply(entry(1, 100, levelRaise(2), levelRaise(2), levelRaise(1)));
+  t.equal(world.replicated.level, 2);
+});
+
+t.test("whoever does not know the level goes no further, and says what to start", async (t) => {
+  const old = new World({ newestLevel: 1 });
+  t.throws(() => old.apply(entry(1, 100, levelRaise(2))), /goes by level 2.*knows levels up to 1: start the version/);
+  const world = new World();
+  world.apply(entry(1, 100, levelRaise(NEWEST_LEVEL)));
+  world.checkpoint();
+  const { disk } = world;
+  disk.crash("lost");
+  const refusal = new RegExp(`goes by level ${NEWEST_LEVEL}.*knows levels up to 1: start the version`);
+  t.throws(() => new World({ disk, newestLevel: 1 }), refusal);
+});
+
+t.test("versions without levels refuse a state above the first one, and only that", async (t) => {
+  const world = new World();
+  world.apply(entry(1, 100, registrationOf(1, "this life")));
+  world.checkpoint();
+  t.match(identityText(world.disk), /format=1 /);
+  world.apply(entry(2, 100, levelRaise(2)));
+  world.checkpoint();
+  t.match(identityText(world.disk), /format=2 /, "these read up to format 1");
+  t.equal(world.reopened().replicated.level, 2);
+});

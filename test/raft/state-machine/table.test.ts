@@ -1,0 +1,62 @@
+import { test } from "tap";
+import { Table } from "../../../src/raft/state-machine/table.js";
+
+function tableOf(capacity: number) {
+  const stored = new Map<string, { value: number }>();
+  const loaded: string[] = [];
+  const table = new Table<{ value: number }>({
+    capacity,
+    load: (key) => {
+      loaded.push(key);
+      const row = stored.get(key);
+      return row && { ...row };
+    },
+    store: (key, row) => stored.set(key, { ...row }),
+  });
+  return { table, stored, loaded };
+}
+
+test("as many rows stay in memory as the table may keep", async (t) => {
+  const { table, loaded } = tableOf(100);
+  for (let key = 0; key < 100; key++) table.put(String(key), { value: key });
+  table.flush();
+  for (let round = 0; round < 3; round++) {
+    for (let key = 0; key < 100; key++) t.equal(table.get(String(key))?.value, key);
+  }
+  t.same(loaded, [], "none was read again");
+});
+
+test("beyond that, rows go that nobody asked for, and are read again", async (t) => {
+  const { table, loaded } = tableOf(10);
+  for (let key = 0; key < 200; key++) {
+    table.put(String(key), { value: key });
+    table.flush();
+    t.equal(table.get("0")?.value, 0);
+  }
+  t.ok(loaded.length <= 20, "a row that is asked for again and again leaves once in a round at most");
+  loaded.length = 0;
+  t.equal(table.get("1")?.value, 1);
+  t.same(loaded, ["1"]);
+});
+
+test("a changed row is never dropped before it is stored", async (t) => {
+  const { table, stored, loaded } = tableOf(2);
+  for (let key = 0; key < 50; key++) table.put(String(key), { value: key });
+  for (let key = 0; key < 50; key++) t.equal(table.get(String(key))?.value, key);
+  t.same(loaded, []);
+  table.flush();
+  t.equal(stored.size, 50);
+});
+
+test("a removed row is gone, and a cleared table reads everything again", async (t) => {
+  const { table, stored, loaded } = tableOf(10);
+  table.put("a", { value: 1 });
+  table.put("b", { value: 2 });
+  table.flush();
+  stored.delete("a");
+  table.remove("a");
+  t.equal(table.get("a"), undefined);
+  table.clear();
+  t.equal(table.get("b")?.value, 2);
+  t.same(loaded, ["a", "b"]);
+});

@@ -1,0 +1,237 @@
+import { deepStrictEqual as deepEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import { Batch, Group, type TaggedCommand } from "../../../src/generated/folio/log/v1/log.js";
+import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
+import type { JointResults } from "../../../src/raft/state-machine/transaction.js";
+import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import type { StateStore } from "../../../src/raft/storage/state-store.js";
+import type { Command } from "../../../src/sequence/command.js";
+import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
+import { SEQUENCE_MACHINE_ID, SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import type { CommandResult } from "../../../src/sequence/result.js";
+import { draw } from "../../sequence/world.js";
+import { SHELF_MACHINE_ID, ShelfMachine, type ShelfResult, shelfMove } from "./shelf.js";
+import { levelRaise, registrationOf } from "./world.js";
+
+const PREFIX = "DN";
+/** Numbers of the sequence, after which it is exhausted. */
+const NUMBERS = 12;
+
+/** A node that counts numbers and pieces. */
+class Node {
+  readonly disk: MemoryDisk;
+  readonly state: StateStore;
+  readonly shelf: ShelfMachine;
+  readonly replicated: ReplicatedState;
+  readonly #deferred: (() => void)[] = [];
+
+  constructor(disk = new MemoryDisk()) {
+    this.disk = disk;
+    const defer = (callback: () => void) => this.#deferred.push(callback);
+    this.state = openMemoryStateStore({ disk, nodeId: 1, storeId: "0".repeat(32), defer });
+    this.shelf = new ShelfMachine(this.state);
+    this.replicated = new ReplicatedState(this.state, [new SequenceMachine(this.state), this.shelf]);
+  }
+
+  /** What each request of session 1 came to. */
+  apply(groups: readonly Uint8Array[]): Map<number, unknown> {
+    const settled = new Map<number, unknown>();
+    const payload = Batch.encode({ time: Date.UTC(2026, 10, 20), groups: [...groups] }).finish();
+    const { index } = this.replicated.applied;
+    this.replicated.apply(
+      { index: index + 1, term: 1, body: { kind: "command", payload } },
+      {
+        session: 1,
+        nonce: "",
+        registered: () => undefined,
+        settled: (request, result) => settled.set(request, result),
+      },
+    );
+    return settled;
+  }
+
+  checkpoint(): void {
+    this.replicated.flush();
+    this.state.checkpoint(() => undefined);
+    for (const run of this.#deferred.splice(0)) run();
+  }
+
+  restarted(): Node {
+    this.checkpoint();
+    this.disk.crash("lost");
+    return new Node(this.disk);
+  }
+
+  rows() {
+    this.checkpoint();
+    return this.disk.rows({ gte: '"', lt: "\x7f" });
+  }
+}
+
+const WITHOUT_KEY = { pieces: -1, key: "" };
+
+function drawPart(more: Parameters<typeof draw>[1] = {}): Pick<TaggedCommand, "machine" | "payload"> {
+  return sequencePart(draw(PREFIX, more));
+}
+
+function sequencePart(command: Command): Pick<TaggedCommand, "machine" | "payload"> {
+  return { machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) };
+}
+
+function shelfPart({ pieces, key }: { readonly pieces: number; readonly key: string }) {
+  return { machine: SHELF_MACHINE_ID, payload: shelfMove(pieces, key) };
+}
+
+/** Each list is one command, by its parts. */
+function groupOf(first: number, commands: readonly (readonly Pick<TaggedCommand, "machine" | "payload">[])[]) {
+  const tagged = commands.flatMap((parts, place) =>
+    parts.map((part, which) => ({ ...part, request: first + place, ...(which > 0 ? { joined: true } : {}) })),
+  );
+  return Group.encode({ session: 1, lowWater: 1, commands: tagged }).finish();
+}
+
+function begun(maximum = NUMBERS): Node {
+  const node = new Node();
+  node.apply([registrationOf(1, "life")]);
+  node.apply([levelRaise(3)]);
+  const { provenance } = draw(PREFIX);
+  node.apply([
+    groupOf(1, [
+      [sequencePart({ kind: "configure", provenance, prefix: PREFIX, change: { maximum }, ifAbsent: false })],
+    ]),
+  ]);
+  return node;
+}
+
+function shelfResult(result: unknown): ShelfResult | undefined {
+  return (result as JointResults).get(SHELF_MACHINE_ID) as ShelfResult | undefined;
+}
+
+function drawResult(result: unknown): CommandResult | undefined {
+  return (result as JointResults).get(SEQUENCE_MACHINE_ID) as CommandResult | undefined;
+}
+
+t.test("both parts act, and the later one is told the number that the earlier one drew", async (t) => {
+  const node = begun();
+  const settled = node.apply([groupOf(2, [[shelfPart({ pieces: 2, key: "" })], [drawPart(), shelfPart(WITHOUT_KEY)]])]);
+  t.match(drawResult(settled.get(3)), { kind: "drawn", ranges: [{ first: 1, last: 1 }], messageId: "4-1" });
+  t.same(shelfResult(settled.get(3)), { left: 1, earlierOutputs: ["DN000001"], why: "" });
+});
+
+t.test("where one is refused neither acts, whichever comes first", async (t) => {
+  const node = begun();
+  for (const [request, parts] of [
+    [2, [drawPart(), shelfPart(WITHOUT_KEY)]],
+    [3, [shelfPart(WITHOUT_KEY), drawPart()]],
+  ] as const) {
+    const result = node.apply([groupOf(request, [parts])]).get(request);
+    t.match(shelfResult(result), { left: null, why: "there is not enough on the shelf" });
+    t.equal(drawResult(result), undefined);
+  }
+  node.apply([groupOf(4, [[shelfPart({ pieces: 1, key: "" })]])]);
+  const refused = node.apply([groupOf(5, [[shelfPart(WITHOUT_KEY), drawPart({ count: 0 })]])]).get(5);
+  t.match(drawResult(refused), { kind: "refused", field: "count" });
+  t.equal(node.shelf.left, 1);
+  const next = node.apply([groupOf(6, [[drawPart()]])]).get(6);
+  t.match(next, { ranges: [{ first: 1, last: 1 }] }, "no number was lost on them");
+});
+
+t.test("the key of one part is the whole command's, for successes and refusals", async (t) => {
+  const node = begun(1);
+  node.apply([groupOf(2, [[shelfPart({ pieces: 9, key: "" })]])]);
+  const both = (key: string) => [drawPart(), shelfPart({ pieces: -1, key })];
+  const first = node.apply([groupOf(3, [both("k")])]).get(3);
+  const again = node.apply([groupOf(4, [both("k")])]).get(4);
+  t.same(shelfResult(again), shelfResult(first));
+  const exhausted = node.apply([groupOf(5, [both("l")])]).get(5);
+  t.match(drawResult(exhausted), { code: "EXHAUSTED" });
+  const { provenance } = draw(PREFIX);
+  node.apply([
+    groupOf(6, [
+      [sequencePart({ kind: "configure", provenance, prefix: PREFIX, change: { maximum: 5 }, ifAbsent: false })],
+    ]),
+  ]);
+  t.same(shelfResult(node.apply([groupOf(7, [both("l")])]).get(7)), shelfResult(exhausted), "a refusal stays one");
+  t.equal(node.shelf.left, 8);
+});
+
+const arbitraryMove = fc.record({
+  pieces: fc.integer({ min: -3, max: 4 }),
+  key: fc.constantFrom("", "", "a", "b", "c"),
+});
+const arbitraryCommand = fc.record({
+  move: arbitraryMove,
+  form: fc.constantFrom("shelf", "draw", "draw first", "shelf first"),
+  count: fc.constantFrom(1, 1, 1, 2, 0),
+});
+type ArbitraryCommand = typeof arbitraryCommand extends fc.Arbitrary<infer Value> ? Value : never;
+
+function partsOf({ move, form, count }: ArbitraryCommand) {
+  const drawn = drawPart({ count, batch: count !== 1 });
+  if (form === "shelf") return [shelfPart(move)];
+  if (form === "draw") return [drawn];
+  return form === "draw first" ? [drawn, shelfPart(move)] : [shelfPart(move), drawn];
+}
+
+/** The same in the simplest way: a number of pieces, a number of numbers, and the keys that were used. */
+class Model {
+  left = 0;
+  issued = 0;
+  readonly #keys = new Set<string>();
+
+  run({ move, form, count }: ArbitraryCommand): void {
+    const draws = form !== "shelf";
+    const moves = form !== "draw";
+    if (moves && move.key !== "" && this.#keys.has(move.key)) return;
+    if (moves && move.key !== "") this.#keys.add(move.key);
+    const canDraw = count > 0 && this.issued + count <= NUMBERS;
+    const canMove = this.left + move.pieces >= 0;
+    if ((draws && !canDraw) || (moves && !canMove)) return;
+    if (draws) this.issued += count;
+    if (moves) this.left += move.pieces;
+  }
+}
+
+t.test(
+  "any mixture acts wholly or not at all, the same after restarts, and is recalled as it was answered",
+  async (t) => {
+    const entries = fc.array(
+      fc.record({ commands: fc.array(arbitraryCommand, { minLength: 1, maxLength: 5 }), restarts: fc.boolean() }),
+      { maxLength: 14, size: "max" },
+    );
+    fc.assert(
+      fc.property(entries, (history) => {
+        const steady = begun();
+        let node = begun();
+        const model = new Model();
+        const answers = new Map<number, unknown>();
+        let request = 2;
+        for (const { commands, restarts } of history) {
+          const group = groupOf(request, commands.map(partsOf));
+          const settled = node.apply([group]);
+          deepEqual(steady.apply([group]), settled);
+          deepEqual(node.apply([group]), new Map(), "a repeated tag does nothing");
+          steady.apply([group]);
+          for (const command of commands) model.run(command);
+          for (const [tag, result] of settled) answers.set(tag, result);
+          request += commands.length;
+          if (restarts) node = node.restarted();
+          deepEqual(node.shelf.left, model.left);
+        }
+        for (const [tag, result] of answers) deepEqual(node.replicated.recall(1, tag), { kind: "acted", result });
+        deepEqual(node.rows(), steady.rows());
+        const next = node.apply([
+          groupOf(request, [[sequencePart(draw("OTHER")), shelfPart({ pieces: 0, key: "end" })]]),
+        ]);
+        deepEqual(drawResult(next.get(request))?.kind, "drawn");
+        const last = node.apply([groupOf(request + 1, [[drawPart()]])]).get(request + 1) as CommandResult;
+        if (last.kind === "drawn") deepEqual(last.ranges[0]?.first, model.issued + 1);
+        else deepEqual(model.issued, NUMBERS);
+      }),
+      { numRuns: 40 },
+    );
+    t.pass("in 40 histories");
+  },
+);

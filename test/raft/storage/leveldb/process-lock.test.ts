@@ -1,0 +1,62 @@
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { Worker } from "node:worker_threads";
+import t from "tap";
+import { LevelDisk } from "../../../../src/raft/storage/leveldb/disk.js";
+import { isLevelLocked, takeLevelLock } from "../../../../src/raft/storage/leveldb/lock.js";
+
+const SIZES = { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 };
+
+/** Another process tries to take the lock. @returns whether it could */
+async function othersGetIn(directory: string): Promise<boolean> {
+  const program = `
+    const { takeLevelLock } = await import(${JSON.stringify(new URL("../../../../src/raft/storage/leveldb/lock.js", import.meta.url))});
+    const lock = await takeLevelLock(${JSON.stringify(directory)});
+    console.log(lock !== undefined);
+    await lock?.release();`;
+  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program]);
+  return stdout.trim() === "true";
+}
+
+t.test("a folder stays locked for others, whatever this process tries with it", async (t) => {
+  const directory = join(t.testdir(), "log");
+  const disk = await LevelDisk.open({ directory, ...SIZES });
+  await t.rejects(LevelDisk.open({ directory, ...SIZES }), /open in this process already/);
+  t.equal(await takeLevelLock(directory), undefined);
+  t.ok(await isLevelLocked(directory));
+  t.notOk(await othersGetIn(directory), "a second try has not given the lock away");
+  await disk.close();
+  t.ok(await othersGetIn(directory));
+});
+
+t.test("what a killed process left behind keeps nobody out", async (t) => {
+  const directory = t.testdir();
+  await writeFile(join(directory, "OPEN-0123456789abcdef"), "");
+  const disk = await LevelDisk.open({ directory, ...SIZES });
+  const claims = async () => (await readdir(directory)).filter((name) => name.startsWith("OPEN-")).length;
+  t.equal(await claims(), 1, "only its own is left");
+  await disk.close();
+  t.equal(await claims(), 0);
+});
+
+t.test("the claim of another thread counts until that thread has ended", async (t) => {
+  const options = { directory: t.testdir(), ...SIZES };
+  const program = `
+    const { parentPort, workerData } = require("node:worker_threads");
+    import(${JSON.stringify(new URL("../../../../src/raft/storage/leveldb/disk.js", import.meta.url))})
+      .then(({ LevelDisk }) => LevelDisk.open(workerData))
+      .then(() => parentPort.on("message", () => undefined).postMessage("open"));`;
+  const worker = new Worker(program, { eval: true, workerData: options, execArgv: [] });
+  await once(worker, "message");
+  await t.rejects(LevelDisk.open(options), /open in this process already/);
+  await worker.terminate();
+  t.notOk(await isLevelLocked(options.directory));
+  const attempts = await Promise.allSettled([1, 2, 3, 4].map(() => LevelDisk.open(options)));
+  const disks = attempts.flatMap((attempt) => (attempt.status === "fulfilled" ? [attempt.value] : []));
+  t.equal(disks.length, 1, "one of several simultaneous attempts opens it");
+  t.notOk(await othersGetIn(options.directory));
+  await disks[0]?.close();
+});

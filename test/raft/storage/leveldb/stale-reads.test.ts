@@ -1,0 +1,115 @@
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import t from "tap";
+import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
+import { seal, unsealedRow } from "../../../../src/raft/storage/row-checksum.js";
+import { MARKER_RANGE } from "../../../../src/raft/storage/state/checkpoint-markers.js";
+import type { StateRow, StateStore, StateView } from "../../../../src/raft/storage/state-store.js";
+import { checkpoint, noNotice, STORE_ID, type Test, temporaryDirectory } from "../fixtures.js";
+import { tamper } from "./raw-level.js";
+
+/** LevelDB merges its youngest tables when there are four; each open makes one of what was written before. */
+const OPENS = 3;
+/** 60 times 256 KiB: nearly what LevelDB gathers before it writes the fourth. The versions of one row fill two tables then. */
+const VERSIONS = 60;
+const VALUE_BYTES = 256 * 1024;
+/** Enough to fill the fourth, and to let LevelDB merge while they are written. */
+const WRITES_BEHIND = 60;
+const WRITES_MAX = 1000;
+const ATTEMPTS_MAX = 10;
+
+function open(directory: string, notice: (message: string) => void = noNotice): Promise<StateStore> {
+  return openLevelStateStore({ directory, nodeId: 1, storeId: STORE_ID, generation: 0, notice });
+}
+
+/** Nothing that compresses, with its number in front. */
+function version(number: number): Buffer {
+  const value = randomBytes(VALUE_BYTES);
+  value.writeUInt32BE(number, 0);
+  return value;
+}
+
+function numberIn(value: Uint8Array | undefined): number | undefined {
+  return value && Buffer.from(value).readUInt32BE(0);
+}
+
+/** The rows of a view, each with the number of its version. */
+async function read(view: StateView): Promise<string[]> {
+  const found: string[] = [];
+  for (;;) {
+    const rows = await new Promise<readonly StateRow[]>((resolve, reject) => {
+      view.next(VALUE_BYTES, (failure, page) => (failure === undefined ? resolve(page) : reject(failure)));
+    });
+    if (rows.length === 0) return found;
+    for (const { key, value } of rows) found.push(`${key}=${numberIn(value)}`);
+  }
+}
+
+/** A closed state in which LevelDB is about to merge tables. */
+async function stateBeforeMerge(t: Test): Promise<string> {
+  const directory = join(await temporaryDirectory(t), "state");
+  for (let opened = 0; opened < OPENS; opened++) {
+    const store = await open(directory);
+    for (const key of ["counter", "other"]) store.put(key, version(0));
+    await checkpoint(store);
+    await store.close();
+  }
+  return directory;
+}
+
+t.test("a row that changed beside an open view is read as it was written last", async (t) => {
+  const directory = await stateBeforeMerge(t);
+  const store = await open(directory);
+  const view = store.openView();
+  for (let number = 1; number <= VERSIONS; number++) {
+    store.put("counter", version(number));
+    await checkpoint(store);
+  }
+  const found = new Set<number | undefined>();
+  for (let number = 1; number <= WRITES_BEHIND; number++) {
+    store.put("other", version(number));
+    await checkpoint(store);
+    found.add(numberIn(store.get("counter")));
+  }
+  t.same([...found], [VERSIONS]);
+  t.same(await read(view), ["counter=0", "other=0"], "and the view shows the moment of its opening");
+  view.close();
+  await store.close();
+  const again = await open(directory);
+  t.equal(numberIn(again.get("counter")), VERSIONS, "after a restart, too");
+  await again.close();
+});
+
+/** What versions did that held LevelDB's snapshots beside writes, until `get` finds an older value. */
+async function misled(t: Test): Promise<string> {
+  const directory = await stateBeforeMerge(t);
+  await tamper(directory, async (level) => {
+    const write = (key: string, value: Uint8Array) => level.put(key, seal(key, unsealedRow(value)), { sync: true });
+    const [marker] = await level.keys({ ...MARKER_RANGE, reverse: true, limit: 1 }).all();
+    if (marker === undefined) throw new Error("the state has no checkpoint");
+    const held = level.iterator();
+    for (let number = 1; number <= VERSIONS; number++) await write("counter", version(number));
+    for (let number = 1; number <= WRITES_MAX && numberIn(level.getSync("counter")) === VERSIONS; number++) {
+      await write("other", version(number));
+    }
+    await held.close();
+    // Their markers are empty.
+    await write(marker, new Uint8Array(0));
+  });
+  return directory;
+}
+
+t.test("a state of before, in which get finds an older value, is mended when it is opened", async (t) => {
+  // LevelDB merges when it likes, and so may mend it by itself before anybody looks.
+  let directory = "";
+  for (let attempt = 1, isMisled = false; !isMisled; attempt++) {
+    if (attempt > ATTEMPTS_MAX) throw new Error("no older value has outlasted the snapshot and the restart");
+    directory = await misled(t);
+    await tamper(directory, async (level) => {
+      isMisled = (numberIn(level.getSync("counter")) ?? 0) < VERSIONS;
+    });
+  }
+  const store = await open(directory);
+  t.equal(numberIn(store.get("counter")), VERSIONS);
+  await store.close();
+});

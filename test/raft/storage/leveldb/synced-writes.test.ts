@@ -1,0 +1,37 @@
+import { join } from "node:path";
+import { AbstractChainedBatch } from "abstract-level";
+import t from "tap";
+import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
+import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
+import { fillLog, noNotice, STORE_ID, temporaryDirectory } from "../fixtures.js";
+
+// A process that is killed leaves its writes to the system. Only a power cut shows which of them were on the disk.
+
+t.test("a write is answered when it is on the disk itself: a power cut takes nothing back", async (t) => {
+  const writes = t.capture(AbstractChainedBatch.prototype, "write", AbstractChainedBatch.prototype.write);
+  const folder = await temporaryDirectory(t);
+  const log = await openLevelLogStore({ directory: join(folder, "log"), nodeId: 1, randomId: () => STORE_ID });
+  writes();
+  await fillLog(log, 3);
+  t.same(
+    writes().map(({ args }) => args),
+    Array(4).fill([{ sync: true }]),
+    "the vote, and each entry",
+  );
+  await log.close();
+
+  const identity = { nodeId: 1, storeId: STORE_ID };
+  const state = await openLevelStateStore({
+    ...{ directory: join(folder, "state"), generation: 0, notice: noNotice },
+    ...identity,
+  });
+  writes();
+  state.put("m1/a", new Uint8Array([1]));
+  await new Promise<void>((resolve, reject) => {
+    state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
+  });
+  const made = writes().map(({ args }) => args);
+  t.not(made.length, 0, "it is written");
+  for (const args of made) t.same(args, [{ sync: true }], "a checkpoint");
+  await state.close();
+});

@@ -1,0 +1,72 @@
+import { crc32 } from "node:zlib";
+import fc from "fast-check";
+import { test } from "tap";
+import { isSealed, valueIn } from "../../../../src/raft/storage/row-checksum.js";
+import { hashOfKey } from "../../../../src/raft/storage/state/key-hash.js";
+import { Overlay } from "../../../../src/raft/storage/state/overlay.js";
+
+/** Many keys have the same. */
+const poorHash = (key: string) => (key.length % 7) << 29;
+
+const key = fc.oneof(
+  { weight: 40, arbitrary: fc.nat(1500).map((number) => `m1/a/${number}`) },
+  // Longer than a block, like the longest values.
+  { weight: 1, arbitrary: fc.nat(9).map((number) => `${"long/".repeat(4000)}${number}`) },
+);
+const value = fc.oneof(
+  { weight: 40, arbitrary: fc.uint8Array({ maxLength: 40 }) },
+  { weight: 1, arbitrary: fc.nat(40_000).map((length) => new Uint8Array(length).fill(length)) },
+);
+const change = fc.tuple(key, fc.option(value, { freq: 4, nil: undefined }));
+
+function hexOf(row: Buffer | "deleted" | undefined): string | undefined {
+  return row === undefined || row === "deleted" ? row : valueIn(row).toString("hex");
+}
+
+test("an overlay has the newest change of each key, as a map has", async (t) => {
+  const changes = fc.array(change, { maxLength: 1500, size: "max" });
+  const hashes = fc.constantFrom(hashOfKey, poorHash);
+  const property = fc.property(changes, hashes, key, key, (list, hashOf, gte, lt) => {
+    const overlay = new Overlay(hashOf);
+    const wanted = new Map<string, string>();
+    let bytes = 0;
+    for (const [name, content] of list) {
+      if (content === undefined) overlay.delete(name);
+      else overlay.put(name, content);
+      wanted.set(name, content === undefined ? "deleted" : Buffer.from(content).toString("hex"));
+    }
+    for (const [name, content] of wanted) {
+      bytes += name.length + (content === "deleted" ? 0 : content.length / 2);
+      if (hexOf(overlay.get(name)) !== content) throw new Error(`${name.slice(-20)} is another`);
+    }
+    if (overlay.get("m1/a/nobody's") !== undefined) throw new Error("a key is there that nobody put");
+    if (overlay.bytes !== bytes) throw new Error(`${overlay.bytes} bytes, not ${bytes}`);
+    const collected = new Map();
+    overlay.collect({ gte, lt }, collected);
+    const inRange = [...wanted].filter(([name]) => name >= gte && name < lt);
+    if (collected.size !== inRange.length) throw new Error(`${collected.size} in the range, not ${inRange.length}`);
+    for (const [name, content] of inRange) {
+      if (hexOf(collected.get(name)) !== content) throw new Error(`${name.slice(-20)} is another in the range`);
+    }
+    const written = new Map([...overlay.operations()].map((operation) => [operation.key, operation]));
+    if (written.size !== wanted.size) throw new Error(`${written.size} operations, not ${wanted.size}`);
+    for (const [name, content] of wanted) {
+      const operation = written.get(name);
+      const row = operation?.type === "put" ? operation.value : "deleted";
+      if (hexOf(row) !== content) throw new Error(`${name.slice(-20)} is written as another`);
+      if (row !== "deleted" && !isSealed(name, row)) throw new Error(`${name.slice(-20)} is not sealed`);
+    }
+  });
+  fc.assert(property, { numRuns: 40 });
+  t.pass("in 40 histories");
+});
+
+test("keys that have one checksum have hashes of their own", async (t) => {
+  for (const [one, other] of [
+    ["plumless", "buckeroo"],
+    ["codding", "gnu"],
+  ] as const) {
+    t.equal(crc32(one), crc32(other));
+    t.not(hashOfKey(one), hashOfKey(other));
+  }
+});

@@ -1,0 +1,112 @@
+import t from "tap";
+import { journalKey } from "../../../../src/raft/state-machine/journal.js";
+import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import { seal, unsealedRow } from "../../../../src/raft/storage/row-checksum.js";
+import { CheckpointTrail, MARKER_RANGE } from "../../../../src/raft/storage/state/checkpoint-markers.js";
+import { CHANGING_RANGES, Renewal } from "../../../../src/raft/storage/state/stale-row-repair.js";
+import {
+  auditKey,
+  definitionKey,
+  documentKey,
+  KEY_USAGE_KEY,
+  keyedDrawKey,
+  ledgerKey,
+  SETTINGS_KEY,
+  seriesKey,
+  slotKey,
+  versionKey,
+} from "../../../../src/sequence/machine/codec/row-keys.js";
+import { newSeries } from "../../../../src/sequence/state/series.js";
+import { checkpoint, page, put, STORE_ID, textOf } from "../fixtures.js";
+
+const OWN = { nodeId: 1, storeId: STORE_ID };
+
+/** As versions wrote them that held snapshots beside writes. */
+function emptyNewestMarker(disk: MemoryDisk): void {
+  const [key] = disk.rows(MARKER_RANGE).at(-1) ?? [];
+  if (key === undefined) throw new Error("there is no checkpoint on the disk");
+  disk.apply([{ type: "put", key, value: seal(key, unsealedRow(new Uint8Array(0))) }]);
+}
+
+async function written(disk: MemoryDisk, rows: Readonly<Record<string, string>>): Promise<void> {
+  const store = openMemoryStateStore({ disk, ...OWN });
+  for (const [key, value] of Object.entries(rows)) put(store, key, value);
+  await checkpoint(store);
+  await store.close();
+}
+
+t.test("a disk in memory misleads as LevelDB does, if a snapshot of it is held beside a write", async (t) => {
+  const disk = new MemoryDisk();
+  const rows = { gte: "a", lt: "b" };
+  disk.apply([{ type: "put", key: "a", value: Buffer.from("1") }]);
+  const snapshot = disk.takeSnapshot();
+  disk.apply([{ type: "put", key: "a", value: Buffer.from("2") }]);
+  snapshot.release();
+  t.equal(textOf(disk.get("a")), "1");
+  t.same(disk.rows(rows), [["a", Buffer.from("2")]], "who reads all rows is not misled");
+  disk.crash("lost");
+  t.equal(textOf(disk.get("a")), "1", "it outlasts the process");
+  disk.apply([{ type: "put", key: "a", value: Buffer.from("3") }]);
+  t.equal(textOf(disk.get("a")), "3", "and not the next write");
+});
+
+t.test("a state that such a snapshot may have harmed is written once more, and only once", async (t) => {
+  const disk = new MemoryDisk();
+  await written(disk, { "m1/s/A": "1", "m1/s/B": "1" });
+  disk.takeSnapshot();
+  await written(disk, { "m1/s/A": "2" });
+  disk.detach();
+  t.equal(textOf(disk.get("m1/s/A"))?.[0], "1");
+  emptyNewestMarker(disk);
+  const store = openMemoryStateStore({ disk, ...OWN });
+  t.equal(textOf(store.get("m1/s/A")), "2");
+  t.same(await page(store), ["m1/s/A=2", "m1/s/B=1"]);
+  await store.close();
+  const checkpoints = disk.rows(MARKER_RANGE).at(-1);
+  await openMemoryStateStore({ disk, ...OWN }).close();
+  t.same(disk.rows(MARKER_RANGE).at(-1), checkpoints);
+});
+
+t.test("a state that an older version has written again meanwhile is written once more, too", async (t) => {
+  const disk = new MemoryDisk();
+  await written(disk, { a: "1" });
+  emptyNewestMarker(disk);
+  await written(disk, { a: "2" });
+  disk.takeSnapshot();
+  await written(disk, { a: "3" });
+  disk.detach();
+  emptyNewestMarker(disk);
+  const store = openMemoryStateStore({ disk, ...OWN });
+  t.equal(textOf(store.get("a")), "3");
+  await store.close();
+});
+
+t.test("a large state is written in batches, and all of it again if that was interrupted", async (t) => {
+  const disk = new MemoryDisk();
+  const text = "x".repeat(1024 * 1024);
+  await written(disk, { a: text, b: text, c: text, d: text, e: text });
+  emptyNewestMarker(disk);
+  const interrupted = CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
+  const renewal = new Renewal(interrupted);
+  t.equal(renewal.add(disk.rows({ gte: "a", lt: "b" })), undefined);
+  const batch = renewal.add(disk.rows({ gte: "b", lt: "f" })) ?? [];
+  t.same(batch.map(({ key }) => key).slice(-5), ["a", "b", "c", "d", "e"]);
+  disk.apply(batch);
+  const again = CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
+  t.equal(again.mayMislead, true);
+  disk.apply(new Renewal(again).finish());
+  t.equal(CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place).mayMislead, false);
+});
+
+t.test("rows that change are written once more, and those that never did are not", (t) => {
+  const isRenewed = (key: string) => CHANGING_RANGES.some(({ gte, lt }) => key >= gte && key < lt);
+  const series = newSeries("INV", "2026", "");
+  const keyed = { prefix: "INV", operation: "draw", principal: "till", key: "order-1" } as const;
+  const changing = ["h/header", SETTINGS_KEY, KEY_USAGE_KEY, definitionKey("INV"), ledgerKey("INV"), seriesKey(series)];
+  for (const key of [...changing, keyedDrawKey(keyed), versionKey("INV", 1)]) t.ok(isRenewed(key), key);
+  for (const key of [journalKey(7), auditKey("INV", 7), slotKey(series, 1), documentKey("INV", "order-1")]) {
+    t.notOk(isRenewed(key), key);
+  }
+  t.end();
+});

@@ -1,0 +1,11 @@
+import t from "tap";
+import { decodeChangeRequest, encodeChangeRequest } from "../../../src/raft/transport/codec/membership.js";
+
+t.test("an administrator with a long name may change members, and is known by its beginning", async (t) => {
+  const told = (principal: string) =>
+    decodeChangeRequest(encodeChangeRequest({ kind: "promote", nodeId: 4, by: { principal, requestId: "r-1" } }));
+  t.match(told("token:ada"), { kind: "promote", nodeId: 4, by: { principal: "token:ada", requestId: "r-1" } });
+  // 6 bytes and then 3 for each: the 105th would be cut in two.
+  const by = { principal: `token:${"界".repeat(104)}`, requestId: "r-1" };
+  t.match(told(`token:${"界".repeat(200)}`), { nodeId: 4, by });
+});

@@ -1,0 +1,104 @@
+import { deepStrictEqual as deepEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { NumbersInUse, type SharedNumber } from "../../../src/sequence/definition/overlap-index.js";
+import { configure, NOBODY, World } from "../world.js";
+
+const asked: Definition = { ...defaultDefinition("NEW", 0), template: "1{SEQ:8}" };
+
+async function sharedBy(world: World, definition: Definition = asked): Promise<SharedNumber | undefined> {
+  const answer = await world.query({ kind: "sharedNumbers", definitions: [definition] });
+  if (answer.kind !== "sharedNumbers") throw new Error(`answered with ${answer.kind}`);
+  return answer.shared[0];
+}
+
+const noPause = async () => undefined;
+
+const remove = (prefix: string) =>
+  ({ kind: "delete", provenance: NOBODY, prefix, reason: "a slip", force: true }) as const;
+
+t.test("what was defined, changed, deleted or installed since the first question counts", async (t) => {
+  const world = new World();
+  t.equal(await sharedBy(world), undefined);
+  world.configured("C10", { template: "10{SEQ:7}" });
+  t.match(await sharedBy(world), { prefix: "C10", fullNumber: /^10\d{7}$/ });
+  world.configured("C10", { template: "C10-{SEQ:7}" });
+  t.equal(await sharedBy(world), undefined);
+  const other = new World();
+  other.configured("C11", { template: "11{SEQ:7}" });
+  await world.install(other);
+  t.match(await sharedBy(world), { prefix: "C11" });
+  await world.restart();
+  t.match(await sharedBy(world), { prefix: "C11" });
+  world.apply(remove("C11"));
+  t.equal(await sharedBy(world), undefined);
+});
+
+t.test("what changes while the definitions are being read counts as well", async (t) => {
+  const world = new World();
+  for (let place = 0; place < 150; place++) world.configured(`S${place}`, {});
+  world.configured("ENDS", { template: "12{SEQ:7}" });
+  world.configured("Z", { template: "13{SEQ:7}" });
+  let pauses = 0;
+  const queries = world.queries(async () => {
+    pauses++;
+    if (pauses > 1) return;
+    world.apply(remove("ENDS"));
+    world.configured("Z", { template: "Z{SEQ:7}" });
+    world.configured("A", { template: "14{SEQ:7}" });
+  });
+  const answer = await queries.run({ kind: "sharedNumbers", definitions: [asked] }, world.time);
+  t.ok(pauses > 1, "it was read in pieces");
+  t.match(answer, { shared: [{ prefix: "A" }] });
+  world.apply(remove("A"));
+  t.equal(await sharedBy(world), undefined);
+});
+
+t.test("a list of definitions is judged as if they were defined one after the other", async (t) => {
+  const world = new World();
+  world.configured("OLD", { template: "15{SEQ:7}" });
+  const definitions = [
+    { ...defaultDefinition("OLD", 0), template: "OLD{SEQ:7}" },
+    asked,
+    { ...asked, prefix: "TWICE" },
+    { ...asked, prefix: "TWICE" },
+  ];
+  const answer = await world.query({ kind: "sharedNumbers", definitions });
+  t.match(answer, { shared: [undefined, undefined, { prefix: "NEW" }, undefined] }, "the last one looks as before");
+});
+
+t.test("a definition is held against thousands of others in pieces", async (t) => {
+  const numbers = new NumbersInUse();
+  for (let place = 0; place < 2000; place++) numbers.add(defaultDefinition(`C${place}-`, 0));
+  numbers.add({ ...defaultDefinition("LAST", 0), template: "C{SEQ:8}" });
+  let pauses = 0;
+  const pause = async () => {
+    pauses++;
+  };
+  t.match(await numbers.sharedBy({ ...asked, template: "C{SEQ}" }, pause), { prefix: "LAST" });
+  t.ok(pauses > 1, "others are served meanwhile");
+});
+
+t.test("a node that has heard of every change says the same as one that reads all definitions anew", async (t) => {
+  const prefix = fc.constantFrom("A", "B", "C", "A1", "B1");
+  const template = fc.constantFrom("", "{SEQ:3}", "A{SEQ:3}", "A1{SEQ:2}", "{YY}-{SEQ:3}", "{SITE}-{SEQ:3}", "B{SEQ}");
+  const change = fc.oneof(
+    { weight: 4, arbitrary: fc.tuple(prefix, template).map(([name, text]) => configure(name, { template: text })) },
+    { weight: 1, arbitrary: prefix.map(remove) },
+  );
+  const property = fc.asyncProperty(fc.array(change, { maxLength: 20 }), template, async (changes, text) => {
+    const world = new World();
+    await sharedBy(world);
+    for (const command of changes) world.apply(command);
+    const page = await world.query({ kind: "definitions", after: "", limit: 100 });
+    const anew = new NumbersInUse();
+    for (const definition of page.kind === "definitions" ? page.definitions : []) anew.add(definition);
+    const definition = { ...defaultDefinition("NEW", 0), template: text };
+    const [heard, read] = [await sharedBy(world, definition), await anew.sharedBy(definition, noPause)];
+    // Which of several it names depends on the order.
+    deepEqual(heard === undefined, read === undefined);
+  });
+  await fc.assert(property, { numRuns: 200 });
+  t.pass("in 200 histories");
+});

@@ -1,0 +1,133 @@
+import t from "tap";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { batch, draw, release, voided, World } from "../world.js";
+
+/** Where numbers are missing, and the reasons that are known. */
+async function gaps(world: World, prefix = "P"): Promise<readonly string[]> {
+  const answer = await world.query({
+    kind: "gaps",
+    prefix,
+    after: undefined,
+    limit: 1000,
+    states: ["released", "void", "skipped"],
+  });
+  if (answer.kind !== "gaps") throw new Error(`no gaps: ${answer.kind}`);
+  return answer.gaps.map(({ period, first, last, changes }) => {
+    const reason = String(changes.at(-1)?.reason ?? "without a reason");
+    return `${period}: ${first} to ${last}, ${reason}`;
+  });
+}
+
+async function skipped(world: World): Promise<number> {
+  const answer = await world.query({ kind: "validation", prefix: "P", after: undefined, limit: 1000 });
+  if (answer.kind !== "validation") throw new Error(`no validation: ${answer.kind}`);
+  t.same(
+    answer.series.flatMap(({ problems }) => problems),
+    [],
+  );
+  return answer.series.reduce((count, { states }) => count + states.skipped, 0);
+}
+
+t.test("numbers that were counted under the rule before are no gaps of the new one", async (t) => {
+  const template = "{YYYY}{MM}{DD}-{IYYY}{WW}-{SITE}-{SEQ:4}";
+  const rules: readonly DefinitionChange[] = [
+    { resetRule: "yearly" },
+    { resetRule: "quarterly" },
+    { resetRule: "monthly" },
+    { resetRule: "weekly" },
+    { resetRule: "daily" },
+    { scope: "site" },
+    { resetRule: "yearly", fiscalYearStart: 4 },
+  ];
+  for (const rule of rules) {
+    const world = new World();
+    const scope = { site: "A", partition: "", documentType: "" };
+    const numberOf = () => world.number("P", { scope }).slice(-4);
+    world.configured("P", { template });
+    t.equal(numberOf(), "0001");
+    world.configured("P", rule);
+    t.equal(numberOf(), "0002", JSON.stringify(rule));
+    t.same(await gaps(world), []);
+    world.configured("P", { resetRule: "never", scope: "global", fiscalYearStart: 1 });
+    t.equal(numberOf(), "0003");
+    t.same(await gaps(world), [], "nor are those of the new one gaps once the old rule is back");
+    t.equal(await skipped(world), 0);
+  }
+});
+
+t.test("another start or step makes no gap of what nobody was to draw", async (t) => {
+  const world = new World();
+  world.configured("P", { start: 100 });
+  world.drawn(batch("P", 2));
+  world.configured("P", { start: 1, step: 10 });
+  t.same(await gaps(world), []);
+  world.drawn(draw("P"));
+  t.same(await gaps(world), []);
+  t.equal(await skipped(world), 0);
+});
+
+t.test("what a reset passed over stays a gap, before a change of rule and behind it", async (t) => {
+  const world = new World();
+  world.configured("P", { template: "{YYYY}-{SEQ:4}" });
+  world.drawn(draw("P"));
+  world.reset("P", 4, { reason: "a lost pad" });
+  world.configured("P", { resetRule: "yearly" });
+  t.equal(world.number("P"), "2026-0002");
+  world.reset("P", 6, { reason: "a burnt pad" });
+  t.equal(world.number("P"), "2026-0007");
+  t.same(await gaps(world), [": 2 to 4, a lost pad", "2026: 3 to 6, a burnt pad"]);
+  world.apply(voided("P", 7, { period: "2026" }));
+  world.reset("P", 0, { force: true });
+  world.reset("P", 3, { reason: "in the second round" });
+  t.equal(world.number("P"), "2026-0004");
+  t.same(await gaps(world), [": 2 to 4, a lost pad", "2026: 1 to 3, in the second round"]);
+});
+
+t.test("a calendar year begins at its first number where a fiscal year of its name has some", async (t) => {
+  const world = new World();
+  world.time = Date.UTC(2026, 11, 20);
+  world.configured("P", { template: "{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", fiscalYearStart: 4 });
+  const december = world.drawn(batch("P", 3));
+  t.equal(december.period, "2027");
+  world.configured("P", { fiscalYearStart: 1 });
+  t.equal(world.number("P"), "202612-0004", "this year goes on behind what it has");
+  world.time = Date.UTC(2027, 0, 2);
+  t.match(world.reset("P", 0), { oldValue: 0 });
+  t.match(world.reset("P", 0, { period: "2027" }), { period: "2027-FY01" }, "by its plain name, too");
+  const january = world.drawn(draw("P"));
+  t.match([january.period, january.epoch, january.ranges], ["2027-FY01", 0, [{ first: 1 }]]);
+  world.apply(release({ prefix: "P", period: "2027", counter: 2, reason: "of December" }));
+  t.same(await gaps(world), ["2027: 2 to 2, of December"]);
+  world.time = Date.UTC(2028, 0, 2);
+  t.equal(world.drawn(draw("P")).period, "2028", "no fiscal year of that name was ever used");
+  const found = await world.query({ kind: "number", fullNumber: "202701-0001", prefix: "P" });
+  t.match(found, { numbers: [{ period: "2027-FY01", counter: 1 }] });
+});
+
+t.test("a fiscal year that comes back goes on where it was", (t) => {
+  const world = new World();
+  world.configured("P", { template: "{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", fiscalYearStart: 4 });
+  world.drawn(batch("P", 3));
+  world.configured("P", { fiscalYearStart: 1 });
+  world.configured("P", { fiscalYearStart: 4 });
+  t.match(world.drawn(draw("P")), { period: "2027", ranges: [{ first: 4 }] });
+  world.configured("P", { resetRule: "monthly" });
+  world.configured("P", { resetRule: "yearly" });
+  t.match(world.drawn(draw("P")), { period: "2027", ranges: [{ first: 5 }] });
+  t.end();
+});
+
+t.test("before level 4 years of one name are one series", (t) => {
+  const world = new World();
+  world.level = 3;
+  world.time = Date.UTC(2026, 11, 20);
+  world.configured("P", { template: "{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", fiscalYearStart: 4 });
+  world.drawn(batch("P", 3));
+  world.configured("P", { fiscalYearStart: 1 });
+  world.time = Date.UTC(2027, 0, 2);
+  t.match(world.drawn(draw("P")), { period: "2027", ranges: [{ first: 4 }] });
+  world.level = 4;
+  world.configured("P", { description: "of another level" });
+  t.match(world.drawn(draw("P")), { period: "2027", ranges: [{ first: 5 }] });
+  t.end();
+});

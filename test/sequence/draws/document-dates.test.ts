@@ -1,0 +1,103 @@
+import fc from "fast-check";
+import t from "tap";
+import { civilFromDays, daysFromCivil, formatCivilDate } from "../../../src/sequence/definition/civil-date.js";
+import { holds } from "../holds.js";
+import { configure, DAY_MS, draw, World } from "../world.js";
+
+// The world's day is 2026-11-20, a Friday.
+
+t.test("series begin anew each week, each quarter, and with a fiscal year from 6 April", (t) => {
+  const world = new World();
+  world.configured("W", { template: "{IYYY}-W{WW}-{SEQ}", resetRule: "weekly" });
+  t.equal(world.number("W", { documentDate: "2026-12-31" }), "2026-W53-1");
+  t.equal(world.number("W", { documentDate: "2027-01-03" }), "2026-W53-2");
+  t.equal(world.number("W", { documentDate: "2027-01-04" }), "2027-W01-1");
+  world.configured("Q", { template: "{YYYY}Q{Q}-{SEQ}", resetRule: "quarterly" });
+  t.equal(world.number("Q"), "2026Q4-1");
+  t.equal(world.number("Q", { documentDate: "2026-09-30" }), "2026Q3-1");
+  t.equal(world.number("Q", { documentDate: "2026-10-01" }), "2026Q4-2");
+  world.configured("UK", {
+    template: "{FY:YY-YY}/{SEQ:3}",
+    resetRule: "yearly",
+    fiscalYearStart: 4,
+    fiscalYearStartDay: 6,
+  });
+  t.equal(world.number("UK", { documentDate: "2026-04-05" }), "25-26/001");
+  t.equal(world.number("UK", { documentDate: "2026-04-06" }), "26-27/001");
+  t.equal(world.number("UK"), "26-27/002");
+  t.end();
+});
+
+t.test("a definition says how far from today documents may be dated", (t) => {
+  const world = new World();
+  world.configured("INV", { daysAhead: 0, daysBack: 30 });
+  const dated = (documentDate: string) => draw("INV", { documentDate });
+  t.match(world.refused(dated("2026-11-21")), { field: "documentDate", detail: /2026-11-21 is later than today/ });
+  t.match(world.refused(dated("2026-10-20")), { field: "documentDate", detail: /more than 30 days back/ });
+  t.equal(world.number("INV", { documentDate: "2026-10-21" }), "INV000001");
+  t.equal(world.number("INV", { documentDate: "2026-11-20" }), "INV000002");
+  world.configured("INV", { daysAhead: 1 });
+  t.equal(world.number("INV", { documentDate: "2026-11-21" }), "INV000003");
+  t.end();
+});
+
+t.test("a chronological sequence refuses a document dated before its last one, and draws nothing", async (t) => {
+  const world = new World();
+  world.configured("INV", { chronological: true, resetRule: "yearly", template: "{YYYY}-{SEQ}" });
+  t.equal(world.number("INV", { documentDate: "2026-11-10", documentRef: "A" }), "2026-1");
+  t.match(world.refused(draw("INV", { documentDate: "2026-11-09" })), {
+    code: "CONFLICT",
+    field: "documentDate",
+    detail: /2026-11-09 is earlier than 2026-11-10/,
+  });
+  t.equal(world.number("INV", { documentDate: "2026-11-10" }), "2026-2");
+  await world.restart();
+  t.match(world.refused(draw("INV", { documentDate: "2026-11-09" })), { code: "CONFLICT" });
+  t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-1", "last year's series has dates of its own");
+  t.equal(world.number("INV"), "2026-3");
+  t.equal(world.number("INV", { documentDate: "2026-11-10", documentRef: "A" }), "2026-1", "a repeat draws nothing");
+  t.match(world.refused(draw("INV", { documentDate: "2026-11-19" })), { code: "CONFLICT" });
+  world.configured("INV", { chronological: false });
+  t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-4");
+  world.configured("INV", { chronological: true });
+  t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-5", "the order goes on from the last one");
+});
+
+t.test("of numbers from before, the day on which they were drawn counts", (t) => {
+  const world = new World();
+  world.level = 2;
+  world.number("INV", { documentDate: "2026-11-01" });
+  world.level = 3;
+  world.apply(configure("INV", { chronological: true }));
+  t.match(world.refused(draw("INV", { documentDate: "2026-11-19" })), { detail: /earlier than 2026-11-20/ });
+  t.equal(world.number("INV"), "INV000002");
+  t.end();
+});
+
+t.test("the dates of a chronological series never go back, whatever is asked for", (t) => {
+  const today = daysFromCivil({ year: 2026, month: 11, day: 20 });
+  holds(
+    t,
+    fc.property(
+      fc.array(fc.record({ day: fc.integer({ min: -40, max: 40 }), wait: fc.constantFrom(0, 0, 1) }), {
+        maxLength: 30,
+      }),
+      (draws) => {
+        const world = new World();
+        world.configured("INV", { chronological: true, template: "{YYYY}{MM}-{SEQ}", resetRule: "monthly" });
+        const last = new Map<string, string>();
+        for (const { day, wait } of draws) {
+          world.time += wait * DAY_MS;
+          const documentDate = formatCivilDate(civilFromDays(today + day));
+          const month = documentDate.slice(0, 7);
+          const isInOrder = documentDate >= (last.get(month) ?? "");
+          const { kind } = world.apply(draw("INV", { documentDate }));
+          if ((kind === "drawn") !== isInOrder) throw new Error(`${documentDate} after ${last.get(month)}: ${kind}`);
+          if (isInOrder) last.set(month, documentDate);
+        }
+      },
+    ),
+    { numRuns: 200 },
+  );
+  t.end();
+});

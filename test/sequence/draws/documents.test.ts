@@ -1,0 +1,84 @@
+import t from "tap";
+import { batch, draw, fullNumbers, NOWHERE, reset, World } from "../world.js";
+
+t.test("a document whose date changed keeps its number, across a year's end too", async (t) => {
+  const world = new World();
+  world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
+  const first = world.drawn(draw("INV", { documentRef: "order-77", documentDate: "2026-12-10" }));
+  for (const documentDate of ["2026-12-11", "2027-01-02", ""]) {
+    const again = world.drawn(draw("INV", { documentRef: "order-77", documentDate, idempotencyKey: documentDate }));
+    t.same(again, { ...first, replayed: true, created: false }, documentDate);
+    t.same(fullNumbers(again), ["INV2026-0001"]);
+  }
+  const byKey = world.drawn(
+    draw("INV", { documentRef: "order-77", documentDate: "2027-01-02", idempotencyKey: "2027-01-02" }),
+  );
+  t.same(fullNumbers(byKey), ["INV2026-0001"], "under the key of the later call, too");
+  t.equal(world.number("INV", { documentDate: "2026-12-11" }), "INV2026-0002");
+});
+
+t.test("a document that is asked for otherwise is refused with the number that it has", async (t) => {
+  const world = new World();
+  world.configured("BX", { template: "{PREFIX}-{SITE}-{SEQ:4}", scope: "site" });
+  world.number("BX", { documentRef: "7", scope: { ...NOWHERE, site: "HQ" } });
+  const elsewhere = world.refused(draw("BX", { documentRef: "7", scope: { ...NOWHERE, site: "LAB" } }));
+  t.match(elsewhere, { code: "IDEMPOTENCY_MISMATCH", field: "documentRef", detail: /has BX-HQ-0001 already/ });
+  const more = world.refused(draw("BX", { documentRef: "7", count: 2, scope: { ...NOWHERE, site: "HQ" } }));
+  t.match(more, { detail: /has BX-HQ-0001 already/ });
+});
+
+t.test("a reset that was forced to repeat numbers ends what documents and keys remember of them", async (t) => {
+  const world = new World();
+  t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000001");
+  world.apply(reset("T1", 0, { force: true }));
+  t.equal(world.number("T1", { documentRef: "8" }), "T1000001");
+  t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
+  t.equal(world.number("T1", { documentRef: "7" }), "T1000002");
+  t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
+  const trail = await world.query({ kind: "audit", prefix: "T1", after: "", limit: 9, filter: { kinds: ["drawn"] } });
+  t.match(trail, { records: [{}, {}, {}], next: undefined }, "every number that was handed out is in the trail");
+});
+
+t.test(
+  "a reset of one series forgets nothing of the others, and one that repeats nothing forgets nothing",
+  async (t) => {
+    const world = new World();
+    world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
+    t.equal(world.number("INV", { documentRef: "old", documentDate: "2025-05-05" }), "INV2025-0001");
+    t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0001");
+    world.apply(reset("INV", 10));
+    t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0001");
+    world.apply(reset("INV", 0, { force: true }));
+    t.equal(world.number("INV", { documentRef: "old" }), "INV2025-0001");
+    t.equal(world.number("INV", { documentRef: "other" }), "INV2026-0001");
+    t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0002");
+  },
+);
+
+t.test("until all members know better, documents answer by the old rule", async (t) => {
+  const world = new World();
+  world.level = 1;
+  world.number("T1", { documentRef: "7", documentDate: "2026-11-10" });
+  const other = world.refused(draw("T1", { documentRef: "7", documentDate: "2026-11-11" }));
+  t.match(other, { code: "IDEMPOTENCY_MISMATCH", detail: /were drawn with another request$/ });
+  world.apply(reset("T1", 0, { force: true }));
+  t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000001");
+  world.level = 2;
+  t.equal(world.number("T1", { documentRef: "8" }), "T1000001");
+  t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000002");
+});
+
+t.test("where documents must be named, a draw that names none takes no number, from level 5 on", (t) => {
+  const world = new World();
+  world.configured("INV", { documentRequired: true });
+  t.match(world.refused(draw("INV")), { code: "VALIDATION_ERROR", field: "documentRef", detail: /document's id/ });
+  t.match(world.refused(batch("INV", 3)), { field: "documentRef" });
+  t.equal(world.number("INV", { documentRef: "invoice-4711" }), "INV000001", "nothing was used up");
+  world.configured("INV", { documentRequired: false });
+  t.equal(world.number("INV"), "INV000002");
+  const older = new World();
+  older.level = 4;
+  older.configured("INV", { documentRequired: true });
+  t.equal(older.number("INV"), "INV000001", "as members of an earlier version decide");
+  t.end();
+});

@@ -1,0 +1,51 @@
+import t from "tap";
+import { parseCivilDate } from "../../../src/sequence/definition/civil-date.js";
+import { type DefinitionChange, defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { periodOf } from "../../../src/sequence/definition/period.js";
+import { placeReader } from "../../../src/sequence/draws/locate-number.js";
+import { numberRenderer } from "../../../src/sequence/format/render.js";
+
+const NOWHERE = { site: "", partition: "", documentType: "" };
+
+t.test("a full number tells the last day that it can be of, by which it is written again", (t) => {
+  for (const [template, settings, day, last] of [
+    ["N-{SEQ:3}", {}, "2025-03-05", ""],
+    ["N{YYYY}-{SEQ:3}", { resetRule: "yearly" }, "2025-03-05", "2025-12-31"],
+    ["N{YYYY}-{SEQ:3}", {}, "2025-03-05", "2025-12-31"],
+    ["N{YY}{MM}-{SEQ:3}", { resetRule: "monthly" }, "2024-02-05", "2024-02-29"],
+    ["N{YYYY}{MM}{DD}-{SEQ:3}{CHECK:luhn}", {}, "2025-03-05", "2025-03-05"],
+    ["N{FY}-{SEQ:3}", { resetRule: "yearly", fiscalYearStart: 4 }, "2025-03-05", "2025-03-31"],
+    ["N{YYYY}/{FY}-{SEQ:3}", { resetRule: "yearly", fiscalYearStart: 4 }, "2025-03-05", "2025-03-31"],
+    ["N{YYYY}.{WW}-{SEQ:3}", {}, "2025-03-05", "2025-03-09"],
+    ["N{YYYY}Q{Q}-{SEQ:3}", { resetRule: "yearly" }, "2025-03-05", "2025-03-31"],
+  ] as const) {
+    const definition = { ...defaultDefinition("N", 0), template, ...(settings as DefinitionChange) } as ReturnType<
+      typeof defaultDefinition
+    >;
+    const date = parseCivilDate(day);
+    if (date === undefined) throw new Error(`${day} exists`);
+    const write = numberRenderer(definition, date, NOWHERE);
+    const read = placeReader(definition);
+    for (const counter of [1, 2, 998, 12_345]) {
+      const place = { period: periodOf(date, definition), scopeKey: "", date: last, scope: NOWHERE };
+      t.same(read(write(counter)), { counter, place }, `${template} ${counter}`);
+    }
+    t.equal(read(`${write(1)}x`), undefined);
+    t.equal(read(write(1).replace("001", "01")), undefined, "too short");
+    t.equal(read(write(1).replace("001", "0001")), undefined, "too long");
+  }
+  t.equal(placeReader({ ...defaultDefinition("N", 0), template: "N{YYYY}.{WW}-{SEQ}" })("N2025.61-1"), undefined);
+  t.end();
+});
+
+t.test("each site's numbers are its own, one behind the other", (t) => {
+  const read = placeReader({ ...defaultDefinition("D", 0), template: "D-{SITE}-{SEQ:2}", scope: "site" });
+  const places = ["D-A-01", "D-B-01", "D-A-02", "D-A-B-03"].map((text) => read(text));
+  t.match(places, [
+    { counter: 1, place: { scopeKey: "site=A", scope: { site: "A" } } },
+    { counter: 1, place: { scopeKey: "site=B" } },
+    { counter: 2, place: { scopeKey: "site=A" } },
+    { counter: 3, place: { scopeKey: "site=A-B" } },
+  ]);
+  t.end();
+});

@@ -1,0 +1,70 @@
+import t from "tap";
+import { batch, draw, fullNumbers, NOWHERE, reset, World } from "../world.js";
+
+// Texts that look equal are one site and one document, also where older data kept them apart.
+
+const COMPOSED = "Z\u00fcrich";
+const DECOMPOSED = "Zu\u0308rich";
+const at = (site: string) => ({ scope: { ...NOWHERE, site } });
+
+function worldOfSites(level: number): World {
+  const world = new World();
+  world.level = level;
+  world.configured("BX", { template: "{PREFIX}-{SITE}-{SEQ:4}", scope: "site" });
+  return world;
+}
+
+async function nextOf(world: World, site: string): Promise<string | undefined> {
+  const answer = await world.query({ kind: "status", prefix: "BX", ...at(site) });
+  return answer.kind === "status" ? answer.nextFullNumber : undefined;
+}
+
+t.test("one site has one counter, however it is spelled", async (t) => {
+  const world = worldOfSites(2);
+  const spellings = [COMPOSED, DECOMPOSED, ` ${COMPOSED}`, `${DECOMPOSED} `, `${COMPOSED}\u00a0`];
+  for (const [place, site] of spellings.entries()) {
+    t.equal(await nextOf(world, site), `BX-${COMPOSED}-000${place + 1}`);
+    t.equal(world.number("BX", at(site)), `BX-${COMPOSED}-000${place + 1}`, JSON.stringify(site));
+  }
+  t.equal(world.number("BX", at("New York")), "BX-New York-0001");
+  t.equal(world.number("BX", at("New\u00a0York")), "BX-New York-0002");
+  t.match(world.reset("BX", 40, at(DECOMPOSED)), { oldValue: 5 });
+  t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0041`);
+  t.match(world.refused(draw("BX", at(" "))), { field: "site" }, "blanks alone are no site");
+});
+
+t.test("what older data hold under other spellings goes on: no number comes twice", async (t) => {
+  const world = worldOfSites(1);
+  t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0001`);
+  for (const counter of [1, 2, 3]) t.equal(world.number("BX", at(DECOMPOSED)), `BX-${DECOMPOSED}-000${counter}`);
+  t.equal(world.number("BX", at(`${COMPOSED} `)), `BX-${COMPOSED} -0001`);
+  world.level = 2;
+  t.equal(await nextOf(world, COMPOSED), `BX-${COMPOSED}-0004`);
+  t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0004`);
+  t.equal(world.number("BX", at(DECOMPOSED)), `BX-${COMPOSED}-0005`);
+  await world.restart();
+  t.equal(world.number("BX", at(`${COMPOSED} `)), `BX-${COMPOSED}-0006`);
+  t.match(world.refused(reset("BX", 2, at(COMPOSED))), { code: "CONFLICT" }, "what the others issued is not repeated");
+});
+
+t.test("one document has one number, however it is spelled", async (t) => {
+  const world = new World();
+  const spellings = ["order-9", "order-9 ", " order-9", "order-9\u00a0"];
+  for (const documentRef of spellings) t.equal(world.number("INV", { documentRef }), "INV000001");
+  t.equal(world.number("INV", { documentRef: DECOMPOSED }), "INV000002");
+  t.equal(world.number("INV", { documentRef: COMPOSED }), "INV000002");
+  t.equal(world.number("INV", { documentRef: "order-10" }), "INV000003");
+});
+
+t.test("documents and keys from before are found under the spelling that they had", async (t) => {
+  const world = worldOfSites(1);
+  const first = world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" });
+  const several = world.drawn(batch("BX", 2, { ...at(DECOMPOSED), documentRef: DECOMPOSED }));
+  world.level = 2;
+  t.equal(world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" }), first, "by its key");
+  t.equal(world.number("BX", { ...at(COMPOSED), documentRef: "order-9" }), first, "to the byte");
+  const again = world.drawn(batch("BX", 2, { ...at(COMPOSED), documentRef: COMPOSED }));
+  t.same(fullNumbers(again), fullNumbers(several));
+  world.apply(reset("BX", 0, { ...at(COMPOSED), force: true }));
+  t.equal(world.number("BX", { ...at(COMPOSED), documentRef: "order-9" }), `BX-${COMPOSED}-0001`);
+});

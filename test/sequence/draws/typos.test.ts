@@ -1,0 +1,66 @@
+import t from "tap";
+import { configure, draw, seed, World } from "../world.js";
+
+// What is most often a slip of a key is refused, and says what to do where it is meant.
+
+t.test("a draw founds no sequence that differs from another one in the case of letters only", async (t) => {
+  const world = new World();
+  world.configured("INV", {});
+  world.number("Mixed-Case.1");
+  t.match(world.refused(draw("inv")), {
+    code: "NOT_FOUND",
+    field: "prefix",
+    detail: /no sequence inv, but there is INV/,
+  });
+  t.match(world.refused(draw("MIXED-case.1")), { detail: /there is Mixed-Case\.1/ });
+  await world.restart();
+  t.match(world.refused(draw("Inv")), { detail: /there is INV/ });
+  t.match(world.apply(configure("inv", {})), { created: true }, "whoever defines it means it");
+  t.equal(world.number("inv"), "inv000001", "and then both go on");
+  t.equal(world.number("INV"), "INV000001");
+  t.equal(world.number("INVOICE"), "INVOICE000001");
+});
+
+t.test("sequences from before are found, too, and both go on where both exist", async (t) => {
+  const world = new World();
+  world.level = 1;
+  for (const prefix of ["SG", "sg", "po"]) world.number(prefix);
+  world.level = 2;
+  t.equal(world.number("sg"), "sg000002");
+  t.equal(world.number("SG"), "SG000002");
+  t.match(world.refused(draw("PO")), { detail: /there is po/ });
+  world.apply(seed({ autoCreate: false }));
+  t.match(world.refused(draw("PO")), { code: "NOT_FOUND", detail: "there is no sequence PO" });
+});
+
+t.test("a document dated years from today is refused, unless its sequence takes any date", async (t) => {
+  const world = new World();
+  const dated = (documentDate: string) => draw("TYC", { documentDate });
+  t.match(world.refused(dated("2062-12-18")), {
+    code: "VALIDATION_ERROR",
+    field: "documentDate",
+    detail: /a year ahead/,
+  });
+  t.match(world.refused(dated("1926-11-20")), {
+    detail: /more than ten years back.*let the sequence TYC take any date/,
+  });
+  for (const near of ["2027-11-20", "2016-11-21", "2026-11-20"])
+    t.match(world.apply(dated(near)), { kind: "drawn" }, near);
+  world.number("CHR");
+  world.refused(draw("CHR", { documentDate: "2062-12-18" }));
+  world.configured("CHR", { template: "{PREFIX}{YYYY}{MM}-{SEQ:4}", resetRule: "monthly" });
+  t.equal(world.number("CHR", { documentDate: "2027-01-01" }), "CHR202701-0001", "no later period suffers");
+  world.configured("OLD", { anyDate: true });
+  t.equal(world.number("OLD", { documentDate: "1926-11-20" }), "OLD000001");
+});
+
+t.test("until all members know better, dates and letter case are nobody's business", async (t) => {
+  const world = new World();
+  world.level = 1;
+  world.configured("INV", { anyDate: true });
+  t.equal(world.number("inv", { documentDate: "2062-12-18" }), "inv000001");
+  const { answer } = { answer: await world.query({ kind: "definition", prefix: "INV" }) };
+  t.match(answer, { definition: { anyDate: false } }, "members of an earlier version do not see the setting");
+  world.level = 2;
+  t.match(world.refused(draw("INV", { documentDate: "2062-12-18" })), { field: "documentDate" });
+});

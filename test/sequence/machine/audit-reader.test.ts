@@ -1,0 +1,282 @@
+import t from "tap";
+import type { AuditQuery, AuditRecord, EventsAnswer, EventsQuery, QueryAnswer } from "../../../src/sequence/query.js";
+import type { Draw } from "../../../src/sequence/state/draw-request.js";
+import {
+  batch,
+  configure,
+  confirm,
+  DAY_MS,
+  draw,
+  fullNumbers,
+  NOBODY,
+  NOWHERE,
+  release,
+  reserve,
+  reset,
+  World,
+} from "../world.js";
+
+type Asked = Partial<Omit<AuditQuery, "kind">>;
+type Page = Extract<QueryAnswer, { readonly kind: "audit" }>;
+
+async function page(world: World, asked: Asked): Promise<Page> {
+  const answer = await world.query({ kind: "audit", after: "", limit: 100, filter: {}, ...asked });
+  if (answer.kind !== "audit") throw new Error(`the answer is ${answer.kind}`);
+  return answer;
+}
+
+/** All pages, one after the other. */
+async function all(world: World, asked: Asked): Promise<{ records: AuditRecord[]; pages: number }> {
+  const records: AuditRecord[] = [];
+  let pages = 0;
+  for (let after: string | undefined = asked.after ?? ""; after !== undefined; pages++) {
+    const { records: more, next }: Page = await page(world, { ...asked, after });
+    records.push(...more);
+    after = next;
+  }
+  return { records, pages };
+}
+
+async function events(world: World, asked: Partial<Omit<EventsQuery, "kind">> = {}): Promise<EventsAnswer> {
+  const answer = await world.query({ kind: "events", after: "", limit: 100, filter: {}, ...asked });
+  if (answer.kind !== "events") throw new Error(`the answer is ${answer.kind}`);
+  return answer;
+}
+
+const idsOf = (records: readonly AuditRecord[]) => records.map(({ messageId }) => messageId);
+const prefixOf = (place: number) => ["A", "B", "C"][place % 3] ?? "";
+
+/** 150 entries of up to four draws each, of three sequences, with a restart in between. */
+async function busyWorld(): Promise<World> {
+  const world = new World();
+  for (let entry = 0; entry < 150; entry++) {
+    world.time += DAY_MS;
+    if (entry % 20 === 7) {
+      // A term's first entry, or new members: no command, no block.
+      world.index++;
+      continue;
+    }
+    world.entry(Array.from({ length: 1 + (entry % 4) }, (_, place) => draw(prefixOf(entry + place))));
+    if (entry === 70) await world.restart();
+  }
+  return world;
+}
+
+t.test("pages in both orders, of one sequence and of all, hold the same records, none twice", async (t) => {
+  const world = await busyWorld();
+  const { records: everything } = await all(world, { limit: 1000 });
+  t.equal(everything.length, 341);
+  for (const prefix of [undefined, "A", "C"]) {
+    const expected = idsOf(everything.filter((record) => prefix === undefined || record.prefix === prefix));
+    const of = prefix === undefined ? {} : { prefix };
+    for (const limit of [1, 7, expected.length, 1000]) {
+      const ascending = await all(world, { ...of, limit });
+      const descending = await all(world, { ...of, limit, newestFirst: true });
+      t.same(idsOf(ascending.records), expected);
+      t.same(idsOf(descending.records), expected.toReversed());
+      const least = Math.ceil(expected.length / limit);
+      t.same([ascending.pages, descending.pages], [least, least], "the last page knows that it is the last");
+    }
+  }
+  t.same(await world.query({ kind: "audit", prefix: "NONE", after: "", limit: 1, filter: {} }), { kind: "absent" });
+});
+
+t.test("time bounds hold in both orders, also where the cluster's clock was set back in between", async (t) => {
+  const world = new World();
+  const start = world.time;
+  const at = (hours: number) => start + hours * 3_600_000;
+  for (let hour = 0; hour < 100; hour++) {
+    world.time = at(hour);
+    world.number("A");
+  }
+  // Some hours were spent a year ahead.
+  for (let hour = 0; hour < 100; hour++) {
+    world.time = at(9000 + hour);
+    world.number("A");
+  }
+  world.aheadMs = world.time - at(100);
+  world.apply({ kind: "setClockBack", provenance: NOBODY, reason: "a wrong time server" });
+  for (let hour = 101; hour < 300; hour++) {
+    world.time = at(hour);
+    world.number("A");
+  }
+  const { records: everything } = await all(world, { limit: 1000 });
+  t.equal(everything.length, 399);
+  const bounds = [
+    [0, 10],
+    [95, 110],
+    [250, 260],
+    [250, 20_000],
+    [9050, 9060],
+    [9050, 20_000],
+    [290, 290],
+  ] as const;
+  for (const [first, last] of bounds) {
+    const filter = { from: at(first), to: at(last) };
+    const expected = idsOf(everything.filter(({ time }) => time >= filter.from && time < filter.to));
+    for (const of of [{}, { prefix: "A" }]) {
+      const ascending = await all(world, { ...of, filter, limit: 10 });
+      const descending = await all(world, { ...of, filter, limit: 10, newestFirst: true });
+      t.same(idsOf(ascending.records), expected, `${first} to ${last}`);
+      t.same(idsOf(descending.records), expected.toReversed(), `${first} to ${last}, newest first`);
+    }
+  }
+});
+
+t.test("a time far down a long journal is found at once", async (t) => {
+  const world = new World();
+  const start = world.time;
+  for (let entry = 0; entry < 3000; entry++) {
+    world.time = start + entry;
+    world.number("A");
+  }
+  for (const of of [{}, { prefix: "A" }]) {
+    const late = await page(world, { ...of, limit: 2, filter: { from: start + 2900 } });
+    t.same(idsOf(late.records), ["2901-0", "2902-0"]);
+    const early = await page(world, { ...of, limit: 2, newestFirst: true, filter: { to: start + 50 } });
+    t.same(idsOf(early.records), ["50-0", "49-0"]);
+  }
+});
+
+t.test("a document is found at once in a long journal, in one sequence and in all", async (t) => {
+  const world = new World();
+  world.number("A", { documentRef: "order-1" });
+  world.number("B", { documentRef: "order-1" });
+  world.drawn(batch("A", 5, { documentRef: "Ärger\u00a07" }));
+  for (let entry = 0; entry < 1200; entry++) world.number("A");
+  const one = { documentRef: "order-1" };
+  t.same(idsOf((await page(world, { prefix: "A", filter: one })).records), ["1-0"]);
+  t.same(idsOf((await page(world, { filter: one })).records), ["1-0", "2-0"]);
+  t.same(idsOf((await page(world, { filter: one, newestFirst: true })).records), ["2-0", "1-0"]);
+  t.same(await page(world, { filter: { documentRef: "order-2" } }), { kind: "audit", records: [], next: undefined });
+  const composedOtherwise = " A\u0308rger 7";
+  t.same(idsOf((await page(world, { filter: { documentRef: composedOtherwise } })).records), ["3-0"]);
+  t.same((await page(world, { filter: { ...one, kinds: ["reset"] } })).records, []);
+  const about = { kind: "explain", provenance: NOBODY, prefix: "A", reason: "damaged in the post" } as const;
+  const explained = [one.documentRef, "order-2"].map((documentRef) => world.apply({ ...about, documentRef }));
+  const [first = "", second = ""] = explained.map((result) => (result.kind === "explained" ? result.messageId : ""));
+  t.same(idsOf((await page(world, { filter: one })).records), ["1-0", "2-0", first]);
+  t.same(idsOf((await page(world, { prefix: "A", filter: { documentRef: "order-2" } })).records), [second]);
+  const reserved = world.apply(reserve("A", 60_000));
+  if (reserved.kind !== "reserved") throw new Error(JSON.stringify(reserved));
+  for (let entry = 0; entry < 600; entry++) world.number("A");
+  const confirmation = confirm({ prefix: "A", reservation: reserved.messageId, documentRef: "order-3" });
+  t.match(world.apply(confirmation), { kind: "confirmed" });
+  await world.restart();
+  const confirmed = await page(world, { filter: { documentRef: "order-3" } });
+  t.match(confirmed, { records: [{ kind: "confirmed", messageId: `${world.index}-0` }], next: undefined });
+});
+
+t.test("a document that drew again after a forced reset or a deletion shows both draws", async (t) => {
+  const world = new World();
+  world.configured("S", { template: "{SITE}-{SEQ}", scope: "site" });
+  const site = (name: string) => ({ documentRef: "order-1", scope: { ...NOWHERE, site: name } });
+  world.number("S", site("HQ"));
+  world.apply(reset("S", 0, { force: true, reason: "slip", scope: { ...NOWHERE, site: "HQ" } }));
+  t.equal(world.number("S", site("BR")), "BR-1", "another series, which never began anew");
+  world.number("D", { documentRef: "order-1" });
+  world.apply({ kind: "delete", provenance: NOBODY, prefix: "D", reason: "slip", force: true });
+  world.configured("D", {});
+  world.number("D", { documentRef: "order-1" });
+  const filter = { documentRef: "order-1" };
+  t.same(idsOf((await page(world, { prefix: "S", filter })).records), ["2-0", "4-0"]);
+  t.same(idsOf((await page(world, { prefix: "D", filter })).records), ["5-0", "8-0"]);
+  t.same(idsOf((await page(world, { filter })).records), ["2-0", "4-0", "5-0", "8-0"]);
+});
+
+t.test("a document shows what it drew, lost and had confirmed", async (t) => {
+  const world = new World();
+  world.number("A", { documentRef: "order-1" });
+  world.apply(release({ prefix: "A", counter: 1 }));
+  world.number("A", { documentRef: "order-1" });
+  world.apply(reserve("B", 1000));
+  world.apply(confirm({ prefix: "B", reservation: "4-0", documentRef: "order-1" }));
+  const filter = { documentRef: "order-1" };
+  for (let entry = 0; entry < 600; entry++) world.number("C");
+  t.same(idsOf((await all(world, { prefix: "A", filter })).records), ["1-0", "3-0"]);
+  t.same(idsOf((await all(world, { filter, newestFirst: true })).records), ["5-0", "3-0", "1-0"]);
+});
+
+t.test("who follows the journal always has a place to go on from, and gets each record once", async (t) => {
+  const world = new World();
+  t.match(await events(world), { records: [], next: "0-0", isMore: false, appliedIndex: 0 });
+  t.match(await events(world, { after: "latest" }), { records: [], next: "0-0" });
+  world.entry([draw("A"), draw("B"), draw("A")]);
+  t.match(await events(world, { limit: 2 }), { records: [{ messageId: "1-0" }, {}], next: "1-1", isMore: true });
+  t.match(await events(world, { after: "1-1" }), { records: [{ messageId: "1-2" }], next: "1-2", isMore: false });
+  t.match(await events(world, { after: "latest" }), { records: [], next: "1-2", isMore: false });
+  world.entry([draw("B"), configure("B", {})]);
+  t.match(await events(world, { after: "1-2", prefix: "A" }), { records: [], next: "2-1" }, "what was passed over is");
+  t.match(await events(world, { after: "2-1", prefix: "LATER" }), { records: [], next: "2-1", appliedIndex: 2 });
+  t.match(await events(world, { after: "7-3" }), { records: [], next: "7-3" }, "this node is not that far yet");
+  world.number("LATER");
+  t.match(await events(world, { after: "2-1", prefix: "LATER" }), { records: [{ messageId: "3-0" }], next: "3-0" });
+});
+
+t.test("a follower's place holds over an installed snapshot, and over a restart", async (t) => {
+  const [behind, ahead] = [new World(), new World()];
+  for (let entry = 0; entry < 200; entry++) {
+    const commands = [draw("A"), draw("B")];
+    if (entry < 20) behind.entry(commands);
+    ahead.entry(commands);
+  }
+  const seen: string[] = [];
+  let after = "";
+  const follow = async (world: World) => {
+    for (let isMore = true; isMore; ) {
+      const answer = await events(world, { after, limit: 30 });
+      seen.push(...idsOf(answer.records));
+      ({ next: after, isMore } = answer);
+    }
+  };
+  await follow(behind);
+  t.equal(seen.length, 40);
+  await behind.install(ahead);
+  await follow(behind);
+  t.equal(seen.length, 400);
+  await ahead.restart();
+  ahead.number("A");
+  await follow(ahead);
+  t.same(seen, idsOf((await all(ahead, { limit: 1000 })).records));
+});
+
+t.test("every number that was handed out is named once, from wherever the reader goes on", async (t) => {
+  const world = new World();
+  world.configured("S", { template: "{PREFIX}{YYYY}-{SEQ}{CHECK:luhn}", step: 5, gapPolicy: "reuse" });
+  const expected: string[] = [];
+  const give = (...commands: readonly Draw[]) => {
+    for (const result of world.entry(commands).results)
+      if (result.kind === "drawn") expected.push(...fullNumbers(result));
+  };
+  give(batch("S", 700));
+  give(batch("S", 2500));
+  give(draw("S"), draw("S"));
+  for (const counter of [6, 21]) world.apply(release({ prefix: "S", counter }));
+  give(batch("S", 3, { contiguous: false }));
+  t.equal(expected.length, 3205);
+  const late = world.apply(reserve("S", 1000, { late: true }));
+  if (late.kind !== "reserved") throw new Error(JSON.stringify(late));
+  const confirmed = world.apply(confirm({ prefix: "S", reservation: late.messageId }));
+  t.match(confirmed, { kind: "confirmed", drawn: true });
+  for (const limit of [1, 3, 100]) {
+    const numbers: string[] = [];
+    const ids: string[] = [];
+    for (let after = "", isMore = true; isMore; ) {
+      const answer = await events(world, { after, limit, expand: true });
+      const named = answer.records.flatMap((record) => record.numbers ?? []);
+      t.ok(named.length <= 1000);
+      numbers.push(...named.map(({ fullNumber }) => fullNumber));
+      ids.push(...idsOf(answer.records));
+      // As a reader does who remembers the last event, and not the page.
+      after = answer.records.at(-1)?.messageId ?? answer.next;
+      ({ isMore } = answer);
+    }
+    const last = numbers.pop();
+    t.same(numbers, expected);
+    t.match(last, /^S/, "the one that was drawn when it was confirmed");
+    t.equal(new Set(ids).size, ids.length);
+    const parts = limit === 1 ? ["3-0-1000", "3-0-2000", "3-0"] : ["3-0-300", "3-0-1300", "3-0-2300"];
+    t.same(ids.slice(0, 5), ["1-0", "2-0", ...parts]);
+  }
+  t.match(await events(world, { after: "3-0-300", limit: 1 }), { records: [{ messageId: "4-0" }] }, "in whole events");
+});

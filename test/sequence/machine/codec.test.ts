@@ -1,0 +1,256 @@
+import fc from "fast-check";
+import t from "tap";
+import { COMMANDS, type Command, type Provenance, type ScopeValues } from "../../../src/sequence/command.js";
+import type { Whole } from "../../../src/sequence/command-kind.js";
+import {
+  DEFINITION_SETTINGS,
+  type DefinitionChange,
+  SETTING_NAMES,
+} from "../../../src/sequence/definition/definition.js";
+import { decodeCommand, encodeCommand, prefixOfCommand } from "../../../src/sequence/machine/codec/commands.js";
+import { decodeResult, encodeResult, recordOf } from "../../../src/sequence/machine/codec/results.js";
+import { normalForms } from "../../../src/sequence/state/normalize.js";
+import { holds } from "../holds.js";
+import { batch, configure, draw, NOBODY, NOWHERE, reset, seed, World } from "../world.js";
+
+const text = fc.string({ unit: "grapheme", maxLength: 12 });
+const prefix = fc.stringMatching(/^[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}$/);
+const number = fc.maxSafeNat();
+const flag = fc.boolean();
+const provenance: fc.Arbitrary<Provenance> = fc.record(
+  {
+    principal: text,
+    clientId: text,
+    generatedBy: text,
+    correlationId: text,
+    requestId: text,
+    isAdministrator: fc.constant(true),
+    keyId: text,
+  },
+  { requiredKeys: ["principal", "clientId", "generatedBy", "correlationId", "requestId"] },
+);
+const scope: fc.Arbitrary<ScopeValues> = fc.record({ site: text, partition: text, documentType: text });
+const zone = fc.record({
+  timeZone: text,
+  zoneTransitions: fc.array(
+    fc.record({ from: fc.maxSafeInteger(), offsetSeconds: fc.integer({ min: -86_399, max: 86_399 }) }),
+  ),
+});
+const settings: fc.Arbitrary<DefinitionChange> = fc.record(
+  Object.fromEntries(
+    SETTING_NAMES.filter((name) => name !== "timeZone").map((name) => {
+      const rule = DEFINITION_SETTINGS[name];
+      if (rule.kind === "integer") return [name, fc.maxSafeNat().map((value) => value % (rule.most + 1))];
+      return [name, rule.kind === "flag" ? flag : text];
+    }),
+  ),
+  { requiredKeys: [] },
+);
+const optional = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined });
+
+const named = { prefix, period: text, scopeKey: text, counter: optional(number), fullNumber: text, messageId: text };
+
+type FieldsOf<One> = One extends unknown ? Omit<Whole<One>, "kind" | "provenance"> : never;
+
+/** What every command may hold, those fields included that may be absent: a new command has its line here. */
+const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extract<Command, { kind: Kind }>>> } = {
+  draw: fc.record(
+    {
+      prefix,
+      count: fc.nat(4_294_967_295),
+      batch: flag,
+      contiguous: flag,
+      scope,
+      documentDate: text,
+      documentRef: text,
+      idempotencyKey: text,
+      earlierPrincipals: fc.array(text, { minLength: 1 }),
+    },
+    {
+      requiredKeys: [
+        "prefix",
+        "count",
+        "batch",
+        "contiguous",
+        "scope",
+        "documentDate",
+        "documentRef",
+        "idempotencyKey",
+      ],
+    },
+  ),
+  reset: fc.record({
+    prefix,
+    newValue: number,
+    reason: text,
+    force: flag,
+    expectedVersion: optional(number),
+    scope,
+    period: text,
+    mayBeIssued: optional(fc.constant(true)),
+  }),
+  configure: fc.record({
+    prefix,
+    change: fc.oneof(
+      settings,
+      fc.tuple(settings, zone).map(([one, other]) => ({ ...one, ...other })),
+    ),
+    expectedVersion: optional(number),
+    ifAbsent: flag,
+  }),
+  delete: fc.record({ prefix, reason: text, force: flag, expectedVersion: optional(number) }),
+  setClockBack: fc.record({ reason: text }),
+  reserve: fc.record({
+    prefix,
+    count: fc.nat(4_294_967_295),
+    limitMs: number,
+    late: flag,
+    scope,
+    documentDate: text,
+    idempotencyKey: optional(text.filter((key) => key !== "")),
+  }),
+  confirm: fc.record({ ...named, reservation: text, documentRef: text }),
+  release: fc.record({
+    date: optional(text),
+    ...named,
+    reservation: text,
+    reason: text,
+    idempotencyKey: optional(text.filter((key) => key !== "")),
+  }),
+  void: fc.record({ ...named, reason: text }),
+  closePeriod: fc.record({ prefix, period: text, mode: text, reason: text }),
+  takeOver: fc.record({
+    prefix,
+    first: number,
+    count: fc.nat(4_294_967_295),
+    scope,
+    documentDate: text,
+    isDateAssumed: fc.boolean(),
+    documentRef: text,
+    reason: text,
+    expectedVersion: number,
+    behind: optional(number),
+  }),
+  explain: fc.record({ prefix, reason: text, documentRef: text }),
+  noteBackup: fc.record({ index: number, bytes: number }),
+  noteMember: fc.record({ action: text, nodeId: number, address: text }),
+  changeKey: fc.record({
+    action: text,
+    name: text,
+    digest: text,
+    overlapMs: number,
+    newName: optional(text),
+    role: optional(text),
+    limits: optional(fc.record({ prefixes: fc.array(prefix) })),
+  }),
+  seedSettings: fc
+    .tuple(
+      fc.record({ autoCreate: flag, idempotencyRetentionMs: number, idempotencyKeysMax: number }),
+      optional(zone.filter(({ timeZone }) => timeZone !== "")),
+    )
+    .map(([seeds, one]) => ({ ...seeds, timeZone: one?.timeZone, zoneTransitions: one?.zoneTransitions })),
+};
+
+const command = fc.oneof(
+  ...Object.entries(fields).map(([kind, values]) =>
+    fc.tuple(provenance, values).map(([who, one]) => {
+      const given = Object.entries(one).filter(([, value]) => value !== undefined);
+      return { kind, provenance: who, ...Object.fromEntries(given) } as Command;
+    }),
+  ),
+);
+
+/** What encoding adds: other texts than ASCII go with their normal forms. */
+function withNormalForms(one: Command): Command {
+  const { kind } = one;
+  if (kind !== "draw" && kind !== "reset" && kind !== "reserve" && kind !== "confirm" && kind !== "takeOver")
+    return one;
+  const forms = normalForms("scope" in one ? one.scope : NOWHERE, "documentRef" in one ? one.documentRef : "");
+  const { composed, decomposed } = forms;
+  return composed === undefined || decomposed === undefined ? one : { ...one, composed, decomposed };
+}
+
+t.test("a command comes back from its bytes as it was", (t) => {
+  holds(
+    t,
+    fc.property(command, (one) => {
+      t.same(decodeCommand(encodeCommand(one)), withNormalForms(one));
+    }),
+    { numRuns: 500 },
+  );
+  t.end();
+});
+
+t.test("the prefix is found without decoding the rest", (t) => {
+  holds(
+    t,
+    fc.property(command, (one) => prefixOfCommand(encodeCommand(one)) === ("prefix" in one ? one.prefix : undefined)),
+  );
+  t.end();
+});
+
+t.test("every kind of command has a name of its own for its results: records are told apart by it", (t) => {
+  const results = Object.values(COMMANDS).map(({ result }) => result);
+  t.equal(new Set(results).size, results.length);
+  t.end();
+});
+
+t.test("empty fields cost nothing", (t) => {
+  const nobody = { provenance: { ...NOBODY, principal: "" } };
+  t.equal(encodeCommand(draw("SG", nobody)).length, 8);
+  t.equal(encodeCommand(batch("SG", 1_000_000, { ...nobody, contiguous: false })).length, 12);
+  t.end();
+});
+
+t.test("a number that is no safe integer from 0 on never gets into a log", (t) => {
+  for (const count of [-1, 1.5, Number.NaN, 2 ** 53]) {
+    t.throws(() => encodeCommand(batch("SG", count)), /safe integer/);
+    t.throws(() => encodeCommand(reset("SG", count)), /safe integer/);
+    t.throws(() => encodeCommand(configure("SG", { maximum: count })), /safe integer/);
+    t.throws(() => encodeCommand(seed({ keysMax: count })), /safe integer/);
+  }
+  t.end();
+});
+
+t.test("bytes that are no command are a broken invariant", (t) => {
+  t.throws(() => decodeCommand(new Uint8Array(0)), /a kind that this node knows/);
+  t.equal(prefixOfCommand(new Uint8Array(0)), undefined);
+  t.end();
+});
+
+t.test("a record tells what the journal needs, and is never empty", (t) => {
+  const world = new World();
+  const kept = (one: Command) => decodeResult(encodeResult(recordOf(world.apply(one), one)));
+  t.match(kept(seed()), { $case: "seeded" });
+  t.match(kept(draw("SG", { idempotencyKey: "k" })), {
+    $case: "drawn",
+    value: {
+      period: "",
+      epoch: 0,
+      ranges: [{ first: 1, last: 1 }],
+      definitionVersion: 1,
+      replayOf: "",
+      created: true,
+      scopeKey: "",
+    },
+  });
+  t.match(kept(draw("SG", { idempotencyKey: "k" })), { value: { replayOf: "2-0", replayTime: world.time } });
+  t.match(kept(reset("SG", 9)), {
+    $case: "reset",
+    value: { oldValue: 1, newValue: 9, skipped: { first: 2, last: 9 }, version: 1 },
+  });
+  t.match(kept(configure("SG", { step: 5 })), {
+    $case: "configured",
+    value: { version: 2, created: false, unchanged: false },
+  });
+  t.match(kept(configure("SG", {})), { value: { version: 2, unchanged: true } });
+  t.match(kept(reset("SG", 0)), { $case: "refused", value: { code: "CONFLICT", field: "newValue" } });
+  t.match(kept(configure("T", { step: 10, start: 1 })), { value: { created: true } });
+  t.match(
+    kept(reset("T", 0)),
+    { value: { oldValue: -9, newValue: 0 } },
+    "before the first number a counter may be negative",
+  );
+  t.match(kept({ ...seed(), provenance: NOBODY }), { $case: "seeded" });
+  t.end();
+});

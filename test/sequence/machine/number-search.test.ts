@@ -1,0 +1,99 @@
+import t from "tap";
+import { batch, configure, draw, NOBODY, NOWHERE, reset, World } from "../world.js";
+
+async function find(world: World, fullNumber: string, prefix?: string) {
+  const answer = await world.query({ kind: "number", fullNumber, prefix });
+  if (answer.kind !== "number") throw new Error(`the answer is ${answer.kind}`);
+  return answer.numbers.map(({ counter, draw }) => ({ prefix: draw.prefix, counter, messageId: draw.messageId }));
+}
+
+t.test("a full number tells its draw: who, when, for which document", async (t) => {
+  const world = new World();
+  world.configured("RE", { template: "%s-%04d-%05d", resetRule: "yearly" });
+  world.drawn(batch("RE", 16));
+  const clerk = { ...NOBODY, generatedBy: "maria" };
+  const drawn = world.drawn(draw("RE", { documentRef: "order-7", provenance: clerk }));
+  world.drawn(batch("RE", 5));
+  const answer = await world.query({ kind: "number", fullNumber: "RE-2026-00017", prefix: undefined });
+  t.match(answer, {
+    numbers: [
+      {
+        fullNumber: "RE-2026-00017",
+        counter: 17,
+        draw: { messageId: drawn.messageId, time: drawn.time, documentRef: "order-7", generatedBy: "maria" },
+      },
+    ],
+  });
+  t.same(await find(world, "RE-2026-00022", "RE"), [{ prefix: "RE", counter: 22, messageId: "4-0" }]);
+  t.same(await find(world, "RE-2026-00023"), [], "nobody has drawn it yet");
+  t.same(await find(world, "RE-2025-00017"), []);
+  t.same(await find(world, "RE-2026-00017", "XY"), []);
+});
+
+t.test("numbers are found among many draws in one entry, after a restart, and whatever the step is", async (t) => {
+  const world = new World();
+  world.configured("P", { step: 10, start: 5 });
+  world.entry([draw("P"), draw("Q"), batch("P", 3), draw("P")]);
+  await world.restart();
+  t.same(await find(world, "P000025"), [{ prefix: "P", counter: 25, messageId: "2-2" }]);
+  t.same(await find(world, "P000045"), [{ prefix: "P", counter: 45, messageId: "2-3" }]);
+  t.same(await find(world, "P000024"), [], "it lies between two numbers");
+});
+
+t.test("where two sequences write the same text, both are told, and the prefix chooses", async (t) => {
+  const world = new World();
+  world.configured("1", { template: "1{SEQ:8}" });
+  world.configured("10", { template: "10{SEQ:7}" });
+  t.equal(world.number("1"), "100000001");
+  t.equal(world.number("10"), "100000001");
+  t.same(
+    (await find(world, "100000001")).map(({ prefix }) => prefix),
+    ["1", "10"],
+  );
+  t.same(
+    (await find(world, "100000001", "10")).map(({ prefix }) => prefix),
+    ["10"],
+  );
+});
+
+t.test("a number that a forced reset repeated has two draws, also when all happened in one entry", async (t) => {
+  const world = new World();
+  world.number("A");
+  world.entry([draw("A"), reset("A", 0, { force: true }), batch("A", 2), reset("A", 1, { force: true }), draw("A")]);
+  world.number("A");
+  t.same(
+    (await find(world, "A000002")).map(({ messageId }) => messageId),
+    ["2-0", "2-2", "2-4"],
+  );
+  t.same(
+    (await find(world, "A000001")).map(({ messageId }) => messageId),
+    ["1-0", "2-2"],
+  );
+});
+
+t.test("numbers of earlier templates and of deleted sequences are found", async (t) => {
+  const world = new World();
+  world.number("INV");
+  world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly" });
+  world.number("INV");
+  t.same(await find(world, "INV000001"), [{ prefix: "INV", counter: 1, messageId: "1-0" }]);
+  world.apply({ kind: "delete", provenance: NOBODY, prefix: "INV", reason: "misspelt", force: true });
+  t.same(await find(world, "INV000001"), [{ prefix: "INV", counter: 1, messageId: "1-0" }]);
+  t.same(await find(world, "INV2026-0001"), [{ prefix: "INV", counter: 1, messageId: "3-0" }]);
+  world.number("INV");
+  t.same(
+    (await find(world, "INV000001")).map(({ messageId }) => messageId),
+    ["1-0", "5-0"],
+    "a later sequence of the name may write it again",
+  );
+  world.configured("INV", { template: "N{SEQ:5}" });
+  t.equal((await find(world, "INV000001")).length, 2, "what changes after the first search counts as well");
+});
+
+t.test("a site's number is found however its letters are composed", async (t) => {
+  const world = new World();
+  world.apply(configure("S", { template: "{SITE}/{SEQ:3}", scope: "site" }));
+  world.number("S", { scope: { ...NOWHERE, site: "Köln" } });
+  world.number("S", { scope: { ...NOWHERE, site: "Bonn" } });
+  t.same(await find(world, "Köln/001".normalize("NFD")), [{ prefix: "S", counter: 1, messageId: "2-0" }]);
+});

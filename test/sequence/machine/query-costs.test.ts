@@ -1,0 +1,234 @@
+import t from "tap";
+import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import type { Query, QueryAnswer } from "../../../src/sequence/query.js";
+import { configure, DAY_MS, draw, release, reserve, takeOver, voided, World } from "../world.js";
+
+/** Every key that one node reads by itself while it answers. */
+async function readsFor(world: World, query: Query): Promise<{ keys: readonly string[]; answer: QueryAnswer }> {
+  const { state } = world;
+  const keys: string[] = [];
+  const get = state.get.bind(state);
+  state.get = (key) => {
+    keys.push(key);
+    return get(key);
+  };
+  const answer = await world.query(query);
+  state.get = get;
+  return { keys, answer };
+}
+
+async function worldOf(sequences: number): Promise<World> {
+  const world = new World();
+  world.entry(
+    Array.from({ length: sequences }, (_, place) => configure(`C${place}-`, { template: "{PREFIX}{SEQ:4}" })),
+  );
+  world.number("C7-");
+  await world.restart();
+  return world;
+}
+
+t.test("a number is looked for in the sequences that may have written it, however many there are", async (t) => {
+  const question: Query = { kind: "number", fullNumber: "C7-0001", prefix: undefined };
+  const [few, many] = [await readsFor(await worldOf(10), question), await readsFor(await worldOf(500), question)];
+  t.match(few.answer, { numbers: [{ fullNumber: "C7-0001" }] });
+  t.match(many.answer, { numbers: [{ fullNumber: "C7-0001" }] });
+  t.equal(many.keys.length, few.keys.length);
+});
+
+t.test("the first new definition after a start is held against its neighbours only", async (t) => {
+  const definitions = [{ ...defaultDefinition("C7-0", 0), template: "{PREFIX}{SEQ:3}" }];
+  const { keys, answer } = await readsFor(await worldOf(500), { kind: "sharedNumbers", definitions });
+  t.match(answer, { shared: [{ prefix: "C7-" }] });
+  t.same(keys, [], "what is read of all is read in pages");
+});
+
+t.test("a page of gaps reads each entry of the journal once", async (t) => {
+  const world = new World();
+  world.configured("P", {});
+  const old = Array.from({ length: 300 }, (_, place) => takeOver("P", 2 * place + 2));
+  world.entry(old.slice(0, 150));
+  world.entry(old.slice(150));
+  world.entry(Array.from({ length: 100 }, () => draw("P")));
+  world.entry(Array.from({ length: 50 }, (_, place) => voided("P", 601 + 2 * place)));
+  const states = ["skipped", "void"] as const;
+  const { keys, answer } = await readsFor(world, { kind: "gaps", prefix: "P", after: undefined, limit: 1000, states });
+  const gaps = answer.kind === "gaps" ? answer.gaps : [];
+  t.equal(gaps.length, 350);
+  t.ok(gaps.every(({ changes }) => changes.length === 1));
+  const entries = keys.filter((key) => key.startsWith("j/"));
+  t.same(entries, [...new Set(entries)]);
+  const released = { kind: "gaps", prefix: "P", after: undefined, limit: 1000, states: ["released"] } as const;
+  t.same(
+    (await readsFor(world, released)).keys.filter((key) => key.startsWith("j/")),
+    [],
+    "nothing of other gaps",
+  );
+});
+
+t.test("numbers that are named at the same time are looked up together, in one reading of their entry", async (t) => {
+  const world = new World();
+  world.entry(Array.from({ length: 100 }, () => draw("P")));
+  await world.restart();
+  const { state } = world;
+  const [get, scan] = [state.get.bind(state), state.scan.bind(state)];
+  let [blocks, scans, pauses] = [0, 0, 0];
+  state.get = (key) => {
+    if (key.startsWith("j/")) blocks++;
+    return get(key);
+  };
+  state.scan = (...asked) => {
+    scans++;
+    scan(...asked);
+  };
+  const queries = world.queries(async () => {
+    pauses++;
+  });
+  const scope = { site: "", partition: "", documentType: "" };
+  const found = await Promise.all(
+    Array.from({ length: 100 }, (_, place) => {
+      const fullNumber = `P${String(place + 1).padStart(6, "0")}`;
+      return queries.run(
+        place % 2 === 0
+          ? { kind: "number", fullNumber, prefix: "P" }
+          : { kind: "counter", prefix: "P", counter: place + 1, period: "", scope },
+        world.time,
+      );
+    }),
+  );
+  t.ok(found.every((answer) => answer.kind === "number" && answer.numbers.length === 1));
+  t.equal(blocks, 1);
+  t.equal(scans, 100, "one for the entry of each number");
+  t.ok(pauses <= 200, "none waits for those before it");
+});
+
+t.test("who has a number now is told without all who had it before", async (t) => {
+  const world = new World();
+  world.configured("P", { gapPolicy: "reuse" });
+  for (let hands = 0; hands < 50; hands++) {
+    world.number("P", { documentRef: `d-${hands}` });
+    world.apply(release({ prefix: "P", counter: 1 }));
+  }
+  world.number("P", { documentRef: "last" });
+  const question = { kind: "number", fullNumber: "P000001", prefix: "P" } as const;
+  const all = await readsFor(world, question);
+  const newest = await readsFor(world, { ...question, drawsMost: 2 });
+  const numbersIn = ({ answer }: typeof all) => (answer.kind === "number" ? answer.numbers : []);
+  t.equal(numbersIn(all).length, 51);
+  t.same(numbersIn(newest), numbersIn(all).slice(-2));
+  t.ok(newest.keys.filter((key) => key.startsWith("j/")).length <= 4);
+  world.configured("P", { template: "{PREFIX}{SEQ:7}" });
+  t.match(numbersIn(await readsFor(world, { ...question, drawsMost: 2 })), [{}, { draw: { documentRef: "last" } }]);
+});
+
+t.test("whoever draws released numbers passes over reserved ones once", async (t) => {
+  const world = new World();
+  world.configured("P", { gapPolicy: "reuse" });
+  world.entry(Array.from({ length: 1000 }, (_, place) => reserve("P", DAY_MS + place)));
+  world.entry(Array.from({ length: 20 }, () => draw("P")));
+  const releaseOf = (counter: number) => release({ prefix: "P", counter });
+  world.entry(Array.from({ length: 10 }, (_, place) => releaseOf(1001 + 2 * place)));
+  const { tables } = world.machine;
+  const series = tables.series("P", "", "");
+  if (series === undefined) throw new Error("numbers were drawn");
+  const pool = tables.pool(series);
+  let looks = 0;
+  const watched = new Proxy(pool.ranges, {
+    get: (ranges, name) => {
+      if (/^\d+$/.test(String(name))) looks++;
+      return Reflect.get(ranges, name) as unknown;
+    },
+  });
+  const preview = async () => {
+    looks = 0;
+    tables.putPool(series, { ...pool, ranges: watched });
+    const scope = { site: "", partition: "", documentType: "" };
+    const answer = await world.query({ kind: "preview", prefix: "P", scope, count: 1 });
+    tables.putPool(series, pool);
+    return answer.kind === "preview" && answer.fullNumbers[0];
+  };
+  t.equal(world.number("P"), "P001001");
+  t.equal(await preview(), "P001003");
+  t.ok(looks < 50, `${looks} of 1009`);
+  world.apply(releaseOf(500));
+  t.equal(await preview(), "P000500", "what is released further down comes first again");
+  t.equal(world.number("P"), "P000500");
+  t.equal(await preview(), "P001003");
+  world.time += DAY_MS + 9;
+  t.equal(await preview(), "P000001", "and so does what nobody confirmed");
+  t.equal(world.number("P"), "P000001");
+});
+
+t.test("a reading ends with its caller, and those who wait behind it go on", async (t) => {
+  const world = new World();
+  world.entry(Array.from({ length: 200 }, () => draw("P")));
+  world.entry(Array.from({ length: 200 }, (_, place) => voided("P", place + 1)));
+  let pauses = 0;
+  const queries = world.queries(async () => {
+    pauses++;
+  });
+  const left = () => Promise.reject(new Error("gone"));
+  const questions: readonly Query[] = [
+    { kind: "number", fullNumber: "P000001", prefix: undefined },
+    { kind: "gaps", prefix: "P", after: undefined, limit: 1000, states: ["void"] },
+    { kind: "audit", after: "", limit: 1000, filter: {} },
+    { kind: "export", prefix: "P", after: 0, until: 0 },
+  ];
+  for (const query of questions) {
+    const abandoned = queries.run(query, world.time, 4, left);
+    const waiting = queries.run(query, world.time, 4);
+    await t.rejects(abandoned, { message: "gone" }, query.kind);
+    t.equal((await waiting).kind, query.kind);
+  }
+  t.ok(pauses > 4, "the node does other things in between");
+});
+
+t.test("a page of an export ends where it becomes long, and the next one goes on", async (t) => {
+  const world = new World();
+  const provenance = { principal: "a", clientId: "x".repeat(200), generatedBy: "", correlationId: "", requestId: "" };
+  for (let entry = 0; entry < 20; entry++) world.entry(Array.from({ length: 100 }, () => draw("P", { provenance })));
+  const lengths: number[] = [];
+  let lines = 0;
+  for (let [after, until] = [0, 0]; ; ) {
+    const page = await world.query({ kind: "export", prefix: "P", after, until });
+    if (page.kind !== "export") throw new Error(page.kind);
+    lengths.push(page.lines.join("\n").length);
+    lines += page.lines.length;
+    if (page.next === undefined) break;
+    [after, until] = [page.next, page.until];
+  }
+  t.equal(lines, 2000);
+  t.ok(lengths.length > 2 && Math.max(...lengths) < 400_000, lengths.join(" "));
+});
+
+t.test("a preview names what is drawn then: released numbers first, and none where a draw is refused", async (t) => {
+  const world = new World();
+  world.configured("P", { gapPolicy: "reuse", maximum: 7 });
+  for (let count = 0; count < 5; count++) world.number("P");
+  for (const counter of [4, 2]) {
+    world.apply({
+      ...voided("P", counter),
+      kind: "release",
+      reservation: "",
+      fullNumber: "",
+      messageId: "",
+      reason: "not needed",
+    });
+  }
+  const scope = { site: "", partition: "", documentType: "" };
+  const preview = async () => {
+    const answer = await world.query({ kind: "preview", prefix: "P", scope, count: 9 });
+    return answer.kind === "preview" ? answer.fullNumbers : [];
+  };
+  const promised = await preview();
+  t.match(await world.query({ kind: "status", prefix: "P", scope }), { nextCounter: 2, nextFullNumber: "P000002" });
+  t.same(
+    promised.map(() => world.number("P")),
+    promised,
+  );
+  t.equal(promised.length, 4);
+  t.same(await preview(), []);
+  world.configured("P", { maximum: 9 });
+  t.equal((await preview()).length, 2);
+  world.configured("P", { isActive: false });
+  t.same(await preview(), []);
+});

@@ -1,0 +1,39 @@
+import { deepStrictEqual as deepEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import type { Command } from "../../../src/sequence/command.js";
+import { arbitraryEntry } from "../arbitrary-entries.js";
+import { draw, NOBODY, World } from "../world.js";
+
+const prefix = fc.constantFrom("A", "B", "C");
+/** For a day of another period, or from a sequence that is gone with all its numbers. */
+const command: fc.Arbitrary<Command> = fc.oneof(
+  fc
+    .tuple(prefix, fc.constantFrom("2025-12-31", "2026-11-01", "2026-11-20", "2027-01-01"))
+    .map(([name, documentDate]) => draw(name, { documentDate })),
+  prefix.map((name): Command => ({ kind: "delete", provenance: NOBODY, prefix: name, reason: "slip", force: true })),
+);
+const entry = fc.oneof(
+  { weight: 2, arbitrary: arbitraryEntry },
+  {
+    weight: 1,
+    arbitrary: fc.record({ commands: fc.array(command, { minLength: 1, maxLength: 4 }), waitMs: fc.constant(10) }),
+  },
+);
+
+t.test("a node that has much in memory decides and writes what one does that was just started", async (t) => {
+  const steps = fc.tuple(entry, fc.constantFrom("nothing", "nothing", "checkpoint"));
+  const property = fc.asyncProperty(fc.array(steps, { maxLength: 25, size: "max" }), async (history) => {
+    const steady = new World();
+    const restarted = new World();
+    for (const [{ commands, waitMs }, then] of history) {
+      for (const world of [steady, restarted]) world.time += waitMs;
+      deepEqual(steady.entry(commands), restarted.entry(commands));
+      if (then === "checkpoint") await steady.checkpoint();
+      await restarted.restart();
+    }
+    deepEqual(await steady.rows(), await restarted.rows());
+  });
+  await fc.assert(property, { numRuns: 150 });
+  t.pass("in 150 histories");
+});

@@ -1,0 +1,31 @@
+import { test } from "tap";
+import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { decodeDefinition, encodeDefinition } from "../../../src/sequence/machine/codec/rows.js";
+import { SharedZones } from "../../../src/sequence/machine/tables/zone-cache.js";
+
+const BERLIN = Array.from({ length: 200 }, (_, year) => ({
+  from: year * 15_768_000_000,
+  offsetSeconds: year % 2 === 0 ? 3600 : 7200,
+}));
+
+function inZone(prefix: string, timeZone: string, zoneTransitions: Definition["zoneTransitions"]): Definition {
+  return { ...defaultDefinition(prefix, 1_700_000_000_000), timeZone, zoneTransitions, daysAhead: 7, seriesCode: "S" };
+}
+
+test("definitions of one time zone share its table, and are read whole", async (t) => {
+  const zones = new SharedZones();
+  const definitions = ["A", "B", "C"].map((prefix) => inZone(prefix, "Europe/Berlin", BERLIN));
+  const read = definitions.map((definition) => zones.decode(encodeDefinition(definition)));
+  t.same(read, definitions);
+  t.equal(new Set(read.map(({ zoneTransitions }) => zoneTransitions)).size, 1);
+});
+
+test("a table that changed under its name is read anew", async (t) => {
+  const zones = new SharedZones();
+  const tables = [BERLIN, BERLIN.slice(0, 150), [...BERLIN, { from: 9_000_000_000_000, offsetSeconds: 0 }], []];
+  for (const table of [...tables, ...tables]) {
+    const row = encodeDefinition(inZone("A", "Europe/Berlin", table));
+    t.same(zones.decode(row), decodeDefinition(row));
+    t.same(zones.decode(row).zoneTransitions, table);
+  }
+});

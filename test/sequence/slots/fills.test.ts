@@ -1,0 +1,118 @@
+import t from "tap";
+import { FILLS_MAX } from "../../../src/sequence/slots/fills.js";
+import { batch, NOBODY, release, takeOver, voided, World } from "../world.js";
+
+const PLAIN = { template: "{PREFIX}-{SEQ}" } as const;
+
+async function gapsOf(world: World): Promise<readonly string[]> {
+  const states = ["skipped", "void"] as const;
+  const answer = await world.query({ kind: "gaps", prefix: "A", after: undefined, limit: 100, states });
+  return answer.kind === "gaps" ? answer.gaps.map(({ first, last, state }) => `${first}-${last} ${state}`) : [];
+}
+
+/** The backup has 1 to 3, and the restore skipped 4 to 13. */
+function restored(): World {
+  const world = new World();
+  world.configured("A", PLAIN);
+  for (const documentRef of ["b1", "b2", "b3"]) world.number("A", { documentRef });
+  world.reset("A", 13, { mayBeIssued: true });
+  return world;
+}
+
+t.test("an older list fills the numbers that a newer one skipped, from level 6 on", async (t) => {
+  const world = new World();
+  world.level = 5;
+  world.configured("A", PLAIN);
+  world.apply(takeOver("A", 103, { count: 2 }));
+  const rows = await world.rows();
+  const older = takeOver("A", 101, { count: 2 });
+  t.equal(world.refused(older).detail, "A-101 comes too late: the counter stands at 104 already");
+  t.same(await world.rows(), rows);
+  world.level = 6;
+  t.match(world.apply(older), { kind: "takenOver", repeated: false });
+  await world.restart();
+  t.match(world.apply(older), { repeated: true });
+  t.match(world.apply(takeOver("A", 100, { count: 7 })), { count: 3 }, "100, 105 and 106 are new");
+  world.apply(voided("A", 102));
+  t.same(await gapsOf(world), ["1-99 skipped", "102-102 void"]);
+  t.equal(world.number("A"), "A-107");
+});
+
+t.test("after a restore, the full list returns the lost numbers to their documents", async (t) => {
+  const world = restored();
+  const list = [1, 2, 3, 4, 5].map((counter) => takeOver("A", counter, { documentRef: `b${counter}` }));
+  t.equal(world.number("A"), "A-14");
+  t.match(
+    world.entry(list).results,
+    [true, true, true, false, false].map((repeated) => ({ repeated })),
+  );
+  t.equal(world.number("A", { documentRef: "b4" }), "A-4");
+  t.same(await gapsOf(world), ["6-13 skipped"]);
+  t.match(world.refused(takeOver("A", 4, { documentRef: "b6" })), { field: "documentRef" });
+  t.match(world.refused(takeOver("A", 14, { documentRef: "b6" })), { field: "documentRef" });
+  t.match(world.refused(takeOver("A", 6, { documentRef: "b4" })), { detail: /b4 has A-4 already/ });
+});
+
+t.test("a list that goes beyond the safety distance moves the counter", async (t) => {
+  const world = restored();
+  t.match(world.apply(takeOver("A", 1, { count: 15 })), { count: 12 });
+  t.match(world.apply(takeOver("A", 18, { behind: 15 })), { count: 1 });
+  t.same(await gapsOf(world), ["16-17 skipped"]);
+  t.equal(world.number("A"), "A-19");
+});
+
+t.test("a released number does not count as imported, since it may be drawn again", async (t) => {
+  const world = restored();
+  world.apply(release({ prefix: "A", counter: 2 }));
+  t.match(world.refused(takeOver("A", 1, { count: 5 })).detail, /^A-2 is released/);
+});
+
+t.test("numbers that another series or epoch may have issued are not filled", async (t) => {
+  const floored = new World();
+  floored.configured("A", { template: "{PREFIX}{YYYY}-{SEQ}" });
+  floored.apply(batch("A", 5));
+  floored.configured("A", { resetRule: "yearly" });
+  t.equal(floored.number("A"), "A2026-6");
+  t.match(floored.refused(takeOver("A", 3, { expectedVersion: 2 })).detail, /may have been issued/);
+
+  const forced = new World();
+  forced.configured("A", PLAIN);
+  forced.apply(batch("A", 9));
+  forced.reset("A", 5, { force: true });
+  t.equal(forced.number("A"), "A-6");
+  t.match(forced.refused(takeOver("A", 3)).detail, /may have been issued/);
+});
+
+t.test("a sequence that was deleted and created again is filled, and validation reports repeats", async (t) => {
+  const world = new World();
+  world.configured("A", PLAIN);
+  world.number("A");
+  world.apply({ kind: "delete", prefix: "A", provenance: NOBODY, force: true, reason: "tests" });
+  world.configured("A", PLAIN);
+  world.apply(takeOver("A", 5, { expectedVersion: 2 }));
+  t.match(world.apply(takeOver("A", 1, { count: 4, expectedVersion: 2 })), { count: 4 });
+  t.match(await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 }), {
+    series: [{ states: { issued: 5, skipped: 0 }, repeated: [{ fullNumber: "A-1" }] }],
+  });
+});
+
+t.test("a number between two steps of a run is refused", async (t) => {
+  const world = new World();
+  world.configured("A", { ...PLAIN, start: 10, step: 10 });
+  world.apply(takeOver("A", 50, { count: 2 }));
+  t.match(world.refused(takeOver("A", 45, { count: 2 })).detail, /^A-55 lies between/);
+  world.apply(takeOver("A", 20, { count: 2 }));
+  t.same(await gapsOf(world), ["10-10 skipped", "40-40 skipped"]);
+});
+
+t.test("at the limit of filled ranges, only an import that adds a range is refused", async (t) => {
+  const world = new World();
+  world.configured("A", PLAIN);
+  world.reset("A", 100_000);
+  world.entry(Array.from({ length: FILLS_MAX }, (_, place) => takeOver("A", 2 * place + 1)));
+  await world.restart();
+  t.match(world.refused(takeOver("A", 90_000)), { code: "CONFLICT", detail: /at most 20000 separate ranges/ });
+  t.match(world.apply(takeOver("A", 2 * FILLS_MAX - 1)), { repeated: true });
+  t.match(world.apply(takeOver("A", 1, { count: 4 })), { count: 2 }, "2 and 4 extend the ranges before them");
+  t.equal(world.number("A"), "A-100001");
+});

@@ -1,0 +1,79 @@
+import t from "tap";
+import { draw, takeOver, World } from "../world.js";
+
+const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
+const LAST_YEAR = { documentDate: "2025-12-31" };
+
+t.test("a series counts on behind the numbers that it took over, and knows their documents", async (t) => {
+  const world = new World();
+  world.configured("INV", YEARLY);
+  t.match(world.apply(takeOver("INV", 1, { ...LAST_YEAR, count: 3 })), { kind: "takenOver", repeated: false });
+  t.match(world.apply(takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-4", behind: 3 })), { repeated: false });
+  t.match(world.apply(takeOver("INV", 7, { ...LAST_YEAR, documentRef: "order-7", behind: 4 })), {
+    skipped: { first: 5, last: 6 },
+  });
+  await world.restart();
+  t.equal(world.number("INV", { ...LAST_YEAR, documentRef: "order-4" }), "INV2025-0004");
+  t.equal(world.number("INV", { ...LAST_YEAR, documentRef: "order-8" }), "INV2025-0008");
+  t.equal(world.number("INV"), "INV2026-0001");
+
+  const found = await world.query({ kind: "number", fullNumber: "INV2025-0002", prefix: "INV" });
+  t.match(found, {
+    numbers: [{ state: "issued", draw: { kind: "takenOver", reason: "from the old system", count: 3 } }],
+  });
+  const gaps = await world.query({ kind: "gaps", prefix: "INV", after: undefined, limit: 10, states: ["skipped"] });
+  t.match(gaps, {
+    gaps: [{ period: "2025", first: 5, last: 6, changes: [{ kind: "takenOver", documentRef: "order-7" }] }],
+  });
+});
+
+t.test("what was taken over before changes nothing when it is sent again", (t) => {
+  const world = new World();
+  world.configured("INV", YEARLY);
+  const commands = [
+    takeOver("INV", 1, { ...LAST_YEAR, count: 3 }),
+    takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-4", behind: 3 }),
+    takeOver("INV", 7, { ...LAST_YEAR, documentRef: "order-7", behind: 4 }),
+  ];
+  for (const command of commands) t.match(world.apply(command), { repeated: false });
+  for (const command of commands) t.match(world.apply(command), { repeated: true });
+  t.equal(world.number("INV", LAST_YEAR), "INV2025-0008");
+  for (const command of commands) t.match(world.apply(command), { repeated: true });
+  t.match(world.refused(takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-5" })), {
+    field: "documentRef",
+    detail: /INV2025-0004 was taken over before, and not for the document order-5/,
+  });
+  t.match(world.refused(takeOver("INV", 8, LAST_YEAR)), { detail: /drawn INV2025-0008 by itself/ });
+  t.match(world.refused(takeOver("INV", 9, LAST_YEAR)), { detail: /drawn INV2025-0008 by itself/ });
+  world.level = 5;
+  t.match(world.refused(takeOver("INV", 5, LAST_YEAR)), { code: "CONFLICT", field: "first" });
+  t.end();
+});
+
+t.test("no number is taken over that would leave a gap, be there twice or be of the far future", (t) => {
+  const world = new World();
+  t.match(world.refused(takeOver("INV", 1)), { code: "NOT_FOUND" });
+  world.configured("INV", YEARLY);
+  t.match(world.refused(takeOver("INV", 5, { ...LAST_YEAR, behind: 4 })), { code: "CONFLICT", field: "behind" });
+  t.match(world.refused(takeOver("INV", 1, { documentDate: "2205-01-01" })), { field: "documentDate" });
+  t.match(world.refused(takeOver("INV", 1, { ...LAST_YEAR, expectedVersion: 2 })), { code: "PRECONDITION_FAILED" });
+  t.match(world.refused(takeOver("INV", Number.MAX_SAFE_INTEGER, { ...LAST_YEAR, count: 2 })), { field: "first" });
+  t.match(world.apply(takeOver("INV", 1, { ...LAST_YEAR, documentRef: "A" })), { repeated: false });
+  t.match(world.refused(takeOver("INV", 2, { ...LAST_YEAR, documentRef: "A" })), {
+    detail: /the document A has INV2025-0001 already/,
+  });
+  world.reset("INV", 10, { period: "2025" });
+  world.level = 5;
+  t.match(world.refused(takeOver("INV", 9, LAST_YEAR)), { detail: /the counter stands at 10 already/ });
+  t.end();
+});
+
+t.test("old numbers of any date do not hold up documents that are numbered in the order of their dates", (t) => {
+  const world = new World();
+  world.configured("INV", { template: "{PREFIX}{SEQ:4}", chronological: true });
+  world.apply(takeOver("INV", 1, { documentDate: "2026-11-19" }));
+  t.match(world.apply(takeOver("INV", 2, { documentDate: "1999-12-31", behind: 1 })), { repeated: false });
+  t.match(world.refused(draw("INV", { documentDate: "2026-11-18" })), { field: "documentDate" });
+  t.equal(world.number("INV"), "INV0003");
+  t.end();
+});

@@ -1,0 +1,17 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { SLOT_STATES } from "../../../src/sequence/state/slot-states.js";
+
+t.test("docs/documents.md has the table of transitions that the code goes by", (t) => {
+  const page = readFileSync(join(import.meta.dirname, "../../../../docs/documents.md"), "utf8");
+  const section = page.split("## The states of a number")[1]?.split("\n## ")[0] ?? "";
+  const rows = [...section.matchAll(/^\| `(\w+)` \| [^|]+ \| ([^|]*)\|$/gm)];
+  const documented = Object.fromEntries(
+    rows.map(([, state = "", next = ""]) => [state, [...next.matchAll(/\w+/g)].map(String)]),
+  );
+  // The page leaves out numbers that haven't been reached yet.
+  const { unreached: _, ...states } = SLOT_STATES;
+  t.same(documented, { ...states, skipped: ["issued"] });
+  t.end();
+});

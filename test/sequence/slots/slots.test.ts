@@ -1,0 +1,256 @@
+import t from "tap";
+import type { CommandResult } from "../../../src/sequence/result.js";
+import { poolCounts } from "../../../src/sequence/slots/pool.js";
+import {
+  batch,
+  confirm,
+  counters,
+  draw,
+  fullNumbers,
+  NOBODY,
+  NOWHERE,
+  release,
+  reserve,
+  reset,
+  voided,
+  World,
+} from "../world.js";
+
+function reusing(): World {
+  const world = new World();
+  world.configured("INV", { gapPolicy: "reuse" });
+  return world;
+}
+
+/** What a reservation got. */
+function reserved(world: World, limitMs = 1000, more: Parameters<typeof reserve>[2] = {}) {
+  const result = world.apply(reserve("INV", limitMs, more));
+  if (result.kind !== "reserved") throw new Error(JSON.stringify(result));
+  return result;
+}
+
+const rangesOf = (result: CommandResult) => ("ranges" in result ? result.ranges : result);
+
+t.test("the lowest released number is handed out first under `reuse`, and stays a gap under `keep`", (t) => {
+  for (const gapPolicy of ["reuse", "keep"]) {
+    const world = new World();
+    world.configured("INV", { gapPolicy });
+    world.drawn(batch("INV", 5));
+    for (const counter of [4, 2]) world.apply(release({ prefix: "INV", counter }));
+    const next = [world.number("INV"), world.number("INV"), world.number("INV")];
+    t.same(
+      next,
+      gapPolicy === "reuse" ? ["INV000002", "INV000004", "INV000006"] : ["INV000006", "INV000007", "INV000008"],
+    );
+  }
+  t.end();
+});
+
+t.test("a contiguous batch passes released numbers by; another one begins with them", (t) => {
+  const world = reusing();
+  world.drawn(batch("INV", 3));
+  world.apply(release({ prefix: "INV", counter: 2 }));
+  t.same(counters(world.drawn(batch("INV", 2, { contiguous: true }))), [4, 5]);
+  t.same(counters(world.drawn(batch("INV", 3, { contiguous: false }))), [2, 6, 7]);
+  t.end();
+});
+
+t.test("release ends what documents and keys answer: the same request draws anew", (t) => {
+  const world = reusing();
+  const request = draw("INV", { documentRef: "SO-1", idempotencyKey: "k" });
+  t.same(fullNumbers(world.drawn(request)), ["INV000001"]);
+  world.apply(release({ prefix: "INV", counter: 1 }));
+  t.equal(world.number("INV", { documentRef: "SO-2" }), "INV000001");
+  const again = world.drawn(request);
+  t.same([again.replayed, fullNumbers(again)], [false, ["INV000002"]]);
+  t.match(world.drawn(request), { replayed: true, messageId: again.messageId });
+  t.end();
+});
+
+t.test("a batch of which a part was released is no answer any more, and says which part", (t) => {
+  const world = reusing();
+  const request = batch("INV", 3, { documentRef: "SO-1", idempotencyKey: "k", contiguous: false });
+  world.drawn(request);
+  world.apply(release({ prefix: "INV", counter: 2 }));
+  t.match(world.refused(request), { code: "CONFLICT", field: "idempotencyKey", detail: /INV000002 ended/ });
+  t.match(world.refused(batch("INV", 3, { documentRef: "SO-1" })), { code: "CONFLICT", field: "documentRef" });
+  for (const counter of [1, 3]) world.apply(release({ prefix: "INV", counter }));
+  t.match(world.drawn(request), { replayed: false, ranges: [{ first: 1, last: 3 }] });
+  t.end();
+});
+
+t.test("who releases a number by its draw does not touch what others have by now", (t) => {
+  const world = reusing();
+  const first = world.drawn(draw("INV"));
+  const mine = release({ prefix: "INV", counter: 1, messageId: first.messageId });
+  t.match(world.apply(mine), { kind: "released", repeated: false });
+  t.match(world.apply(mine), { kind: "released", repeated: true });
+  const second = world.drawn(draw("INV"));
+  t.match(world.refused(mine), { code: "CONFLICT", detail: new RegExp(second.messageId) });
+  t.end();
+});
+
+t.test("void is final, and a confirmed number is never released", (t) => {
+  const world = reusing();
+  world.drawn(batch("INV", 2));
+  world.apply(voided("INV", 1));
+  world.apply(confirm({ prefix: "INV", counter: 2 }));
+  for (const command of [release({ prefix: "INV", counter: 1 }), confirm({ prefix: "INV", counter: 1 })]) {
+    t.match(world.refused(command), { code: "CONFLICT", detail: /void/ });
+  }
+  t.match(world.refused(release({ prefix: "INV", counter: 2 })), { code: "CONFLICT", detail: /confirmed/ });
+  t.equal(world.number("INV"), "INV000003");
+  t.match(world.apply(voided("INV", 2)), { kind: "voided" }, "a document that was cancelled");
+  t.end();
+});
+
+t.test("what was never drawn, or was passed over, is nobody's to settle", (t) => {
+  const world = reusing();
+  world.drawn(draw("INV"));
+  world.reset("INV", 5);
+  t.match(world.refused(release({ prefix: "INV", counter: 3 })), { code: "NOT_FOUND", detail: /passed over/ });
+  t.match(world.refused(release({ prefix: "INV", counter: 9 })), { code: "NOT_FOUND", detail: /never drawn/ });
+  t.match(world.refused(release({ prefix: "PO", counter: 1 })), { code: "NOT_FOUND", field: "prefix" });
+  t.match(world.refused(release({ prefix: "INV" })), { code: "VALIDATION_ERROR", field: "counter" });
+  t.end();
+});
+
+t.test("a reservation that runs out gives its numbers back by the next draw, whatever a node sweeps", (t) => {
+  const world = reusing();
+  const { messageId, expiresAt } = reserved(world, 1000, { count: 2 });
+  t.equal(expiresAt, world.time + 1000);
+  world.time += 999;
+  t.equal(world.number("INV"), "INV000003");
+  world.time += 1;
+  t.match(world.refused(confirm({ prefix: "INV", reservation: messageId })), { code: "CONFLICT", detail: /over/ });
+  t.equal(world.number("INV"), "INV000001");
+  t.match(world.refused(confirm({ prefix: "INV", reservation: messageId })), {
+    detail: /INV000001 went on to another draw/,
+  });
+  t.match(world.apply(release({ prefix: "INV", reservation: messageId })), { kind: "released", repeated: true });
+  t.equal(world.number("INV"), "INV000002");
+  t.end();
+});
+
+t.test("the cluster's time set back brings no reservation to life again", (t) => {
+  const world = reusing();
+  const { messageId } = reserved(world, 60_000);
+  world.time += 60_000;
+  world.aheadMs = 60_000;
+  const back = world.apply({ kind: "setClockBack", provenance: NOBODY, reason: "ahead" });
+  t.equal(back.kind, "clockSetBack");
+  t.match(world.refused(confirm({ prefix: "INV", reservation: messageId })), { code: "CONFLICT" });
+  t.end();
+});
+
+t.test("a reservation is confirmed for a document, which has its numbers from then on", (t) => {
+  const world = reusing();
+  const { messageId } = reserved(world);
+  const request = confirm({ prefix: "INV", reservation: messageId, documentRef: "SO-1" });
+  t.match(world.apply(request), { kind: "confirmed", repeated: false, ranges: [{ first: 1, last: 1 }] });
+  t.match(world.apply(request), { kind: "confirmed", repeated: true, ranges: [{ first: 1, last: 1 }] });
+  t.match(world.refused(confirm({ prefix: "INV", reservation: messageId, documentRef: "SO-2" })), { code: "CONFLICT" });
+  t.match(world.drawn(draw("INV", { documentRef: "SO-1" })), { replayed: true, messageId });
+  const other = reserved(world).messageId;
+  t.match(world.refused(confirm({ prefix: "INV", reservation: other, documentRef: "SO-1" })), { detail: /INV000001/ });
+  t.end();
+});
+
+t.test("a batch is confirmed and released number by number, by counter or full number", (t) => {
+  const world = reusing();
+  const { messageId: reservation } = reserved(world, 1000, { count: 4 });
+  t.same(rangesOf(world.apply(confirm({ prefix: "INV", reservation, counter: 1, documentRef: "SO-1" }))), [
+    { first: 1, last: 1 },
+  ]);
+  t.same(rangesOf(world.apply(release({ prefix: "INV", reservation, fullNumber: "INV000003" }))), [
+    { first: 3, last: 3 },
+  ]);
+  t.match(world.refused(confirm({ prefix: "INV", reservation, counter: 9 })), { code: "NOT_FOUND", field: "counter" });
+  const rest = [
+    { first: 2, last: 2 },
+    { first: 4, last: 4 },
+  ];
+  t.same(rangesOf(world.apply(confirm({ prefix: "INV", reservation }))), rest);
+  t.equal(world.number("INV"), "INV000003");
+  t.end();
+});
+
+t.test("late numbers are gap-free and chronological, though some documents are abandoned", (t) => {
+  const world = reusing();
+  const tickets = Array.from({ length: 4 }, () => reserved(world, 60_000, { late: true }));
+  t.ok(tickets.every(({ ranges }) => ranges.length === 0));
+  const numbers = [2, 0, 3].map((place) => {
+    world.time += 1000;
+    return rangesOf(world.apply(confirm({ prefix: "INV", reservation: tickets[place]?.messageId ?? "" })));
+  });
+  t.same(numbers, [[{ first: 1, last: 1 }], [{ first: 2, last: 2 }], [{ first: 3, last: 3 }]]);
+  const abandoned = tickets[1]?.messageId ?? "";
+  t.match(world.apply(release({ prefix: "INV", reservation: abandoned })), { kind: "released", ranges: [] });
+  t.match(world.refused(confirm({ prefix: "INV", reservation: abandoned })), { code: "CONFLICT" });
+  t.equal(world.number("INV"), "INV000004");
+  t.end();
+});
+
+t.test("numbers of another period come back to that period only", (t) => {
+  const world = new World();
+  world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", gapPolicy: "reuse" });
+  world.drawn(batch("INV", 3, { documentDate: "2026-05-01" }));
+  world.drawn(batch("INV", 3, { documentDate: "2025-05-01" }));
+  world.apply(release({ prefix: "INV", period: "2025", counter: 2 }));
+  t.equal(world.number("INV", { documentDate: "2026-06-01" }), "INV2026-0004");
+  t.equal(world.number("INV", { documentDate: "2025-06-01" }), "INV2025-0002");
+  t.end();
+});
+
+t.test("after a recovery no released number comes back: it may have been drawn again in what was lost", (t) => {
+  const world = reusing();
+  world.drawn(batch("INV", 5));
+  t.same(reserved(world, 1000).ranges, [{ first: 6, last: 6 }]);
+  world.apply(release({ prefix: "INV", counter: 2 }));
+  world.reset("INV", 100, { mayBeIssued: true });
+  world.time += 2000;
+  t.equal(world.number("INV"), "INV000101");
+  const series = world.machine.tables.series("INV", "", "");
+  t.same(series && poolCounts(world.machine.tables, series, world.time), { released: 2, reserved: 0 });
+  t.end();
+});
+
+t.test("a forced reset ends reservations of the numbers that it repeats", (t) => {
+  const world = reusing();
+  const { messageId } = reserved(world);
+  world.apply(reset("INV", 0, { force: true }));
+  t.match(world.refused(confirm({ prefix: "INV", reservation: messageId })), { code: "CONFLICT", detail: /reset/ });
+  t.equal(world.number("INV"), "INV000001");
+  t.end();
+});
+
+t.test("bad reservations name the field and what was expected", (t) => {
+  const world = reusing();
+  const bad = [
+    [reserve("INV", 0), "limitMs"],
+    [reserve("INV", 400 * 86_400_000), "limitMs"],
+    [reserve("INV", 1000, { count: 10_001 }), "count"],
+    [reserve("INV", 1000, { documentDate: "2026-02-30" }), "documentDate"],
+    [reserve("INV", 1000, { late: true, documentDate: "2026-02-03" }), "documentDate"],
+    [confirm({ prefix: "INV", counter: 1, documentRef: "SO-1" }), "documentRef"],
+  ] as const;
+  for (const [command, field] of bad) t.match(world.refused(command), { code: "VALIDATION_ERROR", field });
+  t.match(world.refused(confirm({ prefix: "INV", reservation: "no-such" })), {
+    code: "NOT_FOUND",
+    field: "reservation",
+  });
+  t.match(world.refused(reserve(".x", 1000)), { code: "VALIDATION_ERROR" });
+  t.end();
+});
+
+t.test("until all members know these commands, nobody may give them", (t) => {
+  const world = reusing();
+  world.drawn(batch("INV", 3));
+  world.level = 2;
+  const later = [reserve("INV", 1000), release({ prefix: "INV", counter: 1 }), voided("INV", 1)];
+  for (const command of [...later, confirm({ prefix: "INV", counter: 1 })]) {
+    t.match(world.refused(command), { code: "NOT_EXECUTED" });
+  }
+  t.equal(world.number("INV", { scope: NOWHERE }), "INV000004");
+  t.end();
+});
