@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { frontCountFor, ownProcessors } from "../src/node/config/worker-count.js";
+import { ownProcessors, workerCountFor } from "../src/node/config/worker-count.js";
 import { foundersOf } from "./founding.js";
 import { foreignEnvironment } from "./node-process.js";
 import type { LocalClusterOptions } from "./options.js";
@@ -47,7 +47,7 @@ export function nodeEnvironment(
     PEER_PORT: String(peer),
     ...introduction,
     // The nodes share this machine's processors, unless the user sets a count for all of them.
-    FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(frontCountFor(ownProcessors() / nodes)),
+    FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(workerCountFor(ownProcessors() / nodes)),
     DATA_DIR: nodeFolder(dataDir, id),
     ...(typeof env === "function" ? env(id) : env),
   };

@@ -8,10 +8,10 @@ export interface ProposeOptions {
   /** Milliseconds from now; at most REQUEST_DEADLINE_MS, which is also the default. */
   readonly deadlineMs?: number;
   /** Whether the caller has disconnected. A read then ends early. */
-  readonly hasLeft?: (() => boolean) | undefined;
+  readonly isAborted?: (() => boolean) | undefined;
 }
 
-export interface Reading {
+export interface QueryResult {
   readonly answer: QueryAnswer;
   readonly servedBy: number;
   readonly leaderId: number | undefined;
@@ -81,7 +81,7 @@ export interface ClusterView {
 export interface Backend {
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult>;
   /** @param options where another call follows, which must end in time as well */
-  query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<Reading>;
+  query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult>;
   cluster(): ClusterView;
   /** Cheap enough to read for every draw, unlike `cluster`. Absent where there is no other node to choose. */
   readonly isLeader?: boolean | undefined;
@@ -91,7 +91,7 @@ export interface Backend {
 export type DrawBackend = Pick<Backend, "propose" | "isLeader">;
 
 /** A risk that the operator should fix before production. */
-export interface SafetyNote {
+export interface SecurityWarning {
   readonly about: "draws" | "stock" | "administration" | "orders" | "demonstrations" | "callers" | "peers" | "backups";
   /** A sentence without its full stop. */
   readonly problem: string;

@@ -1,5 +1,5 @@
 import type { Command } from "../sequence/command.js";
-import type { CommandPort, EdgeCommand } from "./endpoint/custom-endpoint.js";
+import type { CommandPort, CustomEndpoint } from "./endpoint/custom-endpoint.js";
 import type { RpcNamed } from "./endpoint/rpc.js";
 import type { PlainlyGiven } from "./endpoints.js";
 import { CONFIRM } from "./numbers/confirm.js";
@@ -20,13 +20,13 @@ const COMMANDS = {
   confirm: CONFIRM,
   release: RELEASE,
   void: VOID,
-} satisfies { readonly [Name in Exclude<Command["kind"], Internal | PlainlyGiven>]: EdgeCommand<never> };
+} satisfies { readonly [Name in Exclude<Command["kind"], Internal | PlainlyGiven>]: CustomEndpoint<never> };
 
-export const EDGE_COMMANDS: readonly EdgeCommand<never>[] = Object.values(COMMANDS);
+export const CUSTOM_ENDPOINTS: readonly CustomEndpoint<never>[] = Object.values(COMMANDS);
 
-type NameOf<One> = One extends EdgeCommand<infer Name> ? Name : never;
+type NameOf<One> = One extends CustomEndpoint<infer Name> ? Name : never;
 type CommandRpcs = { readonly [Name in NameOf<(typeof COMMANDS)[keyof typeof COMMANDS]>]: RpcNamed<Name> };
 
 export function commandRpcs(port: CommandPort): CommandRpcs {
-  return Object.assign({}, ...EDGE_COMMANDS.map((command) => command.rpcs(port))) as CommandRpcs;
+  return Object.assign({}, ...CUSTOM_ENDPOINTS.map((command) => command.rpcs(port))) as CommandRpcs;
 }

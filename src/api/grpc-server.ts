@@ -8,7 +8,7 @@ import { addReflection } from "./grpc/reflection.js";
 import { RequestIds } from "./grpc/request-id.js";
 import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "./grpc/server.js";
 import { innerOptions, serverOptions } from "./grpc/server-options.js";
-import { type GuestProtocol, olderDefinition, sequentialIdDefinition } from "./grpc/service-definitions.js";
+import { olderDefinition, type PluginProtocol, sequentialIdDefinition } from "./grpc/service-definitions.js";
 import { streaming } from "./grpc/streaming.js";
 import { type UnaryEdge, unary } from "./grpc/unary.js";
 import { sequenceRpcs } from "./grpc-service.js";
@@ -21,18 +21,18 @@ export interface GrpcServerOptions
     RequestLogOptions,
     Omit<GrpcPortOptions, "leaves" | "ends"> {
   readonly backend: Backend;
-  readonly guests: readonly GuestService[];
+  readonly plugins: readonly PluginService[];
   readonly signer: CheckpointSigner;
   /** Of this software, for Health's details. */
   readonly version: string;
   /** Callers come by way of this node's front processes, many on one connection. */
-  readonly isBehindFronts?: boolean;
+  readonly isBehindWorkers?: boolean;
 }
 
-/** SequentialIDService in both packages, those of guests, grpc.health.v1.Health and server reflection. */
+/** SequentialIDService in both packages, those of plugins, grpc.health.v1.Health and server reflection. */
 export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
   const { backend } = options;
-  const server = new Server(options.isBehindFronts === true ? innerOptions : serverOptions);
+  const server = new Server(options.isBehindWorkers === true ? innerOptions : serverOptions);
   const serving = new ServingStatus(() => backend.cluster().ready);
   const edge: UnaryEdge = { ...options, requestIds: new RequestIds(), requestLog: new RequestLog(options) };
   const feed = new EventFeed(backend);
@@ -41,7 +41,7 @@ export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
     server.addService(definition, handlersOf(Object.entries(rpcs), edge));
   }
   serving.addToServer(server);
-  addReflection(server, options.guests);
+  addReflection(server, options.plugins);
   return openGrpcPort(server, {
     ...options,
     leaves: () => leaving.abort(),
@@ -53,7 +53,7 @@ export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
   });
 }
 
-export interface GuestService extends GuestProtocol {
+export interface PluginService extends PluginProtocol {
   /** @param closing aborted when the node stops */
   readonly rpcs: (closing: AbortSignal) => Readonly<Record<string, AnyRpc>>;
 }
@@ -63,7 +63,7 @@ type Service = readonly [definition: ServiceDefinition, rpcs: Readonly<Record<st
 
 /** Folio's own services. Health and reflection, which libraries add, need no key. */
 export function services(
-  options: Pick<GrpcServerOptions, "backend" | "guests" | "signer" | "version"> & {
+  options: Pick<GrpcServerOptions, "backend" | "plugins" | "signer" | "version"> & {
     readonly feed: EventFeed;
     readonly leaving: AbortSignal;
   },
@@ -73,7 +73,7 @@ export function services(
   return [
     [sequentialIdDefinition, { ...sequenceRpcs({ backend, answers: new DrawAnswers() }, { ...options, closing }) }],
     [olderDefinition, { ...olderRpcs(backend, version) }],
-    ...options.guests.map(({ definition, rpcs }): Service => [definition, rpcs(closing)]),
+    ...options.plugins.map(({ definition, rpcs }): Service => [definition, rpcs(closing)]),
   ];
 }
 

@@ -12,7 +12,7 @@ import { endConnectionsOnClose } from "./rest/shutdown.js";
 import { speakTls } from "./rest/tls.js";
 import type { RestApp } from "./rest/types.js";
 
-/** What the ports of guests have in common. */
+/** What the ports of plugins have in common. */
 
 const BODY_LIMIT_BYTES = 1024 * 1024;
 const ARRIVAL_TIMEOUT_MS = 30_000;
@@ -40,7 +40,7 @@ export function portApp({ silenceMs, notFound, ...own }: PortSettings): RestApp 
 }
 
 /** What every port has, whatever is served there. */
-export interface Door {
+export interface ListenerOptions {
   readonly connections?: ConnectionCap | undefined;
   /** Undefined: callers connect without TLS. */
   readonly tls?: CallerSecurity | undefined;
@@ -54,14 +54,14 @@ export interface Door {
  * Sets up how connections are accepted and drained. Register anything that must stop before the drain first.
  * @param drainMs how long clients may take over an answer once the app closes
  */
-export function openTo(app: RestApp, door: Door, drainMs: number): void {
+export function openTo(app: RestApp, door: ListenerOptions, drainMs: number): void {
   speakTls(app, door.tls);
   writeDown(app, door);
   listenEverywhere(app, door.connections, undefined);
   endConnectionsOnClose(app, drainMs);
 }
 
-function writeDown(app: RestApp, { requests, proxies }: Door): void {
+function writeDown(app: RestApp, { requests, proxies }: ListenerOptions): void {
   if (requests === undefined) return;
   const { log, edge } = requests;
   app.addHook("onResponse", (request, reply, done) => {

@@ -6,10 +6,10 @@ import { backupRoutes } from "./cluster/backup.js";
 import { healthRoutes } from "./cluster/health.js";
 import { clusterRoutes } from "./cluster/status.js";
 import { tokenRoute } from "./cluster/token.js";
-import { EDGE_COMMANDS } from "./custom-endpoints.js";
+import { CUSTOM_ENDPOINTS } from "./custom-endpoints.js";
 import { demoRoutes } from "./demo/routes.js";
 import { DrawAnswers } from "./endpoint/number-formatter.js";
-import { PLAIN_CALLS } from "./endpoints.js";
+import { ENDPOINTS } from "./endpoints.js";
 import { eventRoutes } from "./events/routes.js";
 import { siteRoutes } from "./legacy/site-routes.js";
 import { collectSchemas, documentation } from "./openapi/routes.js";
@@ -52,14 +52,14 @@ const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api,
   refuseUnknownQueries(api);
   refuseLostHeaders(api);
   const port = { backend, answers: new DrawAnswers() };
-  for (const command of EDGE_COMMANDS) command.routes(api, port);
+  for (const command of CUSTOM_ENDPOINTS) command.routes(api, port);
   const own = {
     administration,
     exports: new RecordExports(backend),
     activity: new DrawActivity(backend),
     isOpen: () => options.access.authorise(undefined, "drawer").ok,
   };
-  for (const call of PLAIN_CALLS) plainRoute(api, { ...port, signer: options.signer, ...own }, call);
+  for (const call of ENDPOINTS) plainRoute(api, { ...port, signer: options.signer, ...own }, call);
   planRoutes(api, backend);
   eventRoutes(api, { backend, tickets, logger: options.logger });
   exportRoutes(api, backend, options.logger);
@@ -67,8 +67,8 @@ const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api,
   backupRoutes(api, administration, options.logger);
   if (options.keyTokens !== undefined) tokenRoute(api, options.keyTokens);
   await siteRoutes(api, { ...port, isDemo: options.demo !== undefined, logger: options.logger });
-  for (const guest of options.guests ?? [])
-    await api.register(async (scope: RestApp) => guest.register(scope, options));
+  for (const plugin of options.plugins ?? [])
+    await api.register(async (scope: RestApp) => plugin.register(scope, options));
   if (options.demo !== undefined)
     demoRoutes(api, {
       backend,

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { readFileSync } from "node:fs";
 import { exitCode } from "../admin/exit-code.js";
-import { FRONT_MARK } from "../node/workers/messages.js";
+import { WORKER_MARKER } from "../node/workers/messages.js";
 import { outliveStops, outliveTerminal } from "./base/signals.js";
 import { exitOnClosedOutput } from "./output/broken-pipe.js";
 
@@ -10,7 +10,7 @@ const packagePath = new URL("../../../package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
 
 exitOnClosedOutput();
-if (process.env[FRONT_MARK] === undefined) outliveTerminal();
+if (process.env[WORKER_MARKER] === undefined) outliveTerminal();
 else outliveStops();
 const parameters = process.argv.slice(2);
 if (parameters.length === 1 && parameters[0] === "--version") {

@@ -3,7 +3,7 @@ import { CommandFailure } from "../admin/errors.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "../admin/exit-code.js";
 import { FolioError } from "../client/error.js";
 import { visibleText } from "../lib/escape-invisible.js";
-import { OWN_CALL } from "./base/program-name.js";
+import { PROGRAM_NAME } from "./base/program-name.js";
 import { withHint, withoutDanger } from "./base/unknown-command.js";
 
 /** The `folio` command around the given subcommands. */
@@ -12,7 +12,7 @@ export function buildProgram(version: string, subcommands: readonly Command[]): 
     .description("sequential document numbers from a replicated cluster")
     .version(version)
     .showHelpAfterError("(run folio --help for more)")
-    .addHelpText("after", `\nWithout a global install, type ${OWN_CALL} wherever help and messages say folio.`)
+    .addHelpText("after", `\nWithout a global install, type ${PROGRAM_NAME} wherever help and messages say folio.`)
     .addHelpText("after", exitCodeHelp);
   for (const subcommand of subcommands) program.addCommand(subcommand);
   settle(program);

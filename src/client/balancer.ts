@@ -7,7 +7,7 @@ export interface Turn<Node> {
 }
 
 /** Spreads calls over the nodes in turn, and sends draws to the leader; a node that failed rests for a moment. */
-export class Rotation<Node> {
+export class LoadBalancer<Node> {
   /** For error messages; empty if the node runs in this program. */
   readonly addresses: readonly string[];
   readonly #nodes: readonly Node[];

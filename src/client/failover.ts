@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Rotation, Turn } from "./balancer.js";
+import type { LoadBalancer, Turn } from "./balancer.js";
 import { FolioError, isLateTurn, withStartHint } from "./error.js";
 
 /**
@@ -54,7 +54,7 @@ export function requireDeadline(deadlineMs: number): void {
  * The error is always a FolioError.
  */
 export async function withFailover<Node, Result>(
-  rotation: Rotation<Node>,
+  rotation: LoadBalancer<Node>,
   limits: RetryLimits,
   { repeatability, draw }: { readonly repeatability: Repeatability; readonly draw?: unknown },
   attempt: (node: Node, timeoutMs: number) => Promise<Result>,
@@ -93,7 +93,7 @@ type Outcome<Result> =
   | { readonly ok: false; readonly error: FolioError };
 
 async function attemptOnce<Node, Result>(
-  rotation: Rotation<Node>,
+  rotation: LoadBalancer<Node>,
   turn: Turn<Node>,
   attempt: () => Promise<Result>,
 ): Promise<Outcome<Result>> {
@@ -112,7 +112,7 @@ function atLeaderOf(response: unknown): boolean | undefined {
   return (response as { readonly atLeader?: boolean } | undefined)?.atLeader;
 }
 
-function unreachedError(last: FolioError, { addresses, closed }: Rotation<unknown>): FolioError {
+function unreachedError(last: FolioError, { addresses, closed }: LoadBalancer<unknown>): FolioError {
   return closed || addresses.length === 0 ? last : withStartHint(last, addresses);
 }
 

@@ -5,14 +5,14 @@ import type { ExportOptions, ImportOptions, OldNumber } from "./generated/option
 import type { FolioEvent, ImportedNumbers } from "./generated/records.js";
 import { eventsRequest, exportRecordsRequest } from "./generated/requests.js";
 import { importInCalls } from "./imports.js";
-import type { Caller } from "./transport.js";
+import type { Transport } from "./transport.js";
 
 /**
  * All calls to Folio, wherever it runs: over gRPC (folio-client.ts), or in this very program (src/node/embedded). Each rejects with
  * FolioError only (error.ts).
  */
 export class FolioCalls extends PlainCalls {
-  protected constructor(caller: Caller) {
+  protected constructor(caller: Transport) {
     super(caller);
   }
 

@@ -1,5 +1,5 @@
 import { FolioCalls } from "./folio-calls.js";
-import { type FolioClientOptions, GrpcCaller } from "./grpc/transport.js";
+import { type FolioClientOptions, GrpcTransport } from "./grpc/transport.js";
 
 /**
  * Folio over gRPC. Every call rejects with FolioError only (error.ts), after the retries that are safe for it: reads and
@@ -8,6 +8,6 @@ import { type FolioClientOptions, GrpcCaller } from "./grpc/transport.js";
  */
 export class FolioClient extends FolioCalls {
   constructor(options: FolioClientOptions) {
-    super(new GrpcCaller(options));
+    super(new GrpcTransport(options));
   }
 }

@@ -32,7 +32,7 @@ export interface Responses<Response> {
 }
 
 /** The way to Folio: what is asked for, and by which RPC, whatever carries it. Rejects with FolioError only. */
-export interface Caller {
+export interface Transport {
   run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>>;
   /** Resolves when the first response is there. */
   open<Name extends RpcName>(

@@ -1,4 +1,4 @@
-// First, so that a guest's styles override them.
+// First, so that a plugin's styles override them.
 import "./style/base.css";
 import "./style/frame.css";
 import "./style/content.css";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Backend, ClusterView, Consistency, MemberView, ProposeOptions, Reading } from "../api/backend.js";
+import type { Backend, ClusterView, Consistency, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
 import { OperatingFailure } from "../lib/errors.js";
 import type { Replica } from "../raft/replica/replica.js";
 import { STOPPING } from "../raft/replica/status/node-status.js";
@@ -129,7 +129,7 @@ export class NodeBackend implements Backend {
     }
   }
 
-  async query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<Reading> {
+  async query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
     const isLong = LONG_READS.has(query.kind) || (query.kind === "number" && query.prefix === undefined);
     if (!isLong) return this.#read(query, consistency, options);
     if (this.#auditsWaiting >= AUDITS_WAITING_MAX) {
@@ -143,16 +143,16 @@ export class NodeBackend implements Backend {
     }
   }
 
-  async #read(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<Reading> {
+  async #read(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
     const deadlineMs = Math.min(options?.deadlineMs ?? this.#requestDeadlineMs, this.#requestDeadlineMs);
     if (consistency === "linearizable") await this.#caughtUp(deadlineMs);
     return this.#replica.reading(() => this.#readNow(query, options));
   }
 
-  async #readNow(query: Query, options?: ProposeOptions): Promise<Reading> {
+  async #readNow(query: Query, options?: ProposeOptions): Promise<QueryResult> {
     const { appliedIndex, appliedTime, level } = this.#replica;
     // The state cannot be older than its newest entry, whatever this node's clock says.
-    const pause = pauseWhile(this.#queries.pause, options?.hasLeft);
+    const pause = pauseWhile(this.#queries.pause, options?.isAborted);
     const answer = await this.#queries.run(query, Math.max(this.#wall(), appliedTime), level, pause);
     const { leader, commitIndex, healthy } = this.#replica.view();
     const lag = Math.max(0, commitIndex - appliedIndex);
@@ -200,11 +200,11 @@ export class NodeBackend implements Backend {
 }
 
 /** Ends the reading of a caller who has left. */
-function pauseWhile(pause: Pause, hasLeft: (() => boolean) | undefined): Pause {
-  if (hasLeft === undefined) return pause;
+function pauseWhile(pause: Pause, isAborted: (() => boolean) | undefined): Pause {
+  if (isAborted === undefined) return pause;
   return async () => {
     await pause();
-    if (hasLeft()) throw new OperatingFailure("NOT_EXECUTED", "The caller has left.");
+    if (isAborted()) throw new OperatingFailure("NOT_EXECUTED", "The caller has left.");
   };
 }
 

@@ -16,7 +16,7 @@ import { NodeAdministration } from "./administration.js";
 import { NodeBackend } from "./backend.js";
 import { NOTHING_DEFINED, readBeginning } from "./bootstrap/initial-sequences.js";
 import { logZone, seedOf } from "./bootstrap/initial-settings.js";
-import { Founding } from "./bootstrap/seeder.js";
+import { Seeder } from "./bootstrap/seeder.js";
 import { sequencesInMemory } from "./cache-size.js";
 import { HeldKeys } from "./cluster-keys.js";
 import type { NodeConfig } from "./config/config.js";
@@ -27,11 +27,11 @@ import { askNamedPeers, namedPeers, ownPeerAddress } from "./join/peers.js";
 import { requirePorts } from "./join/port-check.js";
 import { type NodeSecurity, openSecurity } from "./join/tls.js";
 import { noteMemberChange } from "./member-audit.js";
-import { GUESTS } from "./plugins/registry.js";
+import { PLUGINS } from "./plugins/registry.js";
 import { buildReplica, buildTransport, type NodeOptions, type SecuredOptions } from "./replica.js";
 import { caughtUp } from "./replica-calls.js";
 import { logSafety } from "./security-warnings.js";
-import { buildEdges, type Edges } from "./servers.js";
+import { buildServers, type Servers } from "./servers.js";
 import { startUpkeep } from "./tasks/idempotency-sweep.js";
 import { watchRanges } from "./tasks/range-warning.js";
 import { startScrub } from "./tasks/scrub.js";
@@ -61,7 +61,7 @@ export interface RunningNode {
   stop(graceMs: number): Promise<void>;
 }
 
-interface Parts extends Edges {
+interface Parts extends Servers {
   readonly transport: GrpcTransport;
   readonly replica: Replica;
   readonly backend: NodeBackend;
@@ -108,7 +108,7 @@ async function startOn(
   const { log, state } = stores;
   const metrics = createMetrics();
   const sequence = new SequenceMachine(state, sequencesInMemory());
-  const mounted = (options.guests ?? GUESTS).map((guest) => guest.mount(state, sequence.senderProblem));
+  const mounted = (options.plugins ?? PLUGINS).map((plugin) => plugin.mount(state, sequence.senderProblem));
   const seed = { command: seedOf(config, sequence.isSeeded), isApplied: () => sequence.isSeeded };
   const isFounder = config.join.length === 0;
   // Of a cluster that has begun the file changes nothing: whatever is in it by now must not keep a node from starting.
@@ -145,8 +145,8 @@ async function startOn(
   const members = () => replica.view().members;
   const membership = new NodeMembership({ config, storeId: log.storeId, joining, logger, members });
   const keys = keysOf(sequence, replica);
-  const forGuests = { mounted, stores, replica, numbers: inner };
-  const edges = await buildEdges(options, { ...forGuests, backend, administration, metrics, tracing, keys });
+  const forPlugins = { mounted, stores, replica, numbers: inner };
+  const edges = await buildServers(options, { ...forPlugins, backend, administration, metrics, tracing, keys });
   const parts: Parts = { ...edges, transport, replica, backend: inner, membership, tracing };
   try {
     await listen(parts, options);
@@ -156,7 +156,7 @@ async function startOn(
   }
   logListening(options, log.storeId, edges, keys);
   logSafety(edges.safety(), config, logger);
-  const founding = new Founding({ beginning, seed, backend: inner, logger });
+  const founding = new Seeder({ beginning, seed, backend: inner, logger });
   const founded = isFounder ? founding.run() : Promise.resolve();
   founded.then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
   membership.start();
@@ -196,17 +196,17 @@ function scrubOf({ config, logger, fatal }: SecuredOptions, stores: Stores, { st
 }
 
 /** @throws Error when a port is taken */
-async function listen({ replica, rest, grpc, fronts, guests }: Parts, { config, opens }: NodeOptions): Promise<void> {
+async function listen({ replica, rest, grpc, workers, plugins }: Parts, { config, opens }: NodeOptions): Promise<void> {
   await replica.start();
-  if (fronts === undefined) {
+  if (workers === undefined) {
     if (opens?.rest !== false) await rest.listenAt(config.host, config.port);
     if (opens?.grpc !== false) await grpc.listen(config.host, config.grpcPort);
   } else {
-    await rest.listen({ path: fronts.inner.rest });
-    await grpc.listenByFile(fronts.inner.grpc);
-    await fronts.start();
+    await rest.listen({ path: workers.inner.rest });
+    await grpc.listenByFile(workers.inner.grpc);
+    await workers.start();
   }
-  await guests.listen(config.host);
+  await plugins.listen(config.host);
 }
 
 /** Metrics that are computed at each scrape. */
@@ -233,9 +233,9 @@ async function watchZones(backend: NodeBackend, logger: Logger, signal: AbortSig
 }
 
 /** Where, and who may call there. */
-function logListening({ config, logger }: NodeOptions, storeId: string, { guests }: Edges, keys: ClusterKeys): void {
+function logListening({ config, logger }: NodeOptions, storeId: string, { plugins }: Servers, keys: ClusterKeys): void {
   const { host, port, grpcPort, peerPort, dataDir } = config;
-  const ports = { port, grpcPort, peerPort, ...Object.fromEntries(guests.ports.map((one) => [one.name, one.port])) };
+  const ports = { port, grpcPort, peerPort, ...Object.fromEntries(plugins.ports.map((one) => [one.name, one.port])) };
   logger.info({ host, ...ports, dataDir, storeId }, "folio node listens");
   logger.info(neededKeys({ clients: config.apiKeys, admins: config.adminApiKeys }, keys, config.tokens !== undefined));
 }
@@ -274,7 +274,7 @@ const POLL_MS = 10;
 
 /** @returns whether the node has left the cluster, so that its directory counts no more */
 async function stopParts(
-  { transport, replica, backend, rest, grpc, fronts, guests, membership, tracing }: Parts,
+  { transport, replica, backend, rest, grpc, workers, plugins, membership, tracing }: Parts,
   graceMs: number,
 ): Promise<boolean> {
   const deadline = systemClock.monotonic() + graceMs;
@@ -284,9 +284,9 @@ async function stopParts(
   };
   membership.stop();
   // Front processes ask the node until they have sent their callers away.
-  if (fronts === undefined) grpc.sendAway();
+  if (workers === undefined) grpc.sendAway();
   // While this node still serves, and can still propose.
-  const [mayLeave] = await Promise.all([guests.retire(), fronts?.sendAway() ?? rest.endKeepAlive()]);
+  const [mayLeave] = await Promise.all([plugins.retire(), workers?.sendAway() ?? rest.endKeepAlive()]);
   replica.drain();
   // A successor that does not take over in time must not use up the grace of the calls under way.
   if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
@@ -294,7 +294,7 @@ async function stopParts(
   const hasLeft = mayLeave && (await membership.giveUp());
   // Fails the calls that outlasted the grace period, so that the edges can close.
   await replica.stop();
-  const closed = [fronts?.close(), rest.close(), guests.close()];
+  const closed = [workers?.close(), rest.close(), plugins.close()];
   await Promise.all([grpc.drain(), ...closed, transport.stop()]);
   grpc.close();
   await tracing?.stop();

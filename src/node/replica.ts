@@ -12,11 +12,11 @@ import type { ClaimedStore } from "./data-dir/identity.js";
 import type { Stores } from "./data-dir/stores.js";
 import { namedPeers, ownPeerAddress } from "./join/peers.js";
 import type { NodeSecurity } from "./join/tls.js";
-import type { Guest } from "./plugins/plugin.js";
+import type { Plugin } from "./plugins/plugin.js";
 import type { LineCounts } from "./telemetry/metrics/logs.js";
 import type { NodeMetrics } from "./telemetry/metrics/registry.js";
 import { ReplicaTelemetry } from "./telemetry/metrics/replica-observer.js";
-import type { FrontDesk, FrontProcesses } from "./workers/pool.js";
+import type { WorkerHost, WorkerPool } from "./workers/pool.js";
 
 const UINT32_RANGE = 0x1_0000_0000;
 
@@ -31,9 +31,9 @@ export interface NodeOptions {
   /** Which of its ports it opens; default: all. A node without ports runs alone, embedded in a program. */
   readonly opens?: { readonly rest: boolean; readonly grpc: boolean; readonly peers: boolean };
   /** Default: those of plugins/registry.ts. */
-  readonly guests?: readonly Guest[];
+  readonly plugins?: readonly Plugin[];
   /** Its front processes, which run the program that this process runs. Default: none. */
-  readonly fronts?: ((desk: FrontDesk) => FrontProcesses) | undefined;
+  readonly workers?: ((desk: WorkerHost) => WorkerPool) | undefined;
   /** How long a founder that is alone listens before it founds, and a lone voter before it serves, ms; for tests. */
   readonly loneFounderMs?: number;
   /** Aborted if the node is stopped during startup, which ends its attempts to join. */

@@ -1,9 +1,9 @@
 import type { Logger } from "pino";
 import type { ApiKeys } from "../api/auth/api-keys.js";
-import type { ClusterView, SafetyNote } from "../api/backend.js";
+import type { ClusterView, SecurityWarning } from "../api/backend.js";
 import type { Config } from "./config/config.js";
 import { isLoopback, plainPeersDoubt } from "./join/tls.js";
-import type { Exposure, Guest, Risk } from "./plugins/plugin.js";
+import type { Exposure, Plugin, Risk } from "./plugins/plugin.js";
 
 /** Local clusters and the documentation use it. */
 const KNOWN_ADMIN_KEY = "admin-demo";
@@ -11,7 +11,7 @@ const KNOWN_ADMIN_KEY = "admin-demo";
 interface Facts {
   readonly config: Config;
   readonly access: Pick<ApiKeys, "authorise">;
-  readonly guests: readonly Guest[];
+  readonly plugins: readonly Plugin[];
   readonly lastBackup: ClusterView["lastBackup"];
 }
 
@@ -19,7 +19,7 @@ interface Facts {
  * Who may do what at this node without a secret of their own, and what else is missing before others rely on it. `folio doctor`, the
  * console and the log at the start all show this list.
  */
-export function safetyNotes({ config, access, guests, lastBackup }: Facts): readonly SafetyNote[] {
+export function securityWarnings({ config, access, plugins, lastBackup }: Facts): readonly SecurityWarning[] {
   const { host } = config;
   const isLocal = isLoopback(host);
   const anyone = isLocal ? "anyone on this machine" : "anyone who can reach this node over the network";
@@ -27,7 +27,7 @@ export function safetyNotes({ config, access, guests, lastBackup }: Facts): read
   const exposure = { anyone, isOpen: access.authorise(undefined, "drawer").ok };
   const risks: readonly (Risk | undefined)[] = [
     ...withoutKey(config, exposure),
-    ...guests.flatMap((guest) => guest.risks(config, exposure)),
+    ...plugins.flatMap((plugin) => plugin.risks(config, exposure)),
     config.demoEnabled
       ? ["demonstrations", "demo mode is on: callers can reset the demo sequence", "set DEMO_ENABLED=false"]
       : undefined,
@@ -62,7 +62,7 @@ function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): rea
 }
 
 /** Risks limited to this machine aren't warnings. */
-export function logSafety(notes: readonly SafetyNote[], { host }: Pick<Config, "host">, logger: Logger): void {
+export function logSafety(notes: readonly SecurityWarning[], { host }: Pick<Config, "host">, logger: Logger): void {
   if (isLoopback(host)) logger.info("only this machine can reach this node (HOST)");
   for (const { problem, remedy, isExposed } of notes) {
     logger[isExposed ? "warn" : "info"](`${problem}. To change that: ${remedy}`);

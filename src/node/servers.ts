@@ -4,7 +4,7 @@ import type { KnownTokens } from "../api/auth/jwt.js";
 import { FixedWindowLimiter } from "../api/auth/rate-limit.js";
 import type { KeyTokens } from "../api/auth/token-issuer.js";
 import { BY_FILE, TrustedProxies } from "../api/auth/trusted-proxies.js";
-import type { Administration, Backend, SafetyNote } from "../api/backend.js";
+import type { Administration, Backend, SecurityWarning } from "../api/backend.js";
 import type { GrpcServer } from "../api/grpc/server.js";
 import { buildGrpcServer } from "../api/grpc-server.js";
 import type { Tracing } from "../api/observability/spans.js";
@@ -14,41 +14,41 @@ import { systemClock } from "../raft/system-clock.js";
 import type { NodeConfig } from "./config/config.js";
 import { connectionsMax } from "./config/connection-limits.js";
 import { monitorsOf } from "./monitoring-keys.js";
-import { OpenGuests } from "./plugins/lifecycle.js";
-import type { Host, MountedGuest } from "./plugins/plugin.js";
+import { OpenPlugins } from "./plugins/lifecycle.js";
+import type { Host, MountedPlugin } from "./plugins/plugin.js";
 import { portOptions } from "./plugins/port-options.js";
-import { GUESTS } from "./plugins/registry.js";
+import { PLUGINS } from "./plugins/registry.js";
 import type { SecuredOptions } from "./replica.js";
-import { safetyNotes } from "./security-warnings.js";
+import { securityWarnings } from "./security-warnings.js";
 import { CheckpointKey } from "./signing-key.js";
 import type { NodeMetrics } from "./telemetry/metrics/registry.js";
 import { registerSafetyGauge } from "./telemetry/metrics/security.js";
 import { Admission } from "./workers/admission.js";
-import type { FrontProcesses } from "./workers/pool.js";
+import type { WorkerPool } from "./workers/pool.js";
 
-interface EdgeParts extends Pick<Host, "stores" | "replica" | "numbers"> {
+interface ServerParts extends Pick<Host, "stores" | "replica" | "numbers"> {
   readonly backend: Backend;
   readonly administration: Administration;
   readonly metrics: NodeMetrics;
   readonly tracing: Tracing | undefined;
   readonly keys: ClusterKeys;
-  readonly mounted: readonly MountedGuest[];
+  readonly mounted: readonly MountedPlugin[];
 }
 
 /** Everything that callers reach. */
-export interface Edges {
+export interface Servers {
   readonly rest: RestApp;
   readonly grpc: GrpcServer;
   /** Undefined: callers reach the two above by themselves. */
-  readonly fronts: FrontProcesses | undefined;
-  readonly guests: OpenGuests;
+  readonly workers: WorkerPool | undefined;
+  readonly plugins: OpenPlugins;
   readonly access: ApiKeys;
-  readonly safety: () => readonly SafetyNote[];
+  readonly safety: () => readonly SecurityWarning[];
 }
 
 /** Binds no port. */
-export async function buildEdges(options: SecuredOptions, parts: EdgeParts): Promise<Edges> {
-  const { config, version, logger, security, fronts, guests = GUESTS, fatal } = options;
+export async function buildServers(options: SecuredOptions, parts: ServerParts): Promise<Servers> {
+  const { config, version, logger, security, workers, plugins = PLUGINS, fatal } = options;
   // Few have an identity provider, and each start would load what only they need.
   const ofProvider = config.tokens && new (await import("../api/auth/jwt.js")).Tokens(config.tokens);
   const keyTokens = await keyTokensOf(config, ofProvider);
@@ -58,13 +58,13 @@ export async function buildEdges(options: SecuredOptions, parts: EdgeParts): Pro
   const limiter = config.rateLimitEnabled ? new FixedWindowLimiter(window) : undefined;
   const { requestDeadlineMs } = config;
   const { backend, administration, metrics, tracing } = parts;
-  const isBehindFronts = fronts !== undefined;
-  const trusted = isBehindFronts ? [...config.trustedProxies, BY_FILE] : config.trustedProxies;
+  const isBehindWorkers = workers !== undefined;
+  const trusted = isBehindWorkers ? [...config.trustedProxies, BY_FILE] : config.trustedProxies;
   const proxies = trusted.length === 0 ? undefined : new TrustedProxies(trusted);
   const measured = { logger, logRequests: config.logRequests, requestMetrics: metrics.requests, tracing };
   const signer = new CheckpointKey(config.dataDir);
   const edge = { ...measured, backend, signer, access, limiter, proxies, version, tls: security.callers, crash: fatal };
-  const safety = () => safetyNotes({ config, access, guests, lastBackup: backend.cluster().lastBackup });
+  const safety = () => securityWarnings({ config, access, plugins, lastBackup: backend.cluster().lastBackup });
   registerSafetyGauge(metrics.registry, safety);
   const host: Host = {
     ...parts,
@@ -74,7 +74,7 @@ export async function buildEdges(options: SecuredOptions, parts: EdgeParts): Pro
     metrics: metrics.registry,
     portOptions: (name) => portOptions(options, access, name),
   };
-  const opened = await Promise.all(parts.mounted.map((guest) => guest.open(host)));
+  const opened = await Promise.all(parts.mounted.map((plugin) => plugin.open(host)));
   const most = connectionsMax();
   const rest = await buildRestApp({
     ...edge,
@@ -85,16 +85,16 @@ export async function buildEdges(options: SecuredOptions, parts: EdgeParts): Pro
     metrics: metrics.registry,
     monitors: monitorsOf(config),
     requestDeadlineMs,
-    isBehindFronts,
+    isBehindWorkers,
     keepAliveTimeoutMs: config.keepAliveTimeoutMs,
     allowedOrigins: config.allowedOrigins,
     demo: config.demoEnabled ? { kill: () => process.kill(process.pid, "SIGKILL") } : undefined,
     connectionsMax: most.rest,
-    guests: opened.flatMap(({ routes }) => routes),
+    plugins: opened.flatMap(({ routes }) => routes),
   });
-  const tls = isBehindFronts ? undefined : security.callers;
-  const services = opened.flatMap((guest) => guest.services);
-  const grpc = buildGrpcServer({ ...edge, tls, isBehindFronts, guests: services, connectionsMax: most.grpc });
+  const tls = isBehindWorkers ? undefined : security.callers;
+  const services = opened.flatMap((plugin) => plugin.services);
+  const grpc = buildGrpcServer({ ...edge, tls, isBehindWorkers, plugins: services, connectionsMax: most.grpc });
   const { nodeId } = config;
   const { requests: requestMetrics } = metrics;
   const admission = new Admission({ access, backend, logger, crash: fatal });
@@ -103,8 +103,8 @@ export async function buildEdges(options: SecuredOptions, parts: EdgeParts): Pro
     grpc,
     access,
     safety,
-    guests: new OpenGuests(opened, config),
-    fronts: fronts?.({ nodeId, logger, admission, requestMetrics }),
+    plugins: new OpenPlugins(opened, config),
+    workers: workers?.({ nodeId, logger, admission, requestMetrics }),
   };
 }
 

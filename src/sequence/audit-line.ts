@@ -28,7 +28,7 @@ export interface RecordPlace {
  * rendered again whenever it is read, so what was written once stays as it is, letter by letter: a later field is left out where
  * it is empty, and whatever else changes asks for the level that the audit row names.
  */
-export function provenText(
+export function canonicalAuditLine(
   { messageId, kind, prefix, provenance, fields }: AuditEntry,
   { record, instant }: RecordPlace,
 ): string {

@@ -1,4 +1,4 @@
-import type { Exposure, Guest, Host, OpenGuest, Risk } from "../node/plugins/plugin.js";
+import type { Exposure, Host, OpenPlugin, Plugin, Risk } from "../node/plugins/plugin.js";
 import { systemClock, systemPause } from "../raft/system-clock.js";
 import { stockProtocol, stockService } from "./api/grpc/stock-rpcs.js";
 import { shopRoutes } from "./api/rest-scope.js";
@@ -13,7 +13,7 @@ import type { ShopConfig } from "./settings/settings.js";
 import { shopMachines } from "./state-machines.js";
 
 /** Stock, users and orders. */
-export const shop: Guest = {
+export const shop: Plugin = {
   protocols: [stockProtocol],
   risks,
   mount: (state, senderProblem) => {
@@ -22,7 +22,7 @@ export const shop: Guest = {
   },
 };
 
-async function open(host: Host, machines: ReturnType<typeof shopMachines>): Promise<OpenGuest> {
+async function open(host: Host, machines: ReturnType<typeof shopMachines>): Promise<OpenPlugin> {
   const { config, replica, numbers } = host;
   const { state } = host.stores;
   const log = { replica, requestDeadlineMs: config.requestDeadlineMs, prepareDraws: () => numbers.prepareDraws() };

@@ -14,7 +14,7 @@ import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { root } from "../docs/page.js";
 import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
-import { call, startEdge } from "./harness/rest.js";
+import { call, startTestServer } from "./harness/rest.js";
 import { ScriptedBackend } from "./harness/scripted-backend.js";
 import { ownSigner } from "./harness/signer.js";
 
@@ -28,7 +28,7 @@ interface Operation {
 async function restReach(t: Test): Promise<readonly Reach[]> {
   const { backend: orders, replica } = await startServices(t);
   const usual = await restCalls(t, {
-    guests: [shopRoutes({ orders, stock: stockOf(replica) })],
+    plugins: [shopRoutes({ orders, stock: stockOf(replica) })],
     keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },
   });
   const demo = await restCalls(t, { demo: { kill: () => undefined } });
@@ -37,10 +37,10 @@ async function restReach(t: Test): Promise<readonly Reach[]> {
 
 async function restCalls(
   t: Test,
-  options: Pick<RestOptions, "demo" | "guests" | "keyTokens">,
+  options: Pick<RestOptions, "demo" | "plugins" | "keyTokens">,
 ): Promise<readonly Reach[]> {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
-  const { app } = await startEdge(t, { access, ...options });
+  const { app } = await startTestServer(t, { access, ...options });
   const { body } = await call(app, { url: "/openapi.json" });
   const paths = Object.entries(body["paths"] as Readonly<Record<string, Readonly<Record<string, Operation>>>>);
   return paths.flatMap(([path, operations]) =>
@@ -57,7 +57,7 @@ function grpcReach(): readonly Reach[] {
   const parts = {
     backend,
     feed: new EventFeed(backend),
-    guests: [stockService(stockOf(new LoneReplica(NEWEST_LEVEL)))],
+    plugins: [stockService(stockOf(new LoneReplica(NEWEST_LEVEL)))],
     signer: ownSigner(),
   };
   const { signal } = new AbortController();

@@ -2,10 +2,10 @@ import t, { type Test } from "tap";
 import { ApiKeys, type KeySettings } from "../../src/api/auth/api-keys.js";
 import type { RestApp } from "../../src/api/rest/types.js";
 import { domainBackend } from "./harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "./harness/rest.js";
+import { ADMIN, call, startTestServer } from "./harness/rest.js";
 
 async function domainEdge(t: Test) {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   return app;
 }
 
@@ -140,7 +140,7 @@ t.test("counters of weeks and quarters are reset by the names of their periods",
 t.test("a retry draws no second number after keys were switched on, given a name, and rotated", async (t) => {
   const backend = await domainBackend(t);
   const retry = async (clients: KeySettings["clients"], key: string) => {
-    const { app } = await startEdge(t, { backend, access: new ApiKeys({ clients, admins: [] }) });
+    const { app } = await startTestServer(t, { backend, access: new ApiKeys({ clients, admins: [] }) });
     const headers = { "x-api-key": key, "idempotency-key": "order-1" };
     const answer = await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" }, headers });
     return answer.body["full_number"];
@@ -162,7 +162,7 @@ t.test("a named caller's retry is its own, whichever of its keys it sends", asyn
   const backend = await domainBackend(t);
   const clients = ["first", "second"].map((key) => ({ name: "erp", key }));
   const draw = async (keys: KeySettings["clients"], key: string) => {
-    const { app } = await startEdge(t, { backend, access: new ApiKeys({ clients: keys, admins: [] }) });
+    const { app } = await startTestServer(t, { backend, access: new ApiKeys({ clients: keys, admins: [] }) });
     const headers = { "x-api-key": key, "idempotency-key": "order-1" };
     const answer = await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" }, headers });
     return answer.body["full_number"];

@@ -1,7 +1,7 @@
 import { setImmediate as settled } from "node:timers/promises";
 import t from "tap";
 import { snakeCase } from "../../src/api/schema/problem.js";
-import { Rotation } from "../../src/client/balancer.js";
+import { LoadBalancer } from "../../src/client/balancer.js";
 import { FolioError } from "../../src/client/error.js";
 import { withFailover } from "../../src/client/failover.js";
 import { Lanes } from "../../src/client/idempotency-lanes.js";
@@ -82,7 +82,7 @@ class Simulation {
     this.calls.push(call);
     const send = ({ idempotencyKey }: { readonly idempotencyKey: string }) =>
       withFailover(
-        new Rotation([1, 2, 3]),
+        new LoadBalancer([1, 2, 3]),
         LIMITS,
         { repeatability: "keyed" },
         () => new Promise<string>((resolve, reject) => this.#network.push({ call, idempotencyKey, resolve, reject })),

@@ -3,7 +3,7 @@ import t, { type Test } from "tap";
 import { RequestMetrics } from "../../src/api/observability/request-metrics.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
-import { startEdge } from "../api/harness/grpc.js";
+import { startTestServer } from "../api/harness/grpc.js";
 import { World } from "../sequence/world.js";
 import { scriptedNode } from "./scripted-node.js";
 
@@ -17,7 +17,7 @@ function clientOf(t: Test, ...addresses: string[]): FolioClient {
 async function countedNode(t: Test, world = new World()) {
   const registry = new Registry();
   const backend = await domainBackend(t, world);
-  const edge = await startEdge(t, { backend, requestMetrics: new RequestMetrics(registry) });
+  const edge = await startTestServer(t, { backend, requestMetrics: new RequestMetrics(registry) });
   const answered = async (method: string): Promise<number> => {
     const metric = await registry.getSingleMetric("grpc_requests_total")?.get();
     return (metric?.values ?? []).reduce(

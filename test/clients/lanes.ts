@@ -3,7 +3,7 @@ import type { Backend } from "../../src/api/backend.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import type { Draw } from "../../src/sequence/command.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
-import { startEdge } from "../api/harness/grpc.js";
+import { startTestServer } from "../api/harness/grpc.js";
 import { draw, seed, World } from "../sequence/world.js";
 import type { Driver, Fields } from "./language.js";
 
@@ -46,7 +46,7 @@ async function stage(t: Test, driver: Driver) {
         return shared.query(...query);
       },
     };
-    addresses.push((await startEdge(t, { backend })).address);
+    addresses.push((await startTestServer(t, { backend })).address);
   }
   await driver.run("client", { addresses, attempts_max: 2 });
   t.teardown(() => driver.run("close", {}));

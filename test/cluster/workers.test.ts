@@ -15,9 +15,9 @@ const HOST = "127.0.0.1";
 const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };
 
 /** A lone node that is reached by way of two front processes. */
-async function nodeWithFronts(t: Test) {
+async function nodeWithWorkers(t: Test) {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
-  const folder = await mkdtemp(join(tmpdir(), "folio-fronts-"));
+  const folder = await mkdtemp(join(tmpdir(), "folio-workers-"));
   const node = await NodeProcess.start({
     id: 1,
     command: [cliEntry, "node"],
@@ -57,7 +57,7 @@ async function said(origin: string, request: string): Promise<string> {
 }
 
 t.test("a node with front processes answers as one without, and stops in order", async (t) => {
-  const { node, origin, grpcAddress, asked, lines } = await nodeWithFronts(t);
+  const { node, origin, grpcAddress, asked, lines } = await nodeWithWorkers(t);
   await t.test("REST", async (t) => {
     t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
     const keyed = { headers: { "idempotency-key": "order-1" } };

@@ -8,9 +8,9 @@ import { parse } from "yaml";
 import { localPorts } from "../../cluster/ports.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../api/harness/rest.js";
+import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
 import { folioCluster, freeOffset } from "../cluster/harness/folio-cluster.js";
-import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { type Command, root } from "./page.js";
 
@@ -33,7 +33,7 @@ export interface Outcome {
 
 /** One node without a cluster, whose clock stands in November 2026: what the pages say of that year goes on to hold. */
 export async function quietDesk(t: Test, typist: string): Promise<Desk> {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const { sequences } = parse(readFileSync(join(root, SAMPLES), "utf8")) as {
     readonly sequences: Readonly<Record<string, object>>;
   };
@@ -56,7 +56,7 @@ export async function quietDesk(t: Test, typist: string): Promise<Desk> {
 
 /** One node's port for stock. */
 export async function stockDesk(t: Test, typist: string): Promise<Desk> {
-  const { app } = await startStockEdge(t);
+  const { app } = await startStockServer(t);
   const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   return {
     folder: mkdtempSync(join(typist, "page-")),
@@ -75,7 +75,7 @@ export async function olderServicesDesk(t: Test, typist: string): Promise<Desk> 
 /** A node with ORDERS_ENABLED. */
 export async function ordersDesk(t: Test, typist: string): Promise<Desk> {
   const { backend, replica } = await startServices(t);
-  const { app } = await startEdge(t, { guests: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
+  const { app } = await startTestServer(t, { plugins: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
   const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   return {
     folder: mkdtempSync(join(typist, "page-")),

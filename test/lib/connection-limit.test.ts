@@ -4,12 +4,12 @@ import { Writable } from "node:stream";
 import { pino } from "pino";
 import t from "tap";
 import { ConnectionCap } from "../../src/lib/net/connection-limit.js";
-import { startEdge } from "../api/harness/rest.js";
+import { startTestServer } from "../api/harness/rest.js";
 import { until } from "../cluster/harness/wait.js";
 import { silentConnection, stayingConnections, takesTwoConnections } from "../support/silent-connection.js";
 
 t.test("the connection that was idle for longest makes room, and one line says so", async (t) => {
-  const { app, log } = await startEdge(t, { connectionsMax: 2 });
+  const { app, log } = await startTestServer(t, { connectionsMax: 2 });
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
   const port = Number(new URL(url).port);
   await takesTwoConnections(t, port);
@@ -21,7 +21,7 @@ t.test("the connection that was idle for longest makes room, and one line says s
 });
 
 t.test("a connection stays while its request is under way, and makes room afterwards", async (t) => {
-  const { app } = await startEdge(t, { connectionsMax: 1 });
+  const { app } = await startTestServer(t, { connectionsMax: 1 });
   const port = await app.listenAt("127.0.0.1", 0);
   const busy = await silentConnection(t, port);
   busy.write("POST /api/v1/next HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n{");
@@ -35,7 +35,7 @@ t.test("a connection stays while its request is under way, and makes room afterw
 });
 
 t.test("all addresses of a name share one limit", { timeout: 20_000 }, async (t) => {
-  const { app } = await startEdge(t, { connectionsMax: 2, lookup: async () => ["127.0.0.1", "127.0.0.2"] });
+  const { app } = await startTestServer(t, { connectionsMax: 2, lookup: async () => ["127.0.0.1", "127.0.0.2"] });
   const port = await app.listenAt("several.test", 0);
   t.equal(await stayingConnections(t, port, ["127.0.0.1", "127.0.0.2"]), 2);
 });

@@ -2,7 +2,7 @@ import t from "tap";
 import { sheetRows } from "../../src/admin/spreadsheet/xlsx.js";
 import { WorkbookWriter } from "../../src/lib/xlsx-writer.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
-import { startEdge } from "../api/harness/rest.js";
+import { startTestServer } from "../api/harness/rest.js";
 import { draw, World } from "../sequence/world.js";
 
 function tablesOf(file: Uint8Array): (readonly string[])[][] {
@@ -37,7 +37,7 @@ t.test("a full sheet continues on the next, and every value stays as it is", asy
 
 t.test("an export of many pages is one workbook, even if no record is chosen", async (t) => {
   const world = new World();
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const documents = Array.from({ length: 300 }, (_, place) => `order-${place}`);
   for (const documentRef of documents) world.apply(draw("INV", { documentRef }));
   const exported = async (query: string) => {

@@ -3,9 +3,9 @@ import fc from "fast-check";
 import t, { type Test } from "tap";
 import { type ChangeStockResponse, StockServiceClient } from "../../src/generated/stock/stock.js";
 import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
-import { startEdge } from "../api/harness/grpc.js";
+import { startTestServer } from "../api/harness/grpc.js";
 import { until } from "../cluster/harness/wait.js";
-import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { centreWith, openStore } from "../shop/backend/lone-store.js";
 
 interface Asked {
@@ -20,11 +20,11 @@ type Sell = (asked: Asked, key: string, version: number) => Promise<number | und
 /** Three ports of one cluster, and a way to sell at each of them for store s1. */
 async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly version: () => number }> {
   const replica = await centreWith(0);
-  const { call } = await startStockEdge(test, { replica });
+  const { call } = await startStockServer(test, { replica });
   const store = await openStore(test, replica, test.testdir());
   test.teardown(() => store.stop());
   await until(() => Promise.resolve(replica.inventory.tables.store("s1").journal !== ""));
-  const { address } = await startEdge(test, { guests: [stockService(stockOf(replica))] });
+  const { address } = await startTestServer(test, { plugins: [stockService(stockOf(replica))] });
   const client = new StockServiceClient(address, credentials.createInsecure());
   test.teardown(() => client.close());
   const judged = ({ newVersion, errorType }: Readonly<Record<string, unknown>>): number | undefined => {

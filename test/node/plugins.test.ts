@@ -13,19 +13,19 @@ import { loadConfig } from "../../src/node/config/config.js";
 import { MemoryState } from "../../src/node/embedded/memory-state.js";
 import { requirePorts } from "../../src/node/join/port-check.js";
 import { startNode } from "../../src/node/node.js";
-import type { Guest } from "../../src/node/plugins/plugin.js";
-import { GUESTS } from "../../src/node/plugins/registry.js";
+import type { Plugin } from "../../src/node/plugins/plugin.js";
+import { PLUGINS } from "../../src/node/plugins/registry.js";
 
 const HOST = "127.0.0.1";
 
 /** Draws over gRPC and REST at a real node, and looks for the shop wherever it would show. */
-async function visit(t: Test, guests: readonly Guest[]) {
-  const dataDir = await mkdtemp(join(tmpdir(), "folio-guests-"));
+async function visit(t: Test, plugins: readonly Plugin[]) {
+  const dataDir = await mkdtemp(join(tmpdir(), "folio-plugins-"));
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
   const config = { ...loadConfig({ ...ports, DATA_DIR: dataDir, ORDERS_ENABLED: "true" }), nodeId: 1 };
   const logger = pino({ level: "silent" });
-  const node = await startNode({ config, guests, logger, version: "test", loneFounderMs: 0, fatal: t.error });
+  const node = await startNode({ config, plugins, logger, version: "test", loneFounderMs: 0, fatal: t.error });
   const client = new FolioClient({ addresses: [`${HOST}:${grpc}`] });
   const stock = new StockServiceClient(`${HOST}:${grpc}`, credentials.createInsecure());
   t.teardown(async () => {
@@ -47,7 +47,7 @@ async function visit(t: Test, guests: readonly Guest[]) {
   };
 }
 
-t.test("a node without any guest gives out numbers, and has nothing of the shop", async (t) => {
+t.test("a node without any plugin gives out numbers, and has nothing of the shop", async (t) => {
   t.strictSame(await visit(t, []), {
     counters: [1, 2],
     route: 404,
@@ -58,7 +58,7 @@ t.test("a node without any guest gives out numbers, and has nothing of the shop"
 });
 
 t.test("the shop brings its routes, RPCs, metrics and pages", async (t) => {
-  t.strictSame(await visit(t, GUESTS), {
+  t.strictSame(await visit(t, PLUGINS), {
     counters: [1, 2],
     route: 200,
     rpc: status.NOT_FOUND,
@@ -67,17 +67,17 @@ t.test("the shop brings its routes, RPCs, metrics and pages", async (t) => {
   });
 });
 
-t.test("tools that apply the log without a node mount the machines of every guest", async (t) => {
+t.test("tools that apply the log without a node mount the machines of every plugin", async (t) => {
   const { state, machines } = new MemoryState({ now: Date.now, defer: queueMicrotask });
   const { sequence, ...offline } = machines;
-  const mounted = GUESTS.flatMap((guest) => guest.mount(state, sequence.senderProblem).machines);
+  const mounted = PLUGINS.flatMap((plugin) => plugin.mount(state, sequence.senderProblem).machines);
   t.strictSame(
     Object.values(offline).map(({ id }) => id),
     mounted.map(({ id }) => id),
   );
 });
 
-t.test("a node doesn't ask to join while a port of a guest is taken", async (t) => {
+t.test("a node doesn't ask to join while a port of a plugin is taken", async (t) => {
   const server = createServer().listen(0, HOST);
   t.teardown(() => void server.close());
   await once(server, "listening");

@@ -2,17 +2,17 @@ import { Registry } from "prom-client";
 import t from "tap";
 import { ApiKeys } from "../../src/api/auth/api-keys.js";
 import { loadConfig } from "../../src/node/config/config.js";
-import { GUESTS } from "../../src/node/plugins/registry.js";
-import { safetyNotes } from "../../src/node/security-warnings.js";
+import { PLUGINS } from "../../src/node/plugins/registry.js";
+import { securityWarnings } from "../../src/node/security-warnings.js";
 import { registerSafetyGauge } from "../../src/node/telemetry/metrics/security.js";
 
 function notesOf(env: NodeJS.ProcessEnv, hasBackup = true) {
   const config = loadConfig(env);
   const access = new ApiKeys({ clients: config.apiKeys, admins: config.adminApiKeys });
-  return safetyNotes({
+  return securityWarnings({
     config,
     access,
-    guests: GUESTS,
+    plugins: PLUGINS,
     lastBackup: hasBackup ? { time: 1, index: 1, bytes: 1 } : undefined,
   });
 }

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { Test } from "tap";
 import type { RestApp } from "../../src/api/rest/types.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
-import { startEdge } from "../api/harness/rest.js";
-import { startStockEdge, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { startTestServer } from "../api/harness/rest.js";
+import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { commandLineSurface } from "./command-line.js";
 import { goSurface } from "./go.js";
@@ -37,8 +37,8 @@ function pathOf(name: string): string {
 
 async function allPorts(t: Test): Promise<Surface> {
   const { apps, backend, replica } = await startServices(t);
-  const { app } = await startEdge(t, { guests: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
-  const ports = { rest: app, stock: (await startStockEdge(t)).app, users: apps.users, orders: apps.orders };
+  const { app } = await startTestServer(t, { plugins: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
+  const ports = { rest: app, stock: (await startStockServer(t)).app, users: apps.users, orders: apps.orders };
   const documents = Object.entries(ports).map(async ([port, one]) => httpSurface(port, await documentOf(one)));
   return new Map((await Promise.all(documents)).flatMap((surface) => [...surface]));
 }

@@ -5,7 +5,7 @@ import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { byName, changeOf, PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
 import { folio } from "../cli/harness/command-line.js";
-import { LoneReplica, startStockEdge, stockOf } from "./api/inventory/stock-edge.js";
+import { LoneReplica, startStockServer, stockOf } from "./api/inventory/stock-edge.js";
 
 /** These tests follow the table, so they cover a new field without a change. */
 
@@ -16,7 +16,7 @@ const PRODUCT = {
 const headers = { "x-api-key": "admin-demo" };
 
 async function start(t: Test) {
-  const { app } = await startStockEdge(t);
+  const { app } = await startStockServer(t);
   const env = {
     FOLIO_STOCK_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`,
     FOLIO_API_KEY: "admin-demo",

@@ -1,5 +1,5 @@
 import { list, property } from "../json.js";
-import type { NodeLook } from "./node-report.js";
+import type { NodeReport } from "./node-report.js";
 import { largestOf, samplesOf } from "./parse-metrics.js";
 
 export interface Finding {
@@ -27,7 +27,7 @@ const CLUSTER = "the cluster";
  *
  * @param now ms since the epoch
  */
-export function diagnose(looks: readonly NodeLook[], now: number): readonly Finding[] {
+export function diagnose(looks: readonly NodeReport[], now: number): readonly Finding[] {
   const answering = looks.filter(({ cluster }) => cluster !== undefined);
   const silent = looks.filter(({ cluster, isFound }) => cluster === undefined && !isFound);
   // A node that serves knows more than one that waits to be let in.
@@ -57,7 +57,7 @@ export function diagnose(looks: readonly NodeLook[], now: number): readonly Find
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
 }
 
-function rank({ cluster }: NodeLook): number {
+function rank({ cluster }: NodeReport): number {
   return (property(cluster, "healthy") === true ? 2 : 0) + (property(cluster, "ready") === true ? 1 : 0);
 }
 
@@ -65,7 +65,7 @@ function restOf(node: unknown): string {
   return String(property(node, "rest_address"));
 }
 
-function nodeOf({ cluster, address }: NodeLook): string {
+function nodeOf({ cluster, address }: NodeReport): string {
   return `node ${property(cluster, "node_id")} (${address})`;
 }
 
@@ -88,12 +88,12 @@ const SILENCE_REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/./, "start the node, or name the addresses of nodes with --server"],
 ];
 
-function silence({ address, failure }: NodeLook): Finding {
+function silence({ address, failure }: NodeReport): Finding {
   const remedy = SILENCE_REMEDIES.find(([why]) => why.test(failure))?.[1] ?? "";
   return { about: address, problem: `does not report its status: ${failure}`, remedy };
 }
 
-function ofClusters(looks: readonly NodeLook[]): readonly Finding[] {
+function ofClusters(looks: readonly NodeReport[]): readonly Finding[] {
   const ids = new Set(looks.map(({ cluster }) => String(property(cluster, "cluster_id"))).filter((id) => id !== ""));
   if (ids.size < 2) return [];
   const remedy =
@@ -109,7 +109,7 @@ function ofMajority(cluster: unknown): readonly Finding[] {
   return [{ about: CLUSTER, problem: "no majority is in touch, and all draws fail", remedy, alert: "FolioNoLeader" }];
 }
 
-function readiness(look: NodeLook): readonly Finding[] {
+function readiness(look: NodeReport): readonly Finding[] {
   const warning = property(look.health, "warning");
   const hasWarning = typeof warning === "string" && warning !== "";
   const warned = hasWarning ? [{ about: nodeOf(look), problem: warning, remedy: "see docs/troubleshooting.md" }] : [];
@@ -162,7 +162,7 @@ function ofVersions(cluster: unknown): readonly Finding[] {
   return [{ about: CLUSTER, problem: `its nodes run versions ${versions.join(" and ")}`, remedy }];
 }
 
-function ofKeys({ metrics }: NodeLook): readonly Finding[] {
+function ofKeys({ metrics }: NodeReport): readonly Finding[] {
   const [count = 0, max = 0] = [largestOf(metrics, "idempotency_keys"), largestOf(metrics, "idempotency_keys_max")];
   if (count <= KEYS_USED_MAX * max) return [];
   const remedy = "send a document_ref instead of a key, and keep one client per program";
@@ -186,7 +186,7 @@ function ofBackup(cluster: unknown, now: number): readonly Finding[] {
   ];
 }
 
-function ofCertificates(look: NodeLook, nowSeconds: number) {
+function ofCertificates(look: NodeReport, nowSeconds: number) {
   const shown = samplesOf(look.metrics, "tls_certificate_expiry_timestamp_seconds");
   const ending = shown.filter(({ value }) => value - nowSeconds <= CERTIFICATE_SECONDS_MIN);
   return ending.map(({ labels, value }) => {
@@ -200,7 +200,7 @@ function ofCertificates(look: NodeLook, nowSeconds: number) {
   });
 }
 
-function ofMetrics(look: NodeLook): readonly Finding[] {
+function ofMetrics(look: NodeReport): readonly Finding[] {
   const { metrics, metricsRefusal } = look;
   const about = nodeOf(look);
   if (metricsRefusal !== undefined) {

@@ -1,5 +1,5 @@
 /** What one node says of itself and of the others. */
-export interface NodeLook {
+export interface NodeReport {
   /** host:port of its REST listener. */
   readonly address: string;
   /** GET /api/v1/cluster; undefined: it did not answer, or refused. */

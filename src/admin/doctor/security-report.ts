@@ -1,5 +1,5 @@
 import { list, property } from "../json.js";
-import type { NodeLook } from "./node-report.js";
+import type { NodeReport } from "./node-report.js";
 
 /** What a node says that it leaves open, or lacks. */
 export interface SafetyLine {
@@ -11,7 +11,7 @@ export interface SafetyLine {
 }
 
 /** @returns undefined: none of the nodes tells, since their version does not know */
-export function safetyLines(looks: readonly NodeLook[]): readonly SafetyLine[] | undefined {
+export function safetyLines(looks: readonly NodeReport[]): readonly SafetyLine[] | undefined {
   const reporting = looks.filter(({ cluster }) => Array.isArray(property(cluster, "safety")));
   if (reporting.length === 0) return undefined;
   const lines = new Map<string, SafetyLine & { readonly ids: string[] }>();

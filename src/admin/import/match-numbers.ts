@@ -14,7 +14,7 @@ import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import type { OwnRow } from "../number-lists/folio-export.js";
 import { damageOf } from "../number-lists/mangled-number.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
 
 /** A listed number that the sequence writes, too. */
@@ -48,7 +48,7 @@ export function namesNumber({ text, own }: ListedNumber): boolean {
   return HAS_DIGIT.test(text) || (own !== undefined && own.ranges !== "");
 }
 
-/** Finds out which number of the sequence each one of the list is. @throws ListFault */
+/** Finds out which number of the sequence each one of the list is. @throws ListError */
 export function placeNumbers(
   definition: Definition,
   list: Pick<NumberList, "each" | "hasCounters">,
@@ -62,7 +62,7 @@ export function placeNumbers(
     if (found === undefined) return to.empty(line);
     if (typeof found === "string") return to.misfit({ line, text, reason: found });
     count += found.length;
-    if (count > ROWS_MAX) throw new ListFault(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
+    if (count > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
     // The document of a cancelled invoice often has another one.
     const documentRef = isVoid ? "" : equalText(listed.documentRef);
     const [first] = found;
@@ -129,7 +129,7 @@ function rangesIn(text: string): readonly CounterRange[] {
   } catch {
     // The same as of other JSON.
   }
-  throw new ListFault(`${text.slice(0, 40)} is no list of ranges, as Folio exports them`);
+  throw new ListError(`${text.slice(0, 40)} is no list of ranges, as Folio exports them`);
 }
 
 /** Both and all between them. */

@@ -3,7 +3,7 @@ import { COLUMN_ROLES, type ColumnRole } from "../number-lists/column-names.js";
 import { type ListOptions, type NumberList, readNumberList } from "../number-lists/number-list.js";
 import type { RowChoices } from "../number-lists/row-filter.js";
 import { listQuestion } from "../number-lists/search-criteria.js";
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import { namesNumber } from "./match-numbers.js";
 
 type NamedColumns = { readonly [Role in Exclude<ColumnRole, "number"> as `${Role}Column`]?: string };
@@ -33,7 +33,7 @@ export interface ListedSequence {
   readonly timeZone: string;
 }
 
-/** @throws ListFault that names the file */
+/** @throws ListError that names the file */
 export async function readListFiles(
   given: readonly ListFile[],
   { forms, timeZone }: ListedSequence,
@@ -46,7 +46,7 @@ export async function readListFiles(
   const files: JoinedList["files"][number][] = [];
   for (const { name, bytes } of given) {
     const list = await readNumberList(bytes, question).catch((error: unknown) => {
-      throw error instanceof ListFault ? new ListFault(`${name}: ${error.message}`) : error;
+      throw error instanceof ListError ? new ListError(`${name}: ${error.message}`) : error;
     });
     files.push({ ...list, name });
   }
@@ -57,11 +57,11 @@ export async function readListFiles(
 
 function joined(files: JoinedList["files"]): JoinedList {
   const [first] = files;
-  if (first === undefined) throw new ListFault("no file was given");
+  if (first === undefined) throw new ListError("no file was given");
   if (files.length === 1) return { ...first, files };
   const other = files.find(({ hasCounters }) => hasCounters !== first.hasCounters);
   if (other !== undefined) {
-    throw new ListFault(
+    throw new ListError(
       `${first.name} and ${other.name}: one has counters and one full numbers, so use them one at a time`,
     );
   }
@@ -81,7 +81,7 @@ function requireRows(list: JoinedList): void {
   list.each((row) => {
     hasRows ||= namesNumber(row);
   });
-  if (!hasRows) throw new ListFault(`${namesOf(list)}: no row is left: check the values of --only and --skip`);
+  if (!hasRows) throw new ListError(`${namesOf(list)}: no row is left: check the values of --only and --skip`);
 }
 
 export function namesOf({ files }: JoinedList): string {

@@ -46,7 +46,7 @@ interface PlanOptions {
   readonly areDocumentsNamed: boolean;
 }
 
-/** @throws ListFault */
+/** @throws ListError */
 export function planImport(
   definition: Definition,
   list: Pick<NumberList, "each" | "hasCounters">,

@@ -2,7 +2,7 @@ import type { Days } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
 import { equalText, namesNumber, placerOf, rendererAt } from "./match-numbers.js";
 
@@ -106,7 +106,7 @@ export class Reconciliation {
 
   /**
    * @param forms the sequence's definitions, newest first: its numbers may have looked otherwise before
-   * @throws ListFault
+   * @throws ListError
    */
   constructor(
     forms: readonly Definition[],
@@ -244,7 +244,7 @@ export class Reconciliation {
     let listed = this.#byNumber.get(fullNumber);
     if (listed === undefined) {
       if (this.#listed.length === ROWS_MAX) {
-        throw new ListFault(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
+        throw new ListError(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
       }
       const empty = { lines: [], documents: new Set<string>(), dates: new Set<string>() };
       listed = { fullNumber, ...empty, reason, isVoid, isIssued: false, ended: undefined, other: undefined };

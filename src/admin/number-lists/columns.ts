@@ -1,4 +1,4 @@
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import { type Row, type Rows, textsIn } from "../spreadsheet/rows.js";
 import { type ColumnRole, plainName, rangeIn, rankOfName, roleOfName } from "./column-names.js";
 import { type ColumnQuestion, examplesOf, numberColumn } from "./number-column.js";
@@ -28,11 +28,11 @@ export interface FoundColumns {
 }
 
 /** No column holds numbers: another sheet may. */
-export class NoNumbers extends ListFault {}
+export class NoNumbers extends ListError {}
 
 /**
  * @param above names of the sheet before, for one that has none
- * @throws ListFault where several columns may hold the numbers, or a named one is not there; NoNumbers
+ * @throws ListError where several columns may hold the numbers, or a named one is not there; NoNumbers
  */
 export function findColumns(rows: Rows, question: ColumnQuestion, above: readonly string[] = []): FoundColumns {
   const sample: Row[] = [];

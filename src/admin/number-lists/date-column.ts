@@ -1,5 +1,5 @@
 import { type CivilDate, daysFromCivil, formatCivilDate, isSameDay } from "../../sequence/definition/civil-date.js";
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import type { Line } from "../spreadsheet/rows.js";
 import { localDayReader } from "./local-day.js";
 import { DATE_ORDERS, type DateOrder, readWrittenDate, readWrittenTime, type WrittenDate } from "./parse-date.js";
@@ -24,9 +24,9 @@ export class DateColumn {
   /** What is no date, with its line. */
   readonly #others = new Map<string, Line>();
 
-  /** @throws ListFault for what is no date */
+  /** @throws ListError for what is no date */
   add(text: string, line: Line): void {
-    if (!this.addIfDate(text, line)) throw new ListFault(notADate(text), line);
+    if (!this.addIfDate(text, line)) throw new ListError(notADate(text), line);
   }
 
   /** @returns false for what is no date, which is left out then */
@@ -43,11 +43,11 @@ export class DateColumn {
    * @param asked how days are written, where the user said it
    * @param timeZone the sequence's: a time that names its zone is of the day that it was there
    * @returns each text's day as YYYY-MM-DD
-   * @throws ListFault where the dates contradict each other, or may mean two things
+   * @throws ListError where the dates contradict each other, or may mean two things
    */
   days(asked: DateOrder | undefined, timeZone: string): ReadonlyMap<string, string> {
     const [other] = this.#others;
-    if (this.#found.size === 0 && other !== undefined) throw new ListFault(notADate(other[0]), other[1]);
+    if (this.#found.size === 0 && other !== undefined) throw new ListError(notADate(other[0]), other[1]);
     const order = asked ?? this.#order();
     const localDay = localDayReader(timeZone);
     // Many programs write a plain date as midnight in UTC.
@@ -55,7 +55,7 @@ export class DateColumn {
     const days = new Map([["", ""]]);
     for (const [text, { date, line }] of this.#found) {
       const day = date[order];
-      if (day === undefined) throw new ListFault(`${shown(text)} is no date written as ${ORDER_NAMES[order]}`, line);
+      if (day === undefined) throw new ListError(`${shown(text)} is no date written as ${ORDER_NAMES[order]}`, line);
       const time = hasTimes ? readWrittenTime(text) : undefined;
       if (time?.offsetMinutes === undefined) days.set(text, formatCivilDate(day));
       else
@@ -78,7 +78,7 @@ export class DateColumn {
       const other = others.find((one) => !isSameDay(date[order] as CivilDate, date[one]));
       if (other === undefined) continue;
       const choices = [order, other].map((one) => `--date-order ${one} (${formatCivilDate(date[one] as CivilDate)})`);
-      throw new ListFault(
+      throw new ListError(
         `${shown(text)} may be two days, and no other date of the list tells which: say ${choices.join(" or ")}`,
         line,
       );
@@ -86,12 +86,12 @@ export class DateColumn {
     return order;
   }
 
-  #contradiction(): ListFault {
+  #contradiction(): ListError {
     const found = [...this.#found];
     const [text, first] = found.find(([, { date }]) => date.dmy === undefined) ?? ["", undefined];
     const [other, second] = found.find(([, { date }]) => date.mdy === undefined) ?? ["", undefined];
     const lines = `line ${first?.line} has ${shown(text)}, and line ${second?.line} ${shown(other)}`;
-    return new ListFault(`the dates are written in different orders: ${lines}`);
+    return new ListError(`the dates are written in different orders: ${lines}`);
   }
 }
 

@@ -1,4 +1,4 @@
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import { type Row, textsIn } from "../spreadsheet/rows.js";
 import { type ColumnRole, rangeIn, rankOfName, roleOfName } from "./column-names.js";
 import { numberReading } from "./number-text.js";
@@ -32,7 +32,7 @@ const CLEARLY = 2;
  * Numbers with letters or signs in them are known by what they are, and a column's name decides where several have such ones. Any
  * number may be an amount, too: where the sequence writes digits alone, the name comes first.
  * @returns undefined where no column may hold them
- * @throws ListFault where several may
+ * @throws ListError where several may
  */
 export function numberColumn(
   names: readonly string[],
@@ -82,11 +82,11 @@ function candidatesOf(names: readonly string[], below: readonly Row[], { fits }:
   }).filter(({ place }) => place !== range?.last);
 }
 
-function doubt(names: readonly string[], candidates: readonly Candidate[]): ListFault {
+function doubt(names: readonly string[], candidates: readonly Candidate[]): ListError {
   const phrases = candidates
     .slice(0, COLUMNS_SHOWN)
     .map(({ place, texts }) => `${names[place] || `column ${place + 1}`} (${examplesOf(texts).join(", ")})`);
-  return new ListFault(
+  return new ListError(
     `several columns may hold the numbers: ${phrases.join(" and ")}. Name the right one by --number-column; where they are the first and the last of several numbers, name the last by --last-column`,
   );
 }

@@ -1,7 +1,7 @@
 import { csvRows, SEPARATORS } from "../spreadsheet/csv.js";
 import { withoutDatevHeader } from "../spreadsheet/datev.js";
 import { encodingHint, textOf } from "../spreadsheet/encoding.js";
-import { ListFault, placeIn } from "../spreadsheet/errors.js";
+import { ListError, placeIn } from "../spreadsheet/errors.js";
 import { jsonRows } from "../spreadsheet/json.js";
 import { type Line, type Sheet, shownOf } from "../spreadsheet/rows.js";
 import { COLUMN_ROLES, type ColumnRole, namesUtc } from "./column-names.js";
@@ -51,7 +51,7 @@ export interface ListedNumber {
 }
 
 export interface NumberList {
-  /** In the order of the file; nothing is kept of them here. May be gone through several times. @throws ListFault */
+  /** In the order of the file; nothing is kept of them here. May be gone through several times. @throws ListError */
   each(visit: (number: ListedNumber) => void): void;
   readonly hasCounters: boolean;
   /** Where everything was found: the column's name, or its place. */
@@ -80,7 +80,7 @@ const OTHER_FILES = [
 
 /**
  * Numbers that another system issued or knows, from CSV, xlsx or NDJSON.
- * @throws ListFault for the first thing that is wrong or may mean two things: it names the line and what to do
+ * @throws ListError for the first thing that is wrong or may mean two things: it names the line and what to do
  */
 export async function readNumberList(file: Buffer, options: ListOptions): Promise<NumberList> {
   const { sheets, assumedEncoding } = await sheetsOf(file, options);
@@ -127,12 +127,12 @@ function chosenSheets(
     const lists = listsIn(sheets.map(withoutDatevHeader), options).map((list) => withOneHeader(list, options));
     return lists.map((list) => ({ ...list, ...chooseRows(list, options) }));
   } catch (error) {
-    if (assumedEncoding === undefined || !(error instanceof ListFault)) throw error;
-    throw new ListFault(`${error.message}. ${encodingHint(assumedEncoding)}`);
+    if (assumedEncoding === undefined || !(error instanceof ListError)) throw error;
+    throw new ListError(`${error.message}. ${encodingHint(assumedEncoding)}`);
   }
 }
 
-/** What any list stands in, whatever it is of. @throws ListFault */
+/** What any list stands in, whatever it is of. @throws ListError */
 export async function sheetsOf(
   file: Buffer,
   { encoding, separator }: Pick<ListOptions, "encoding" | "separator">,
@@ -143,11 +143,11 @@ export async function sheetsOf(
     return { sheets: sheetRows(file), assumedEncoding: undefined };
   }
   const other = OTHER_FILES.find(({ begin }) => begins(file, begin));
-  if (other !== undefined) throw new ListFault(`it is ${other.what}: save the list as xlsx or CSV`);
+  if (other !== undefined) throw new ListError(`it is ${other.what}: save the list as xlsx or CSV`);
   const text = textOf(file, encoding);
   const [first = ""] = text.bytes.subarray(0, 1000).toString("latin1").trimStart();
   if (first === "<")
-    throw new ListFault("it is a web page or XML: open it in a spreadsheet, and save it as xlsx or CSV");
+    throw new ListError("it is a web page or XML: open it in a spreadsheet, and save it as xlsx or CSV");
   const rows =
     separator === undefined && (first === "{" || first === "[")
       ? jsonRows(text.bytes)
@@ -165,7 +165,7 @@ function begins(file: Buffer, bytes: readonly number[]): boolean {
 function separatorNamed(name: string): string {
   const separator = name === "tab" ? "\t" : name;
   if (separator.length === 1 && separator !== '"') return separator;
-  throw new ListFault(`${name} separates no columns; expected tab or one character, such as ${SEPARATORS[0]}`);
+  throw new ListError(`${name} separates no columns; expected tab or one character, such as ${SEPARATORS[0]}`);
 }
 
 interface Days {
@@ -174,12 +174,12 @@ interface Days {
   readonly fault?: string;
 }
 
-/** @throws ListFault where numbers need their dates, and they cannot be determined */
+/** @throws ListError where numbers need their dates, and they cannot be determined */
 function daysIn(lists: readonly ChosenSheet[], options: ListOptions & { readonly hasCounters: boolean }): Days {
   const { hasCounters, countersNeedDates, isChronological = false, dateOrder } = options;
   const isNeeded = hasCounters && countersNeedDates;
   if (isNeeded && lists.some(({ found }) => found.places.date === undefined)) {
-    throw new ListFault(
+    throw new ListError(
       "its counters need a date each, to tell which period they are of: name the column by --date-column",
     );
   }
@@ -200,7 +200,7 @@ function daysIn(lists: readonly ChosenSheet[], options: ListOptions & { readonly
   try {
     return { days: dates.days(dateOrder, options.timeZone ?? "UTC") };
   } catch (error) {
-    if (isNeeded || isChronological || !(error instanceof ListFault)) throw error;
+    if (isNeeded || isChronological || !(error instanceof ListError)) throw error;
     return { fault: error.message };
   }
 }

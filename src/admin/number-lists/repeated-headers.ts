@@ -1,4 +1,4 @@
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import { COLUMNS_MAX, type Sheet } from "../spreadsheet/rows.js";
 import { plainName, rankOfName, roleOfName } from "./column-names.js";
 import { type FoundColumns, findColumns } from "./columns.js";
@@ -7,7 +7,7 @@ import type { ListSheet } from "./select-sheets.js";
 
 /**
  * Lists that were pasted together have several headers, and their columns may differ. This makes one table of them.
- * @throws ListFault
+ * @throws ListError
  */
 export function withOneHeader(list: ListSheet, question: ColumnQuestion): ListSheet {
   const { sheet, found } = list;
@@ -24,7 +24,7 @@ export function withOneHeader(list: ListSheet, question: ColumnQuestion): ListSh
       names.push(name);
       places.push(place);
     }
-    if (names.length > COLUMNS_MAX) throw new ListFault(`it has more than ${COLUMNS_MAX} columns`, line);
+    if (names.length > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, line);
     headers.set(line, places);
   });
   if (headers.size === 0) return list;

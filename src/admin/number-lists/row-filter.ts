@@ -1,4 +1,4 @@
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import { type Row, shownOf } from "../spreadsheet/rows.js";
 import { plainName, roleOfName } from "./column-names.js";
 import { requirePlace } from "./columns.js";
@@ -38,7 +38,7 @@ const LIKE_PREFIX = /^[A-Z][A-Z\d]{0,3}$/;
 const VALUES_MAX = 100;
 const SAMPLE_ROWS = 50;
 
-/** @throws ListFault for a column that isn't there, or if the rows may be of several series */
+/** @throws ListError for a column that isn't there, or if the rows may be of several series */
 export function chooseRows(list: ListSheet, question: RowQuestion): ChosenRows {
   const [only, skip, voided] = CHOICES.map((choice) => conditionsOf(list, choice, question)) as [
     Conditions,
@@ -70,7 +70,7 @@ function conditionsOf({ sheet, found }: ListSheet, choice: Choice, choices: RowC
   const conditions: Conditions = new Map();
   for (const text of choices[choice] ?? []) {
     const end = text.indexOf("=");
-    if (end < 1) throw new ListFault(`--${choice} ${text}: expected COLUMN=VALUE, such as Status=cancelled`);
+    if (end < 1) throw new ListError(`--${choice} ${text}: expected COLUMN=VALUE, such as Status=cancelled`);
     const sample: Row[] = [];
     sheet.each((cells, line) => sample.push({ cells, line }), SAMPLE_ROWS);
     const place = requirePlace(text.slice(0, end).trim(), found.names, sample);
@@ -125,7 +125,7 @@ function ownSeries(
   const isDoubtful = SERIES.test(plainName(name)) ? values.length > 0 : values.length > 1 && papers.length > 0;
   if (!isDoubtful || isAnswered || found.parts.includes(column)) return undefined;
   const choice = argument(name, papers[0] ?? values[0] ?? "");
-  throw new ListFault(
+  throw new ListError(
     `its column ${name} has ${shownOf(values)}: say which rows belong to this sequence, such as --only ${choice}, once for each value`,
   );
 }

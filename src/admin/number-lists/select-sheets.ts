@@ -1,4 +1,4 @@
-import { ListFault } from "../spreadsheet/errors.js";
+import { ListError } from "../spreadsheet/errors.js";
 import type { Sheet } from "../spreadsheet/rows.js";
 import { plainName } from "./column-names.js";
 import { type FoundColumns, findColumns, NoNumbers } from "./columns.js";
@@ -17,7 +17,7 @@ interface Question extends ColumnQuestion {
 /** Names that say for certain that a column has the documents' numbers. */
 const SURE_RANK = 2;
 
-/** All sheets that hold a list of the same shape, hidden ones too. @throws ListFault where it is not clear which those are */
+/** All sheets that hold a list of the same shape, hidden ones too. @throws ListError where it is not clear which those are */
 export function listsIn(sheets: readonly Sheet[], question: Question): readonly ListSheet[] {
   const { sheets: named = [] } = question;
   if (named.length > 0) {
@@ -32,7 +32,7 @@ export function listsIn(sheets: readonly Sheet[], question: Question): readonly 
   // Any number may be an amount, too: then a sheet counts whose columns say what they hold.
   const read = /^\d+$/.test(question.example) && sure.length > 0 ? sure : lists;
   const [first] = read;
-  if (first === undefined) throw faults[0] ?? new ListFault("it is empty");
+  if (first === undefined) throw faults[0] ?? new ListError("it is empty");
   const other = read.find(({ found }) => !isAlike(first.found, found));
   if (other !== undefined) throw differing(first, other);
   return read;
@@ -40,20 +40,20 @@ export function listsIn(sheets: readonly Sheet[], question: Question): readonly 
 
 interface Readings {
   readonly lists: readonly ListSheet[];
-  readonly faults: readonly ListFault[];
+  readonly faults: readonly ListError[];
   /** Those of sheets that may have the list. */
-  readonly doubts: readonly ListFault[];
+  readonly doubts: readonly ListError[];
 }
 
 function readingsOf(sheets: readonly Sheet[], question: Question): Readings {
   const lists: ListSheet[] = [];
-  const faults: ListFault[] = [];
-  const doubts: ListFault[] = [];
+  const faults: ListError[] = [];
+  const doubts: ListError[] = [];
   for (const sheet of sheets) {
     try {
       lists.push({ sheet, found: findColumns(sheet, question, lists.at(-1)?.found.names) });
     } catch (error) {
-      if (!(error instanceof ListFault)) throw error;
+      if (!(error instanceof ListError)) throw error;
       const fault = sheets.length === 1 ? error : error.in(sheet.name);
       faults.push(fault);
       if (!(error instanceof NoNumbers)) doubts.push(fault);
@@ -70,7 +70,7 @@ function sheetNamed(sheets: readonly Sheet[], name: string): Sheet {
     (/^\d{1,3}$/.test(name) ? sheets[Number(name) - 1] : undefined);
   if (found !== undefined) return found;
   const names = sheets.map((sheet) => sheet.name).filter((one) => one !== "");
-  throw new ListFault(
+  throw new ListError(
     names.length === 0
       ? "it has no sheets, as a workbook has"
       : `there is no sheet ${name}; it has ${names.join(", ")}`,
@@ -89,12 +89,12 @@ function numberName({ places, names }: FoundColumns): string {
   return plainName(names[place] ?? "") || String(place);
 }
 
-function differing(...lists: readonly ListSheet[]): ListFault {
+function differing(...lists: readonly ListSheet[]): ListError {
   const phrases = lists.map(({ sheet, found }) => {
     const examples = found.examples.number ?? found.examples.counter ?? [];
     return `${sheet.name} (${examples.join(", ")})`;
   });
-  return new ListFault(
+  return new ListError(
     `its sheets have such numbers in different columns: ${phrases.join(" and ")}. Name those with the list by --sheet, each once`,
   );
 }

@@ -1,7 +1,7 @@
 import { CsvError } from "csv-parse";
 import { parse } from "csv-parse/sync";
 import { shownByFormula } from "../../lib/spreadsheet-formula.js";
-import { ListFault } from "./errors.js";
+import { ListError } from "./errors.js";
 import { COLUMNS_MAX, ROWS_MAX, type Rows } from "./rows.js";
 
 export const SEPARATORS = [";", ",", "\t", "|"] as const;
@@ -31,8 +31,8 @@ export function csvRows(text: Buffer, named?: string): Rows {
         ...(most < ROWS_MAX ? { to: most } : {}),
         on_record: (record: readonly string[], { lines }: { readonly lines: number }) => {
           rows += 1;
-          if (rows > ROWS_MAX) throw new ListFault(`it has more than ${ROWS_MAX} rows: take it in parts`);
-          if (record.length > COLUMNS_MAX) throw new ListFault(`it has more than ${COLUMNS_MAX} columns`, lines);
+          if (rows > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} rows: take it in parts`);
+          if (record.length > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, lines);
           const cells = record.map((cell) => shownByFormula(cell.trim()));
           if (cells.some((cell) => cell !== "")) visit(cells, lines);
           // Nothing is kept of it.
@@ -51,7 +51,7 @@ function withFaults(read: () => void): void {
     if (!(error instanceof CsvError)) throw error;
     const line = typeof error["lines"] === "number" ? error["lines"] : undefined;
     const isQuote = error.code === "CSV_QUOTE_NOT_CLOSED" || error.code === "CSV_MAX_RECORD_SIZE";
-    throw new ListFault(isQuote ? "a quote begins a value there or before, and is not closed" : error.message, line);
+    throw new ListError(isQuote ? "a quote begins a value there or before, and is not closed" : error.message, line);
   }
 }
 

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { ListFault } from "./errors.js";
+import { ListError } from "./errors.js";
 
 export interface ListText {
   /** In UTF-8, without a byte-order mark. */
@@ -20,7 +20,7 @@ const REPLACEMENT = "\ufffd";
 
 /**
  * @param named by the user; undefined: found out
- * @throws ListFault for bytes that are no text, or no text in the named encoding
+ * @throws ListError for bytes that are no text, or no text in the named encoding
  */
 export function textOf(file: Buffer, named?: string): ListText {
   if (named !== undefined) return { bytes: inUtf8(file, named), encoding: named, isAssumed: false };
@@ -30,7 +30,7 @@ export function textOf(file: Buffer, named?: string): ListText {
   if (encoding !== undefined && encoding !== "utf-8") {
     return { bytes: inUtf8(file, encoding), encoding, isAssumed: false };
   }
-  if (file.includes(0)) throw new ListFault("it holds zero bytes, which no text has: expected CSV, xlsx or NDJSON");
+  if (file.includes(0)) throw new ListError("it holds zero bytes, which no text has: expected CSV, xlsx or NDJSON");
   if (isUtf8(file)) return { bytes: file, encoding: "utf-8", isAssumed: false };
   requireNoUtf8(file);
   return { bytes: inUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
@@ -47,7 +47,7 @@ function requireNoUtf8(file: Buffer): void {
   const whole = text.match(/[\u0080-\ufffc]/g)?.length ?? 0;
   if (whole < text.split(REPLACEMENT).length) return;
   const line = text.slice(0, broken).split(/\r\n|\n|\r/).length;
-  throw new ListFault(
+  throw new ListError(
     "it is text in UTF-8, but for a character there: correct it, or name the file's --encoding",
     line,
   );
@@ -68,7 +68,7 @@ function inUtf8(file: Buffer, encoding: string): Buffer {
   try {
     return Buffer.from(decode(file), "utf8");
   } catch {
-    throw new ListFault(`it is not text in ${encoding}`);
+    throw new ListError(`it is not text in ${encoding}`);
   }
 }
 
@@ -78,7 +78,7 @@ function decoderOf(encoding: string): (bytes: Uint8Array) => string {
     // Without `stream`, Node 20.18.3 and later read windows-1252 as Latin-1, which has no € or ’.
     return (bytes) => decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
-    throw new ListFault(
+    throw new ListError(
       `${encoding} is no encoding; expected one such as utf-8, windows-1252, iso-8859-2 or shift_jis`,
     );
   }

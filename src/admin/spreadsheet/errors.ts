@@ -1,8 +1,8 @@
 import type { Line } from "./rows.js";
 
 /** A list that cannot be read as it is. The message is a sentence without the file's name: the caller adds that. */
-export class ListFault extends Error {
-  override readonly name = "ListFault";
+export class ListError extends Error {
+  override readonly name = "ListError";
   readonly #what: string;
 
   /** @param line 1 for the first; undefined: it is about the file as a whole */
@@ -15,9 +15,9 @@ export class ListFault extends Error {
   }
 
   /** The same of a sheet among several. */
-  in(sheet: string): ListFault {
-    if (typeof this.line === "number") return new ListFault(this.#what, placeIn(sheet, this.line));
-    return this.line === undefined ? new ListFault(`the sheet ${sheet}: ${this.#what}`) : this;
+  in(sheet: string): ListError {
+    if (typeof this.line === "number") return new ListError(this.#what, placeIn(sheet, this.line));
+    return this.line === undefined ? new ListError(`the sheet ${sheet}: ${this.#what}`) : this;
   }
 }
 

@@ -1,4 +1,4 @@
-import { ListFault } from "./errors.js";
+import { ListError } from "./errors.js";
 import { COLUMNS_MAX, ROWS_MAX, type Rows } from "./rows.js";
 
 const NEWLINE = 0x0a;
@@ -24,7 +24,7 @@ export function jsonRows(text: Buffer): Rows {
       for (const item of items()) {
         if (rows === most) {
           if (most < ROWS_MAX) return;
-          throw new ListFault(`it has more than ${ROWS_MAX} rows: take it in parts`);
+          throw new ListError(`it has more than ${ROWS_MAX} rows: take it in parts`);
         }
         const fields = fieldsOf(item);
         const cells = columnNames.map((name) => textOfField(fields[name]));
@@ -40,7 +40,7 @@ function namesIn(items: Iterable<Item>): readonly string[] {
   let objects = 0;
   for (const item of items) {
     for (const name of Object.keys(fieldsOf(item))) names.add(name);
-    if (names.size > COLUMNS_MAX) throw new ListFault(`it has more than ${COLUMNS_MAX} names`, item.line);
+    if (names.size > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} names`, item.line);
     objects += 1;
     if (objects === SAMPLE_OBJECTS) break;
   }
@@ -49,7 +49,7 @@ function namesIn(items: Iterable<Item>): readonly string[] {
 
 function fieldsOf({ value, line }: Item): Readonly<Record<string, unknown>> {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return { ...value };
-  throw new ListFault('expected an object such as {"full_number": "INV2025-0001"}', line);
+  throw new ListError('expected an object such as {"full_number": "INV2025-0001"}', line);
 }
 
 function textOfField(field: unknown): string {
@@ -80,6 +80,6 @@ function parsed(json: string, line: number | undefined): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    throw new ListFault(line === undefined ? "it is not valid JSON" : "expected one JSON object a line", line);
+    throw new ListError(line === undefined ? "it is not valid JSON" : "expected one JSON object a line", line);
   }
 }

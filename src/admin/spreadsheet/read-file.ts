@@ -1,11 +1,11 @@
 import { createReadStream } from "node:fs";
-import { ListFault } from "./errors.js";
+import { ListError } from "./errors.js";
 
 export const LIST_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
  * @param path "-" for the standard input
- * @throws ListFault if it cannot be read, or is too large
+ * @throws ListError if it cannot be read, or is too large
  */
 export async function listFile(path: string): Promise<Buffer> {
   const chunks: Buffer[] = [];
@@ -18,9 +18,9 @@ export async function listFile(path: string): Promise<Buffer> {
       if (length > LIST_BYTES_MAX) break;
     }
   } catch (error) {
-    throw new ListFault(reasonOf(error as NodeJS.ErrnoException));
+    throw new ListError(reasonOf(error as NodeJS.ErrnoException));
   }
-  if (length > LIST_BYTES_MAX) throw new ListFault("it has more than 256 MB: take it in parts, a period each");
+  if (length > LIST_BYTES_MAX) throw new ListError("it has more than 256 MB: take it in parts, a period each");
   return Buffer.concat(chunks);
 }
 

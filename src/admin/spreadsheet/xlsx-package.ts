@@ -1,6 +1,6 @@
 import { type UnzipFileInfo, unzipSync } from "fflate";
 import { type CellFormat, cellFormat } from "./cell-format.js";
-import { ListFault } from "./errors.js";
+import { ListError } from "./errors.js";
 import { readXml } from "./xml.js";
 
 /** Of one file inside: spreadsheets are packed at 1 to 10, and a few bytes may claim to be terabytes. */
@@ -22,12 +22,12 @@ export interface Workbook {
   readonly formats: readonly (CellFormat | undefined)[];
 }
 
-/** @throws ListFault for what is packed, and no Excel workbook; Error for a damaged one */
+/** @throws ListError for what is packed, and no Excel workbook; Error for a damaged one */
 export function openWorkbook(file: Buffer): Workbook {
   const names = new Set<string>();
   unzipSync(file, { filter: ({ name }) => names.add(name) === undefined });
   const main = relationsOf(file, "").find(({ type }) => type.endsWith("/officeDocument"))?.target ?? "xl/workbook.xml";
-  if (!names.has(main) || !main.endsWith(".xml")) throw new ListFault(otherPackage(names));
+  if (!names.has(main) || !main.endsWith(".xml")) throw new ListError(otherPackage(names));
   const relations = relationsOf(file, main);
   const targetOf = (type: string) => relations.find((one) => one.type.endsWith(type))?.target;
   const sheets: WorkbookSheet[] = [];
@@ -42,7 +42,7 @@ export function openWorkbook(file: Buffer): Workbook {
       // Others are charts.
       if (sheet === undefined || !sheet.type.endsWith("/worksheet")) return;
       if (sheets.length === SHEETS_MAX)
-        throw new ListFault(`it has more than ${SHEETS_MAX} sheets: save the list as CSV`);
+        throw new ListError(`it has more than ${SHEETS_MAX} sheets: save the list as CSV`);
       sheets.push({ name: decoded(title), isHidden: /hidden$/i.test(state), xml: () => part(file, sheet.target) });
     },
   });
@@ -74,7 +74,7 @@ function partIfAny(file: Buffer, wanted: string): Uint8Array | undefined {
   const filter = ({ name, originalSize }: UnzipFileInfo) => {
     if (name !== wanted) return false;
     if (originalSize <= PART_BYTES_MAX) return true;
-    throw new ListFault("it unpacks to more than 512 MB: save the list as CSV");
+    throw new ListError("it unpacks to more than 512 MB: save the list as CSV");
   };
   return unzipSync(file, { filter })[wanted];
 }

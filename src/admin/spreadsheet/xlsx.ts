@@ -1,13 +1,13 @@
 import { shownByFormula } from "../../lib/spreadsheet-formula.js";
 import type { CellFormat } from "./cell-format.js";
-import { ListFault } from "./errors.js";
+import { ListError } from "./errors.js";
 import { COLUMNS_MAX, ROWS_MAX, type Sheet, type VisitRow } from "./rows.js";
 import { CellText, openWorkbook, type Workbook } from "./xlsx-package.js";
 import { readXml } from "./xml.js";
 
 const EXACT_DIGITS = 15;
 
-/** The sheets of an Excel workbook. @throws ListFault */
+/** The sheets of an Excel workbook. @throws ListError */
 export function sheetRows(file: Buffer): readonly Sheet[] {
   const workbook = withFaults(() => openWorkbook(file));
   return workbook.sheets.map(({ name, isHidden, xml }) => ({
@@ -70,7 +70,7 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
 }
 
 function enterCell(cells: string[], column: number, shown: string, line: number): void {
-  if (column >= COLUMNS_MAX) throw new ListFault(`it has more than ${COLUMNS_MAX} columns`, line);
+  if (column >= COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, line);
   while (cells.length <= column) cells.push("");
   cells[column] = shown;
 }
@@ -102,7 +102,7 @@ function withFaults<Result>(read: () => Result): Result {
   try {
     return read();
   } catch (error) {
-    if (error instanceof ListFault) throw error;
-    throw new ListFault(`it is a damaged Excel workbook (${(error as Error).message}): save it again, or as CSV`);
+    if (error instanceof ListError) throw error;
+    throw new ListError(`it is a damaged Excel workbook (${(error as Error).message}): save it again, or as CSV`);
   }
 }

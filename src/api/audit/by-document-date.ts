@@ -1,6 +1,6 @@
 import { daysFromCivil, parseCivilDate } from "../../sequence/definition/civil-date.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import { NOWHERE } from "../../sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
 import type { NumberRange } from "../../sequence/state/series.js";
 import { placeFrom, replaceSlots, type SlotRange, sizeOf } from "../../sequence/state/slot-ranges.js";
@@ -149,7 +149,7 @@ export function seriesKeyOf(record: ExportedRecord): string {
 /** Looks up the latest draw of a counter, for what its records don't say. */
 export function numberFinder(backend: Backend, prefix: string, options: ProposeOptions) {
   return async ({ period, scopeKey, epoch }: SeriesName, counter: number) => {
-    const query = { kind: "counter", prefix, counter, period, scope: NOWHERE, scopeKey } as const;
+    const query = { kind: "counter", prefix, counter, period, scope: EMPTY_SCOPE, scopeKey } as const;
     const { numbers } = answerOf((await backend.query(query, "local", options)).answer, "number", prefix);
     return numbers.findLast(({ draw }) => (draw.epoch ?? 0) === epoch);
   };

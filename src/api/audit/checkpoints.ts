@@ -2,7 +2,7 @@ import { type Static, Type } from "typebox";
 import { type Checkpoint, checkpointText } from "../../sequence/checkpoint-text.js";
 import type { ChainHead, CheckpointsQuery } from "../../sequence/query.js";
 import type { CheckpointSigner } from "../backend.js";
-import { type CallPort, plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint, type EndpointDependencies } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
@@ -19,7 +19,7 @@ export const checkpointSchema = Type.Object({
 });
 
 /** Checkpoints to store elsewhere, for verifying later exports. */
-export const LIST_CHECKPOINTS = plainCall({
+export const LIST_CHECKPOINTS = defineEndpoint({
   name: "listCheckpoints",
   route: "GET /checkpoints",
   rpc: "listCheckpoints",
@@ -46,12 +46,12 @@ export const LIST_CHECKPOINTS = plainCall({
     next: nextPage,
   }),
   example: { answer: checkpointsExample },
-  carryOut: ({ prefix, after = "", limit = PAGE_LIMIT_DEFAULT }, { port }) =>
+  handler: ({ prefix, after = "", limit = PAGE_LIMIT_DEFAULT }, { port }) =>
     signedCheckpoints(port, { prefix, after, limit }),
 });
 
 export async function signedCheckpoints(
-  { backend, signer }: CallPort,
+  { backend, signer }: EndpointDependencies,
   { prefix, after, limit }: Omit<CheckpointsQuery, "kind">,
 ) {
   const { answer } = await backend.query({ kind: "checkpoints", prefix, after, limit }, "linearizable");

@@ -5,7 +5,7 @@ import type { StreamingRpcNamed } from "../endpoint/rpc.js";
 import { requestReader } from "../grpc/request-reader.js";
 import { closedPeriodField, instantField, prefixField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
-import { closed } from "../schema/requests.js";
+import { noExtraProperties } from "../schema/requests.js";
 import { type ExportPlace, RecordExports, timesOfPeriod } from "./export-pages.js";
 import { timesOf } from "./record-messages.js";
 
@@ -19,7 +19,7 @@ const exportRequest = requestReader(
       period: Type.Optional(closedPeriodField),
       after: Type.Optional(Type.String({ pattern: PLACE.source, description: "the `next` of an earlier answer" })),
     },
-    closed,
+    noExtraProperties,
   ),
 );
 
@@ -34,7 +34,7 @@ export function exportRpc(backend: Backend): StreamingRpcNamed<"exportRecords"> 
       }
       const times = period === undefined ? timesOf(from, to) : await timesOfPeriod(backend, prefix, period);
       const asked = { prefix, ...times, ...placeOf(after) };
-      const whileReading = { hasLeft: () => signal.aborted };
+      const whileReading = { isAborted: () => signal.aborted };
       yield* exports.pages(asked, whileReading, ({ lines, next }) => ({
         records: [...lines],
         next: next === undefined ? "" : `${next.after}-${next.until}`,

@@ -8,7 +8,7 @@ import type { RestApp } from "../rest/types.js";
 import { closedPeriodField, exportFormatField, instantField } from "../schema/fields.js";
 import { prefixParams } from "../schema/path-prefix.js";
 import { invalidField } from "../schema/problem.js";
-import { closed } from "../schema/requests.js";
+import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { EXPORT_TYPES, exportWriter } from "./export-formats.js";
 import { daysChosen, ofDocuments, RecordExports, timesOfPeriod } from "./export-pages.js";
@@ -22,7 +22,7 @@ const querystring = Type.Object(
     document_period: Type.Optional(closedPeriodField),
     format: Type.Optional(exportFormatField),
   },
-  closed,
+  noExtraProperties,
 );
 
 /** GET /export/:prefix: all records of a sequence, streamed, as its chain proves them. */

@@ -3,7 +3,7 @@ import type { Definition } from "../../sequence/definition/definition.js";
 import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
 import type { Gap, GapPlace } from "../../sequence/slot-query.js";
 import type { SlotState } from "../../sequence/state/slot-states.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { answerOf } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
@@ -39,7 +39,7 @@ const gapSchema = Type.Object({
   }),
 });
 
-export const LIST_GAPS = plainCall({
+export const LIST_GAPS = defineEndpoint({
   name: "listGaps",
   route: "GET /gaps/:prefix",
   rpc: "listGaps",
@@ -54,10 +54,7 @@ export const LIST_GAPS = plainCall({
   },
   answer: Type.Object({ prefix: Type.String(), gaps: Type.Array(gapSchema), next: nextPage }),
   example: { answer: gapsExample },
-  carryOut: async (
-    { prefix, state, after: place = "", limit = PAGE_LIMIT_DEFAULT },
-    { port: { backend }, reading },
-  ) => {
+  handler: async ({ prefix, state, after: place = "", limit = PAGE_LIMIT_DEFAULT }, { port: { backend }, reading }) => {
     const states = state === undefined ? GAP_STATES : [state];
     const after = place === "" ? undefined : gapPlaceOf(place);
     const { answer } = await backend.query({ kind: "gaps", prefix, after, limit, states }, "linearizable", reading);

@@ -10,8 +10,8 @@ import { eventOf, filterOf } from "./record-messages.js";
 export function auditRpc(backend: Backend): RpcNamed<"audit"> {
   return {
     access: "reader",
-    run: async (request, { hasLeft }) => {
-      const { answer } = await backend.query(auditQuery(request), "linearizable", { hasLeft });
+    run: async (request, { isAborted }) => {
+      const { answer } = await backend.query(auditQuery(request), "linearizable", { isAborted });
       const { records, next = "" } = answerOf(answer, "audit", request.prefix);
       return { records: records.map(eventOf), next };
     },

@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
 import type { AuditQuery } from "../../sequence/query.js";
-import { type CallContext, plainCall } from "../endpoint/endpoint.js";
+import { type CallContext, defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
 import { auditExample } from "../schema/examples.js";
 import { messageIdField, orderField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
@@ -23,22 +23,22 @@ const page = {
 } as const;
 
 /** Over gRPC records are messages of their own (list-rpc.ts). */
-export const LIST_RECORDS = plainCall({
+export const LIST_RECORDS = defineEndpoint({
   ...page,
   name: "listRecords",
   route: "GET /audit/:prefix",
   summary: "Every draw, reset and change of definition, in pages",
   fields: { prefix: prefixField, ...pageFields },
-  carryOut: recordsOf,
+  handler: recordsOf,
 });
 
-export const LIST_ALL_RECORDS = plainCall({
+export const LIST_ALL_RECORDS = defineEndpoint({
   ...page,
   name: "listAllRecords",
   route: "GET /audit",
   summary: "The same of all sequences",
   fields: anyFields.properties,
-  carryOut: recordsOf,
+  handler: recordsOf,
 });
 
 async function recordsOf(

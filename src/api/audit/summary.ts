@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
 import { civilFromDays, padded } from "../../sequence/definition/civil-date.js";
 import type { Backend, ProposeOptions } from "../backend.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { summaryExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
 import { type DocumentCount, NumbersByDocument, numberFinder } from "./by-document-date.js";
@@ -20,7 +20,7 @@ const countSchema = Type.Object({
 });
 
 /** What authorities ask for at the end of a month or year. */
-export const SUMMARISE_NUMBERS = plainCall({
+export const SUMMARISE_NUMBERS = defineEndpoint({
   name: "summariseNumbers",
   route: "GET /summary/:prefix",
   access: "reader",
@@ -31,7 +31,7 @@ export const SUMMARISE_NUMBERS = plainCall({
   silenceMs: 600_000,
   answer: Type.Object({ prefix: Type.String(), months: Type.Array(countSchema) }),
   example: { answer: summaryExample },
-  carryOut: async ({ prefix, period }, { port: { backend, exports }, reading }) => {
+  handler: async ({ prefix, period }, { port: { backend, exports }, reading }) => {
     const { definition, days } = await daysChosen(backend, prefix, period);
     const isChosen = (day: number) => days === undefined || (day >= days.first && day <= days.last);
     const numbers = new NumbersByDocument(definition, (day) => (isChosen(day) ? monthOf(day) : undefined));

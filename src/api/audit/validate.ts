@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
 import type { SeriesCount, SeriesPlace } from "../../sequence/slot-query.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
 import { validationExample } from "../schema/examples.js";
 import {
@@ -29,7 +29,7 @@ const countSchema = Type.Object({
   problems: Type.Array(Type.String()),
 });
 
-export const VALIDATE_NUMBERS = plainCall({
+export const VALIDATE_NUMBERS = defineEndpoint({
   name: "validateNumbers",
   route: "GET /validate",
   rpc: "validate",
@@ -51,7 +51,7 @@ export const VALIDATE_NUMBERS = plainCall({
     next: nextPage,
   }),
   example: { answer: validationExample },
-  carryOut: async (
+  handler: async (
     { prefix, after: place = "", limit = PAGE_LIMIT_DEFAULT, issued_twice = false },
     { port, reading },
   ) => {

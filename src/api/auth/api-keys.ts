@@ -20,9 +20,9 @@ export type Authorisation =
       /** How many calls a minute it may make at each node; absent: as many as others. */
       readonly callsPerMinute?: number;
       /** It may change some sequences only, or numbers of some sites. */
-      readonly isHeld?: true;
+      readonly isRestricted?: true;
       /** Which ones, and it reads no others; absent: it reads all. */
-      readonly readsOnly?: readonly string[];
+      readonly readablePrefixes?: readonly string[];
     }
   | {
       readonly ok: false;
@@ -209,9 +209,9 @@ export class ApiKeys {
   #holderOf(held: FoundKey, needed: Role, open: boolean): Authorisation {
     if (!isRole(held.holder.role)) return unknownKey();
     const { name, formerNames, limits } = held.holder;
-    const isHeld = limits.prefixes.length + limits.sites.length > 0;
+    const isRestricted = limits.prefixes.length + limits.sites.length > 0;
     // Earlier versions made such keys. What administrators do concerns all sequences.
-    const isDemoted = isHeld && held.holder.role === "administrator";
+    const isDemoted = isRestricted && held.holder.role === "administrator";
     const role = isDemoted ? "operator" : held.holder.role;
     const authorisation: Authorisation = {
       ok: true,
@@ -220,8 +220,8 @@ export class ApiKeys {
       earlierPrincipals: [...formerNames, ...(open ? [] : [ANONYMOUS])],
       keyId: held.id,
       ...(limits.callsPerMinute === 0 ? {} : { callsPerMinute: limits.callsPerMinute }),
-      ...(isHeld ? { isHeld: true } : {}),
-      ...(limits.prefixes.length === 0 ? {} : { readsOnly: limits.prefixes }),
+      ...(isRestricted ? { isRestricted: true } : {}),
+      ...(limits.prefixes.length === 0 ? {} : { readablePrefixes: limits.prefixes }),
       ...(role === "administrator" ? { isAdministrator: true } : {}),
     };
     if (!isDemoted || needed !== "administrator") return judged(authorisation, role, needed);

@@ -1,14 +1,14 @@
 /**
  * A stream may outlive the key or the token that it began with.
- * @param mayStay whether its caller would still be let in: asked before each page
+ * @param isStillAuthorized whether its caller would still be let in: asked before each page
  * @returns the pages up to then
  */
 export async function* whileAdmitted<Page>(
   pages: AsyncIterable<Page>,
-  mayStay: () => Promise<boolean>,
+  isStillAuthorized: () => Promise<boolean>,
 ): AsyncGenerator<Page, void, undefined> {
   for await (const page of pages) {
-    if (!(await mayStay())) return;
+    if (!(await isStillAuthorized())) return;
     yield page;
   }
 }

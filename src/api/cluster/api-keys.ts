@@ -5,7 +5,7 @@ import { type KeyLimits, limitsProblem } from "../../sequence/state/api-keys.js"
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
 import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
-import { type CallContext, plainCall, type RestCallPort } from "../endpoint/endpoint.js";
+import { type CallContext, defineEndpoint, type RestCallPort } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
 import { authorFieldsOf } from "../rest/request-context.js";
@@ -64,7 +64,7 @@ const shared = { access: "administrator", tag: "administration" } as const;
 
 type Wanted = Omit<ChangeKey, "kind" | "provenance" | "digest" | "overlapMs"> & Partial<ChangeKey>;
 
-export const LIST_KEYS = plainCall({
+export const LIST_KEYS = defineEndpoint({
   ...shared,
   name: "listKeys",
   route: "GET /keys",
@@ -100,7 +100,7 @@ export const LIST_KEYS = plainCall({
       ],
     },
   },
-  carryOut: async ({ with_keyless: withKeyless = false }, { port }) => {
+  handler: async ({ with_keyless: withKeyless = false }, { port }) => {
     const { answer } = await port.backend.query({ kind: "keyHolders" }, "linearizable");
     const { holders } = answerOf(answer, "keyHolders", "");
     return {
@@ -131,7 +131,7 @@ async function keylessUse({ activity }: RestCallPort) {
 
 const KEYS_MANDATORY = "from now on, calls without a key are refused (401), even if you revoke this key";
 
-export const MAKE_KEY = plainCall({
+export const MAKE_KEY = defineEndpoint({
   ...shared,
   name: "makeKey",
   route: "POST /keys",
@@ -140,14 +140,14 @@ export const MAKE_KEY = plainCall({
   status: 201,
   answer: madeAnswer,
   example: { fields: { name: "shop", role: "drawer", prefixes: ["INV"] }, answer: made },
-  carryOut: async ({ name, role, ...given }, asked) => {
+  handler: async ({ name, role, ...given }, asked) => {
     const { key, digest } = newKey();
     const wanted = { action: "make", name: soundName(name, "name"), role, limits: limitsOf(given), digest };
     return { ...(await change(wanted, given, asked)), key };
   },
 });
 
-export const ROTATE_KEY = plainCall({
+export const ROTATE_KEY = defineEndpoint({
   ...shared,
   name: "rotateKey",
   route: "POST /keys/:name/rotate",
@@ -159,14 +159,14 @@ export const ROTATE_KEY = plainCall({
   },
   answer: madeAnswer,
   example: { fields: { overlap_seconds: DAY_SECONDS }, answer: made },
-  carryOut: async ({ name, overlap_seconds = DAY_SECONDS, ...given }, asked) => {
+  handler: async ({ name, overlap_seconds = DAY_SECONDS, ...given }, asked) => {
     const { key, digest } = newKey();
     const wanted = { action: "rotate", name, digest, overlapMs: overlap_seconds * 1000 };
     return { ...(await change(wanted, given, asked)), key };
   },
 });
 
-export const CHANGE_KEY = plainCall({
+export const CHANGE_KEY = defineEndpoint({
   ...shared,
   name: "changeKey",
   route: "POST /keys/:name",
@@ -180,14 +180,14 @@ export const CHANGE_KEY = plainCall({
   },
   answer: holderAnswer,
   example: { fields: { new_name: "erp-emea" }, answer: erp },
-  carryOut: ({ name, new_name, role, ...given }, asked) => {
+  handler: ({ name, new_name, role, ...given }, asked) => {
     const newName = new_name === undefined ? {} : { newName: soundName(new_name, "new_name") };
     const newRole = role === undefined ? {} : { role };
     return change({ action: "change", name, ...newName, ...newRole, limits: limitsOf(given) }, given, asked);
   },
 });
 
-export const END_KEY = plainCall({
+export const END_KEY = defineEndpoint({
   ...shared,
   name: "endKey",
   route: "DELETE /keys/:name",
@@ -195,7 +195,7 @@ export const END_KEY = plainCall({
   fields: { name: nameField, ...authorProperties },
   answer: holderAnswer,
   example: { answer: erp },
-  carryOut: ({ name, ...given }, asked) => change({ action: "end", name }, given, asked),
+  handler: ({ name, ...given }, asked) => change({ action: "end", name }, given, asked),
 });
 
 /** Made before it is proposed: neither the log nor a backup ever holds it. */

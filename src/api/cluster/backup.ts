@@ -6,7 +6,7 @@ import { begun } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
 import { consistencyField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
-import { closed } from "../schema/requests.js";
+import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 
 const MEDIA_TYPE = "application/octet-stream";
@@ -30,7 +30,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
         operationId: "downloadBackup",
         tags: ["administration"],
         summary: "A consistent, checksummed copy of this node's state, streamed while draws continue",
-        querystring: Type.Object({ consistency: Type.Optional(consistency) }, closed),
+        querystring: Type.Object({ consistency: Type.Optional(consistency) }, noExtraProperties),
         response: { 200: file, ...problemResponses },
       },
     },

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import type { ClockSetBack } from "../../sequence/result.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { resultOf } from "../endpoint/results.js";
 import { authorFieldsOf } from "../rest/request-context.js";
@@ -10,7 +10,7 @@ import { authorProperties } from "../schema/requests.js";
 import { instant } from "../schema/responses.js";
 
 /** Like all that concerns the cluster itself, it is for REST only. */
-export const SET_CLOCK_BACK = plainCall({
+export const SET_CLOCK_BACK = defineEndpoint({
   name: "setClockBack",
   route: "POST /cluster/clock",
   access: "administrator",
@@ -26,7 +26,7 @@ export const SET_CLOCK_BACK = plainCall({
       time: "2026-11-20T08:01:30.000Z",
     },
   },
-  carryOut: async ({ reason, ...author }, { port, caller, proposing }) => {
+  handler: async ({ reason, ...author }, { port, caller, proposing }) => {
     const command = { kind: "setClockBack", provenance: provenance(authorFieldsOf(author), caller), reason } as const;
     const done = resultOf(await port.backend.propose(command, proposing), "clockSetBack", (field) => field);
     return { message: sentenceOf(done), previous_time: instantText(done.from), time: instantText(done.to) };

@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
 import type { Administration, MembershipChange, MembershipOutcome } from "../backend.js";
-import { type CallContext, plainCall } from "../endpoint/endpoint.js";
+import { type CallContext, defineEndpoint } from "../endpoint/endpoint.js";
 import { memberExample, membershipExample } from "../schema/examples.js";
 import {
   flagField,
@@ -42,45 +42,45 @@ async function change(wanted: MembershipChange, { port, caller, proposing }: Ask
   );
 }
 
-export const ADD_MEMBER = plainCall({
+export const ADD_MEMBER = defineEndpoint({
   ...shared,
   name: "addMember",
   route: "POST /cluster/members",
   summary: "Let a node in that runs at this address: as a learner, with voter as a voter once it has caught up",
   fields: { id: nodeIdField, address: peerAddressField, voter: Type.Optional(flagField) },
   example: { ...example, fields: memberExample },
-  carryOut: ({ id, address, voter = false }, asked) =>
+  handler: ({ id, address, voter = false }, asked) =>
     change({ kind: "add", id, address: withSoundPort(address), voter }, asked),
 });
 
-export const PROMOTE_MEMBER = plainCall({
+export const PROMOTE_MEMBER = defineEndpoint({
   ...shared,
   name: "promoteMember",
   route: "POST /cluster/members/:id/promote",
   summary: "Make a learner that has caught up a voter",
   fields: { id: nodeIdText },
   example,
-  carryOut: ({ id }, asked) => change({ kind: "promote", id: idOf(id) }, asked),
+  handler: ({ id }, asked) => change({ kind: "promote", id: idOf(id) }, asked),
 });
 
-export const REMOVE_MEMBER = plainCall({
+export const REMOVE_MEMBER = defineEndpoint({
   ...shared,
   name: "removeMember",
   route: "DELETE /cluster/members/:id",
   summary: "Remove a node; the leader, too",
   fields: { id: nodeIdText },
   example,
-  carryOut: ({ id }, asked) => change({ kind: "remove", id: idOf(id) }, asked),
+  handler: ({ id }, asked) => change({ kind: "remove", id: idOf(id) }, asked),
 });
 
-export const TRANSFER_LEADERSHIP = plainCall({
+export const TRANSFER_LEADERSHIP = defineEndpoint({
   ...shared,
   name: "transferLeadership",
   route: "POST /cluster/leader",
   summary: "Hand leadership over, to the given voter or to the one with the most complete log",
   fields: { id: Type.Optional(nodeIdField) },
   example: { ...example, fields: { id: 2 } },
-  carryOut: ({ id }, asked) => change({ kind: "transfer", id }, asked),
+  handler: ({ id }, asked) => change({ kind: "transfer", id }, asked),
 });
 
 /** The path is not coerced, as no part of a request is. */

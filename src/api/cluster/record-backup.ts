@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { resultOf } from "../endpoint/results.js";
 import { authorFieldsOf } from "../rest/request-context.js";
@@ -10,7 +10,7 @@ import { instant } from "../schema/responses.js";
 const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 
 /** Like all that concerns the cluster itself, it is for REST only. */
-export const NOTE_BACKUP = plainCall({
+export const NOTE_BACKUP = defineEndpoint({
   name: "noteBackup",
   route: "POST /cluster/backups",
   access: "administrator",
@@ -23,7 +23,7 @@ export const NOTE_BACKUP = plainCall({
   },
   answer: Type.Object({ time: instant }),
   example: { fields: { index: 1, bytes: 29_350 }, answer: { time: "2026-11-20T08:01:30.000Z" } },
-  carryOut: async ({ index, bytes, ...author }, { port, caller, proposing }) => {
+  handler: async ({ index, bytes, ...author }, { port, caller, proposing }) => {
     const command = {
       kind: "noteBackup",
       provenance: provenance(authorFieldsOf(author), caller),

@@ -1,5 +1,5 @@
 import type { Static } from "typebox";
-import type { Backend, ClusterView, MemberView, SafetyNote } from "../backend.js";
+import type { Backend, ClusterView, MemberView, SecurityWarning } from "../backend.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
 import { clusterAnswer, problemResponses } from "../schema/responses.js";
@@ -8,15 +8,15 @@ import { clusterAnswer, problemResponses } from "../schema/responses.js";
 export function clusterRoutes(
   app: RestApp,
   backend: Backend,
-  { safety, demo, guests = [] }: Pick<RestOptions, "safety" | "demo" | "guests">,
+  { safety, demo, plugins = [] }: Pick<RestOptions, "safety" | "demo" | "plugins">,
 ): void {
-  // Callers expect these two fields, with or without the guest that sets them.
+  // Callers expect these two fields, with or without the plugin that sets them.
   const features = { serves_orders: false, users_elsewhere: false };
-  for (const guest of guests) Object.assign(features, guest.features);
+  for (const plugin of plugins) Object.assign(features, plugin.features);
   app.get(
     "/cluster",
     {
-      config: { access: "reader", isForHeld: true },
+      config: { access: "reader", allowsRestrictedKeys: true },
       schema: {
         operationId: "getCluster",
         tags: ["cluster"],
@@ -57,7 +57,7 @@ function clusterOf(
   };
 }
 
-function noteOf({ about, problem, remedy, isExposed }: SafetyNote) {
+function noteOf({ about, problem, remedy, isExposed }: SecurityWarning) {
   return { about, problem, remedy, is_exposed: isExposed };
 }
 

@@ -83,7 +83,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
     scope.post(
       "/token",
       {
-        config: { access: "reader", takesClientCredentials: true, isForHeld: true },
+        config: { access: "reader", takesClientCredentials: true, allowsRestrictedKeys: true },
         schema: {
           operationId: "getToken",
           tags: ["administration"],

@@ -9,7 +9,7 @@ import { callerOf } from "../rest/request-context.js";
 import type { DemoOptions, RestApp } from "../rest/types.js";
 import { provenance } from "../schema/caller.js";
 import { Problem } from "../schema/problem.js";
-import { closed } from "../schema/requests.js";
+import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { basicDemo, concurrentDemo, gapsDemo, loadDemo } from "./demos.js";
 import { DemoNumbers } from "./drawer.js";
@@ -38,6 +38,13 @@ interface DemoParts {
   readonly authority: () => string | undefined;
 }
 
+const shown = (outcome: DemoReport) => ({
+  ...outcome,
+  steps: [...outcome.steps],
+  sequences: [...outcome.sequences],
+  timestamp: exactTime(Date.now()),
+});
+
 /** POST /demo/…: shows what Folio does, with numbers of the sequence that all sites share. Only where DEMO_ENABLED. */
 export function demoRoutes(app: RestApp, { backend, administration, demo, authority }: DemoParts): void {
   const shared = { tags: ["demonstrations"], response: { 200: report, ...problemResponses } };
@@ -47,13 +54,7 @@ export function demoRoutes(app: RestApp, { backend, administration, demo, author
     await numbers.open();
     return numbers;
   };
-  const shown = (outcome: DemoReport) => ({
-    ...outcome,
-    steps: [...outcome.steps],
-    sequences: [...outcome.sequences],
-    timestamp: exactTime(Date.now()),
-  });
-  const nothing = Type.Object({}, closed);
+  const nothing = Type.Object({}, noExtraProperties);
 
   app.post(
     "/demo/basic",
@@ -63,7 +64,10 @@ export function demoRoutes(app: RestApp, { backend, administration, demo, author
     },
     async (request) => shown(await basicDemo(await numbersFor(request))),
   );
-  const concurrent = Type.Object({ threads: howMany(CALLERS_MAX, 4), requestsPerThread: howMany(1000, 25) }, closed);
+  const concurrent = Type.Object(
+    { threads: howMany(CALLERS_MAX, 4), requestsPerThread: howMany(1000, 25) },
+    noExtraProperties,
+  );
   app.post(
     "/demo/concurrent",
     {
@@ -86,7 +90,7 @@ export function demoRoutes(app: RestApp, { backend, administration, demo, author
   );
   const load = Type.Object(
     { totalRequests: howMany(CALLS_MAX, 1000), concurrentThreads: howMany(CALLERS_MAX, 10) },
-    closed,
+    noExtraProperties,
   );
   app.post(
     "/demo/load-test",

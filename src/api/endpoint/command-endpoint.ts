@@ -6,7 +6,7 @@ import { provenance } from "../schema/caller.js";
 import { prefixField } from "../schema/fields.js";
 import { snakeCase } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
-import type { DescribedCall, PlainCall } from "./endpoint.js";
+import type { Endpoint, PlainCall } from "./endpoint.js";
 import type { DrawAnswers } from "./number-formatter.js";
 import { resultOf } from "./results.js";
 import type { RpcName } from "./rpc.js";
@@ -19,7 +19,7 @@ interface PlainCommand<
   Fields extends TProperties,
   Kind extends ResultKind,
   Answer extends TSchema,
-> extends Omit<PlainCall<Name, Fields, Answer>, "name" | "carryOut"> {
+> extends Omit<PlainCall<Name, Fields, Answer>, "name" | "handler"> {
   /** The route is named after it, too. */
   readonly rpc: Name;
   /** Beside the prefix and who asks. */
@@ -38,12 +38,12 @@ export function plainCommand<
   Fields extends TProperties,
   Kind extends ResultKind,
   Answer extends TSchema,
->({ command, result, answerOf, ...plain }: PlainCommand<Name, Fields, Kind, Answer>): DescribedCall<Name> {
+>({ command, result, answerOf, ...plain }: PlainCommand<Name, Fields, Kind, Answer>): Endpoint<Name> {
   return {
     ...plain,
     name: plain.rpc,
     fields: { prefix: prefixField, ...plain.fields, ...authorProperties },
-    carryOut: async (given, { port, caller, proposing }) => {
+    handler: async (given, { port, caller, proposing }) => {
       const { prefix } = given as { readonly prefix: string };
       const about = { prefix, provenance: provenance(authorFieldsOf(given), caller) };
       const proposed = await port.backend.propose(command(given as Static<TObject<Fields>>, about), proposing);

@@ -8,11 +8,11 @@ import type { CommandPort } from "./custom-endpoint.js";
 import type { RpcName } from "./rpc.js";
 
 /** What calls may use, whichever way they came. */
-export interface CallPort extends CommandPort {
+export interface EndpointDependencies extends CommandPort {
   readonly signer: CheckpointSigner;
 }
 
-export interface CallContext<Port = CallPort> {
+export interface CallContext<Port = EndpointDependencies> {
   readonly port: Port;
   readonly caller: Caller;
   /** Of a change: how long its caller waits. */
@@ -22,7 +22,7 @@ export interface CallContext<Port = CallPort> {
 }
 
 /** For calls that have a route only. */
-export interface RestCallPort extends CallPort {
+export interface RestCallPort extends EndpointDependencies {
   readonly administration: Administration;
   readonly exports: RecordExports;
   readonly activity: DrawActivity;
@@ -30,7 +30,7 @@ export interface RestCallPort extends CallPort {
   readonly isOpen: () => boolean;
 }
 
-type PortOf<Name extends RpcName> = [Name] extends [never] ? RestCallPort : CallPort;
+type PortOf<Name extends RpcName> = [Name] extends [never] ? RestCallPort : EndpointDependencies;
 
 /**
  * A call that is one request and one answer, described once: REST, gRPC and /openapi.json are made from it. To load a description loads
@@ -45,7 +45,7 @@ export interface PlainCall<Name extends RpcName, Fields extends TProperties, Ans
   readonly rpc?: Name;
   readonly access: Role;
   /** Callers who are held to some sequences may call it without naming one. */
-  readonly isForHeld?: true;
+  readonly allowsRestrictedKeys?: true;
   readonly tag: "numbers" | "sequences" | "audit" | "cluster" | "administration";
   readonly summary: string;
   readonly description?: string;
@@ -63,21 +63,21 @@ export interface PlainCall<Name extends RpcName, Fields extends TProperties, Ans
     readonly answer: Static<Answer>;
   };
   /** @param fields have been checked */
-  carryOut(fields: Static<TObject<Fields>>, asked: CallContext<PortOf<Name>>): Promise<Static<Answer>>;
+  handler(fields: Static<TObject<Fields>>, asked: CallContext<PortOf<Name>>): Promise<Static<Answer>>;
 }
 
 /** Any of them that has this RPC; never: a route only. */
-export type DescribedCall<Name extends RpcName = RpcName> = Omit<
+export type Endpoint<Name extends RpcName = RpcName> = Omit<
   PlainCall<Name, TProperties, TSchema>,
-  "carryOut" | "example"
+  "handler" | "example"
 > & {
   readonly example: { readonly fields?: object; readonly answer: object };
-  carryOut(fields: object, asked: CallContext<PortOf<Name>>): Promise<object>;
+  handler(fields: object, asked: CallContext<PortOf<Name>>): Promise<object>;
 };
 
 /** The same, with the types of its fields settled. */
-export function plainCall<Fields extends TProperties, Answer extends TSchema, Name extends RpcName = never>(
+export function defineEndpoint<Fields extends TProperties, Answer extends TSchema, Name extends RpcName = never>(
   call: PlainCall<Name, Fields, Answer>,
-): DescribedCall<Name> {
-  return call as DescribedCall<Name>;
+): Endpoint<Name> {
+  return call as Endpoint<Name>;
 }

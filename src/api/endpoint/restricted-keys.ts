@@ -10,7 +10,7 @@ import { answerOf } from "./results.js";
 interface HeldCaller {
   readonly principal: string;
   /** Sequences that it is held to; undefined: none. */
-  readonly readsOnly?: readonly string[] | undefined;
+  readonly readablePrefixes?: readonly string[] | undefined;
   readonly isAdministrator?: boolean;
 }
 
@@ -27,8 +27,8 @@ interface CallSubject {
 
 const OF_CLUSTER: ReadonlySet<unknown> = new Set(["cluster", ...CLUSTER_KINDS]);
 
-export function mayRead({ readsOnly }: Pick<HeldCaller, "readsOnly">, prefix: unknown): boolean {
-  return readsOnly?.some((one) => one === prefix) !== false;
+export function mayRead({ readablePrefixes }: Pick<HeldCaller, "readablePrefixes">, prefix: unknown): boolean {
+  return readablePrefixes?.some((one) => one === prefix) !== false;
 }
 
 /** Of a reservation's id. */
@@ -38,16 +38,16 @@ export function reservedPrefix(id: unknown): unknown {
 
 /** Why the call is refused before anything else is looked at; undefined: it is not. */
 export function heldProblem(caller: HeldCaller, { named, preset, kind, isChange }: CallSubject): Problem | undefined {
-  const { readsOnly, principal } = caller;
-  if (readsOnly !== undefined) {
-    const own = `the key of ${principal} is held to ${readsOnly.join(", ")}`;
+  const { readablePrefixes, principal } = caller;
+  if (readablePrefixes !== undefined) {
+    const own = `the key of ${principal} is held to ${readablePrefixes.join(", ")}`;
     const meant = named().filter((prefix) => prefix !== undefined && prefix !== "");
     if (meant.length === 0 && preset !== undefined) meant.push(preset);
     if (meant.length === 0) return new Problem("FORBIDDEN", `${own}: name one as prefix`, { principal });
     const other = meant.find((prefix) => !mayRead(caller, prefix));
     if (other !== undefined) {
       const message = `${own}, and ${isChange ? "may change" : "reads"} nothing of ${String(other)}`;
-      const errors = [{ field: "prefix", expected: `one of ${readsOnly.join(", ")}`, message }];
+      const errors = [{ field: "prefix", expected: `one of ${readablePrefixes.join(", ")}`, message }];
       return new Problem("FORBIDDEN", message, { principal, errors });
     }
   }
@@ -63,16 +63,16 @@ function clusterProblem({ principal, isAdministrator = false }: HeldCaller): Pro
 
 /** A page of the sequences that the caller may know of. */
 export async function definitionsFor(
-  { readsOnly }: Pick<HeldCaller, "readsOnly">,
+  { readablePrefixes }: Pick<HeldCaller, "readablePrefixes">,
   backend: Backend,
   { after, limit, start = "" }: Omit<DefinitionsQuery, "kind">,
   consistency: Consistency,
 ): Promise<{ readonly definitions: readonly Definition[]; readonly next?: string | undefined }> {
-  if (readsOnly === undefined) {
+  if (readablePrefixes === undefined) {
     const { answer } = await backend.query({ kind: "definitions", after, limit, start }, consistency);
     return answerOf(answer, "definitions", after);
   }
-  const own = [...new Set(readsOnly)].sort().filter((prefix) => prefix > after && prefix.startsWith(start));
+  const own = [...new Set(readablePrefixes)].sort().filter((prefix) => prefix > after && prefix.startsWith(start));
   const page = own.slice(0, limit);
   const readings = await Promise.all(page.map((prefix) => backend.query({ kind: "definition", prefix }, consistency)));
   const definitions = readings.flatMap(({ answer }) => (answer.kind === "definition" ? [answer.definition] : []));

@@ -9,7 +9,7 @@ export interface CallContext {
   /** The client's deadline for a proposal; the node's own if it gave none. */
   readonly proposeOptions: ProposeOptions | undefined;
   /** For reads that take a while; absent: on a stream of draws, which has none. */
-  readonly hasLeft?: (() => boolean) | undefined;
+  readonly isAborted?: (() => boolean) | undefined;
 }
 
 /**
@@ -20,7 +20,7 @@ export interface Rpc<Request, Response> {
   /** "open": needs no key and spends no budget. */
   readonly access: Role | "open";
   /** It is about no sequence, or judges by itself which ones its caller may name. */
-  readonly isForHeld?: true;
+  readonly allowsRestrictedKeys?: true;
   /** Which sequences a request names; absent: that of `prefix` or `reservation_id`. */
   sequencesIn?(request: Request): readonly unknown[];
   run(request: Request, context: CallContext): Promise<Response>;
@@ -30,7 +30,7 @@ export interface Rpc<Request, Response> {
 export interface StreamingRpc<Request, Response> {
   readonly access: Role;
   /** These two: as for others. */
-  readonly isForHeld?: true;
+  readonly allowsRestrictedKeys?: true;
   sequencesIn?(request: Request): readonly unknown[];
   /** Nothing is read ahead of the caller. */
   stream(request: Request, signal: AbortSignal): AsyncIterable<Response>;

@@ -91,7 +91,7 @@ export class EventFeed {
   }
 
   async #read(query: EventsQuery, consistency: Consistency, signal: AbortSignal): Promise<EventsAnswer> {
-    const { answer } = await this.#backend.query(query, consistency, { hasLeft: () => signal.aborted });
+    const { answer } = await this.#backend.query(query, consistency, { isAborted: () => signal.aborted });
     if (answer.kind === "foreignCursor") throw invalidField("after", KNOWN_EXPECTED);
     const page = answerOf(answer, "events", query.prefix ?? "");
     const isToCome = query.after !== LATEST && Number.parseInt(query.after, 10) > page.appliedIndex;

@@ -21,7 +21,7 @@ import {
   waitSecondsField,
 } from "../schema/fields.js";
 import { Problem, problemOf } from "../schema/problem.js";
-import { closed } from "../schema/requests.js";
+import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { EventFeed } from "./feed.js";
 import { acceptsEventStream, comeAgain, EVENT_STREAM, eventStream, streamedPage } from "./sse.js";
@@ -41,7 +41,7 @@ const querystring = Type.Object(
     ticket: Type.Optional(ticketField),
     ...filterProperties,
   },
-  closed,
+  noExtraProperties,
 );
 /** What a client of server-sent events sends when it connects again: it wins over the URL's `after`, which is that of its beginning. */
 const headers = Type.Object({ "last-event-id": Type.Optional(eventsAfterField) });
@@ -103,7 +103,7 @@ export function eventRoutes(
       if (pages === undefined) throw new Problem("NOT_EXECUTED", "The node is shutting down.");
       reply.header("content-type", EVENT_STREAM).header("x-accel-buffering", "no");
       return reply.send(
-        Readable.from(eventStream(whileAdmitted(pages, () => request.mayStay())), { objectMode: false }),
+        Readable.from(eventStream(whileAdmitted(pages, () => request.isStillAuthorized())), { objectMode: false }),
       );
     },
   );
@@ -127,7 +127,7 @@ function ticketRoute(app: RestApp, tickets: EventTickets): void {
   app.post(
     "/events/ticket",
     {
-      config: { access: "reader", isForHeld: true },
+      config: { access: "reader", allowsRestrictedKeys: true },
       schema: {
         operationId: "getEventTicket",
         tags: ["audit"],

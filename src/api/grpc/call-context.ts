@@ -60,14 +60,14 @@ export function requireAdmitted(authorisation: Authorisation): Authorisation & {
 }
 
 /** What of an RPC says whom it is for. */
-type Audience<Request> = Pick<Rpc<Request, unknown>, "access" | "isForHeld" | "sequencesIn">;
+type Audience<Request> = Pick<Rpc<Request, unknown>, "access" | "allowsRestrictedKeys" | "sequencesIn">;
 
 /**
  * Restricted keys can't call an RPC whose messages don't name a sequence.
  * @throws Problem FORBIDDEN or UNAUTHENTICATED if the request is outside the caller's permissions
  */
 export function requireOwn<Request>(caller: Omit<Caller, "requestId">, request: Request, rpc: Audience<Request>): void {
-  if (rpc.isForHeld === true) return;
+  if (rpc.allowsRestrictedKeys === true) return;
   const { prefix, reservationId, kind } = Object(request) as Partial<Readonly<Record<string, unknown>>>;
   const named = () => rpc.sequencesIn?.(request) ?? [prefix, reservedPrefix(reservationId)];
   const problem = heldProblem(caller, { named, kind, isChange: rpc.access !== "reader" });

@@ -3,7 +3,7 @@ import { ReflectionService } from "@grpc/reflection";
 import { service as healthService } from "grpc-health-check";
 import { fileDescriptor as olderFileDescriptor } from "../../generated/sequential_id/sequential_id.descriptor.js";
 import { fileDescriptor } from "../../generated/sequentialid/sequential_id.descriptor.js";
-import type { GuestProtocol } from "./service-definitions.js";
+import type { PluginProtocol } from "./service-definitions.js";
 
 const METHOD = "ServerReflectionInfo";
 const SERVICES = ["grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"] as const;
@@ -19,11 +19,11 @@ interface Service {
  * Server reflection, v1 and v1alpha: of the public API and of the standard health service. The library reads all descriptors when it is
  * made, a tenth of what a start takes, so it is made at the first question.
  */
-export function addReflection(server: Server, guests: readonly GuestProtocol[]): void {
+export function addReflection(server: Server, plugins: readonly PluginProtocol[]): void {
   let made: readonly Service[] | undefined;
   SERVICES.forEach((name, place) => {
     const service = (): Service => {
-      made ??= reflectionServices(guests.map((guest) => guest.fileDescriptor));
+      made ??= reflectionServices(plugins.map((plugin) => plugin.fileDescriptor));
       const found = made[place];
       if (found === undefined) throw new Error(`@grpc/reflection has no ${name}`);
       return found;
@@ -52,9 +52,9 @@ function methodOf(definition: ServiceDefinition) {
 }
 
 /** In the order of SERVICES. */
-function reflectionServices(ofGuests: readonly string[]): readonly Service[] {
+function reflectionServices(ofPlugins: readonly string[]): readonly Service[] {
   const fileDescriptorProtos = [
-    ...[fileDescriptor, olderFileDescriptor, ...ofGuests].map((file) => Buffer.from(file, "base64")),
+    ...[fileDescriptor, olderFileDescriptor, ...ofPlugins].map((file) => Buffer.from(file, "base64")),
     ...Object.values(healthService).flatMap((method) => method.requestType.fileDescriptorProtos),
   ];
   // The library looks at nothing but the descriptors; of its kinds of definition this one needs no codec.

@@ -40,8 +40,8 @@ export const sequentialIdDefinition: ServiceDefinition = {
 /** service sequential_id.SequentialIDService. */
 export const olderDefinition = guardedService(older.SequentialIDServiceService);
 
-/** A guest's gRPC service, as its .proto file describes it. */
-export interface GuestProtocol {
+/** A plugin's gRPC service, as its .proto file describes it. */
+export interface PluginProtocol {
   readonly definition: ServiceDefinition;
   /** In base64, for reflection. */
   readonly fileDescriptor: string;

@@ -56,11 +56,11 @@ export function unary<Request, Response>(
     try {
       requestId = nameCall(call, edge.requestIds);
       const known = rpc.access === "open" ? NO_CALLER : admit(call, edge, rpc.access, bearer);
-      const { principal, earlierPrincipals, isAdministrator = false, keyId, isHeld, readsOnly } = known;
+      const { principal, earlierPrincipals, isAdministrator = false, keyId, isRestricted, readablePrefixes } = known;
       const traceparent = record.span?.traceparent;
-      const held = { isHeld, readsOnly };
+      const held = { isRestricted, readablePrefixes };
       const caller = { principal, earlierPrincipals, requestId, isAdministrator, keyId, ...held, traceparent };
-      const context = { caller, proposeOptions: proposeOptionsOf(call), hasLeft: () => call.cancelled };
+      const context = { caller, proposeOptions: proposeOptionsOf(call), isAborted: () => call.cancelled };
       const request = wellFormed(call.request);
       requireOwn(known, request, rpc);
       rpc.run(request, context).then(

@@ -3,7 +3,7 @@ import { OperatingFailure } from "../../lib/errors.js";
 import type { TakeOver } from "../../sequence/command.js";
 import type { CommandResult } from "../../sequence/result.js";
 import type { Backend, ProposeOptions } from "../backend.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
 import { authorFieldsOf } from "../rest/request-context.js";
 import { provenance } from "../schema/caller.js";
@@ -17,7 +17,7 @@ import {
   textField,
 } from "../schema/fields.js";
 import { invalidField, Problem, problemOf } from "../schema/problem.js";
-import { authorProperties, closed } from "../schema/requests.js";
+import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { oldNumbers } from "./parse-numbers.js";
 import { importedSeriesOf, importedSeriesSchema, listedCount, type Taken } from "./series-summary.js";
 
@@ -32,7 +32,7 @@ const listed = Type.Object(
     document_ref: Type.Optional(textField),
     document_date: Type.Optional(documentDateField),
   },
-  closed,
+  noExtraProperties,
 );
 const answer = Type.Object({
   prefix: Type.String(),
@@ -42,7 +42,7 @@ const answer = Type.Object({
 });
 
 /** To send them again changes nothing. */
-export const TAKE_OVER = plainCall({
+export const TAKE_OVER = defineEndpoint({
   name: "takeNumbersOver",
   route: "POST /import/:prefix",
   rpc: "importNumbers",
@@ -92,24 +92,24 @@ export const TAKE_OVER = plainCall({
       ],
     },
   },
-  carryOut: async (given, { port: { backend }, caller, proposing }) => {
+  handler: async (given, { port: { backend }, caller, proposing }) => {
     const { prefix, numbers, reason, behind = [], dry_run: isRehearsed = false } = given;
     if (behind.length > 0 && !isRehearsed) throw invalidField("behind", "left out unless dry_run is true");
     const known = await backend.query({ kind: "definition", prefix }, "linearizable");
     const { definition } = answerOf(known.answer, "definition", prefix);
     const about = { kind: "takeOver", prefix, reason, provenance: provenance(authorFieldsOf(given), caller) } as const;
     const commands = oldNumbers(definition, numbers, nameInNumbers).map((one): TakeOver => ({ ...about, ...one }));
-    if (!isRehearsed) return answerTo(prefix, await carryOut(backend, commands, proposing));
+    if (!isRehearsed) return answerTo(prefix, await runImport(backend, commands, proposing));
     const before = oldNumbers(
       definition,
       behind.map((text) => ({ full_number: text })),
       nameInBehind,
     ).map((one): TakeOver => ({ ...about, ...one }));
-    return answerTo(prefix, await rehearse(backend, prefix, before, commands));
+    return answerTo(prefix, await dryRunImport(backend, prefix, before, commands));
   },
 });
 
-async function carryOut(
+async function runImport(
   backend: Backend,
   commands: readonly TakeOver[],
   options: ProposeOptions | undefined,
@@ -157,7 +157,7 @@ function failureAfter(done: number, reason: unknown): Problem {
 }
 
 /** @param before what earlier calls had: as if it were there */
-async function rehearse(
+async function dryRunImport(
   backend: Backend,
   prefix: string,
   before: readonly TakeOver[],

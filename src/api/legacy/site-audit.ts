@@ -1,5 +1,5 @@
 import type { Definition } from "../../sequence/definition/definition.js";
-import { NOWHERE } from "../../sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { AuditRecord } from "../../sequence/query.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import type { Backend } from "../backend.js";
@@ -29,7 +29,7 @@ export async function withSites(
   return placed;
 
   async function drawBefore({ messageId, period = "", scopeKey = "" }: AuditRecord, counter: number) {
-    const place = scopeValuesOf(scope, scopeKey) ?? NOWHERE;
+    const place = scopeValuesOf(scope, scopeKey) ?? EMPTY_SCOPE;
     const { answer } = await backend.query({ kind: "counter", prefix, counter, period, scope: place }, "local");
     const lives = answer.kind === "number" ? answer.numbers : [];
     return lives.find(({ changes }) => changes.some((change) => change.messageId === messageId))?.draw;

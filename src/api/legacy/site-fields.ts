@@ -1,5 +1,5 @@
 import { type TProperties, type TSchema, Type } from "typebox";
-import { withStrays } from "../schema/unknown-fields.js";
+import { withUnknownFields } from "../schema/unknown-fields.js";
 
 const DOCUMENT =
   "one number for each document is what POST /api/v1/next gives; here an Idempotency-Key makes a call safe to repeat";
@@ -32,7 +32,7 @@ export function open<Fields extends TProperties>(fields: Fields, examples: reado
     return [name, isTaken ? meant : "this call does not take it"] as const;
   });
   const options = { additionalProperties: true, ...(examples.length === 0 ? {} : { examples: [...examples] }) };
-  return withStrays(Type.Object(fields, options), {
+  return withUnknownFields(Type.Object(fields, options), {
     older: { instead: Object.fromEntries(instead) },
     sentBack: WITHOUT_EFFECT,
   });
@@ -41,5 +41,5 @@ export function open<Fields extends TProperties>(fields: Fields, examples: reado
 /** For a call that takes all its input from the query. */
 export function nothingBut(query: TProperties): TSchema {
   const instead = Object.fromEntries(Object.keys(query).map((name) => [name, "send it in the query"]));
-  return withStrays(Type.Object({}, { additionalProperties: true, examples: [{}] }), { older: { instead } });
+  return withUnknownFields(Type.Object({}, { additionalProperties: true, examples: [{}] }), { older: { instead } });
 }

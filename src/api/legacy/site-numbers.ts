@@ -6,7 +6,7 @@ import { HELD_KEYS_LEVEL } from "../../sequence/draws/idempotent-call.js";
 import type { StatusAnswer } from "../../sequence/query.js";
 import type { CommandResult } from "../../sequence/result.js";
 import { RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
-import type { Backend, Reading } from "../backend.js";
+import type { Backend, QueryResult } from "../backend.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
 import { KEY_HEADER } from "../rest/request-context.js";
 import { SITES_SEQUENCE } from "./site-responses.js";
@@ -99,7 +99,7 @@ export class SiteNumbers {
   async status(
     prefix: string,
     scope: ScopeValues,
-  ): Promise<Omit<Reading, "answer"> & { readonly answer: StatusFigures }> {
+  ): Promise<Omit<QueryResult, "answer"> & { readonly answer: StatusFigures }> {
     const reading = await this.#backend.query({ kind: "status", prefix, scope }, "local");
     if (reading.answer.kind === "absent") return { ...reading, answer: UNUSED };
     return { ...reading, answer: answerOf(reading.answer, "status", prefix) };

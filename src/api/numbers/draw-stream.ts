@@ -146,9 +146,9 @@ class DrawStream {
 
   #contextOf({ requestId, span }: CallRecord, timeoutMs: number): CallContext {
     const known = admitAs(this.#authorisation, this.#call, this.#edge);
-    const { principal, earlierPrincipals, isAdministrator = false, keyId, readsOnly } = known;
+    const { principal, earlierPrincipals, isAdministrator = false, keyId, readablePrefixes } = known;
     const traceparent = span?.traceparent;
-    const caller = { principal, earlierPrincipals, requestId, isAdministrator, keyId, readsOnly, traceparent };
+    const caller = { principal, earlierPrincipals, requestId, isAdministrator, keyId, readablePrefixes, traceparent };
     const leftMs = Math.min(timeLeftMs(this.#call), timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs);
     return { caller, proposeOptions: proposeOptionsWithin(leftMs) };
   }

@@ -8,7 +8,7 @@ import type {
 } from "../../generated/sequentialid/sequential_id.js";
 import type { Draw } from "../../sequence/command.js";
 import type { Drawn } from "../../sequence/result.js";
-import type { DrawPort, EdgeCommand } from "../endpoint/custom-endpoint.js";
+import type { CustomEndpoint, DrawPort } from "../endpoint/custom-endpoint.js";
 import {
   createdField,
   type DrawAnswers,
@@ -28,7 +28,7 @@ import { DAY_EXPECTED, FULL_NUMBERS_MAX, prefixField } from "../schema/fields.js
 import { countRule, documentDateRule, idempotencyKeyRule, prefixRule, textRule } from "../schema/grpc-validators.js";
 import { prefixAgain, prefixOf, prefixParams } from "../schema/path-prefix.js";
 import { invalidField, snakeCase } from "../schema/problem.js";
-import { closed, idempotencyHeaders } from "../schema/requests.js";
+import { idempotencyHeaders, noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { answerOfBatch, batchAnswer, batchProperties, drawnAnswer, drawProperties } from "./draw-schemas.js";
 
@@ -54,7 +54,7 @@ export const DRAW = {
       },
     },
   }),
-} satisfies EdgeCommand<"getNext" | "getNextBatch">;
+} satisfies CustomEndpoint<"getNext" | "getNextBatch">;
 
 export interface DrawFields extends AuthorFields, ScopeFields {
   readonly prefix: string;
@@ -137,14 +137,17 @@ function nextRoutes(app: RestApp, port: DrawPort): void {
     response: { 200: drawnAnswer, ...problemResponses },
   };
 
-  const body = Type.Object({ prefix: prefixField, ...drawProperties }, { ...closed, examples: [drawExample] });
+  const body = Type.Object(
+    { prefix: prefixField, ...drawProperties },
+    { ...noExtraProperties, examples: [drawExample] },
+  );
   app.post(
     "/next",
     { config, schema: { ...shared, operationId: "drawNumber", summary: "Draw the next number", body } },
     (request, reply) => drawOne(port, drawFieldsOf(request.body.prefix, request.body, request), request, reply),
   );
 
-  const querystring = Type.Object({ ...prefixAgain, ...drawProperties }, closed);
+  const querystring = Type.Object({ ...prefixAgain, ...drawProperties }, noExtraProperties);
   const summary = "Draw the next number, for callers that can only GET; prefer POST";
   app.get(
     "/next/:prefix",
@@ -192,7 +195,7 @@ async function drawOne(
 
 const bodyBesidePath = Type.Object(
   { ...prefixAgain, ...batchProperties },
-  { ...closed, examples: [batchFieldsExample] },
+  { ...noExtraProperties, examples: [batchFieldsExample] },
 );
 
 /** POST /batch and POST /batch/:prefix: many numbers as one record. */
@@ -205,7 +208,10 @@ function batchRoutes(app: RestApp, port: DrawPort): void {
     response: { 200: batchAnswer, ...problemResponses },
   };
 
-  const body = Type.Object({ prefix: prefixField, ...batchProperties }, { ...closed, examples: [batchExample] });
+  const body = Type.Object(
+    { prefix: prefixField, ...batchProperties },
+    { ...noExtraProperties, examples: [batchExample] },
+  );
   app.post("/batch", { config, schema: { ...shared, operationId: "drawNumbers", body } }, (request, reply) =>
     drawBatch(port, request.body.prefix, request.body, request, reply),
   );

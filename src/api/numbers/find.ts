@@ -2,7 +2,7 @@ import { type Static, Type } from "typebox";
 import type { FoundNumber, Query } from "../../sequence/query.js";
 import { recordOf, recordSchema } from "../audit/record-schema.js";
 import type { ProposeOptions } from "../backend.js";
-import { type CallPort, plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint, type EndpointDependencies } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { answerOf } from "../endpoint/results.js";
 import { foundNumberExample } from "../schema/examples.js";
@@ -38,7 +38,7 @@ const numberAnswer = Type.Object({
   }),
 });
 
-export const FIND_NUMBERS = plainCall({
+export const FIND_NUMBERS = defineEndpoint({
   name: "findNumbers",
   route: "GET /numbers",
   access: "reader",
@@ -52,7 +52,7 @@ export const FIND_NUMBERS = plainCall({
   },
   answer: Type.Union([numberAnswer, batchAnswer]),
   example: { answer: foundNumberExample },
-  carryOut: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, { port, reading }) => {
+  handler: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, { port, reading }) => {
     if (fullNumber !== undefined && documentRef !== undefined) {
       throw invalidField("document_ref", "left out where full_number is given");
     }
@@ -69,7 +69,7 @@ export const FIND_NUMBERS = plainCall({
 });
 
 async function numbersOf(
-  { backend, answers }: CallPort,
+  { backend, answers }: EndpointDependencies,
   documentRef: string,
   prefix: string,
 ): Promise<Static<typeof batchAnswer>> {
@@ -80,7 +80,7 @@ async function numbersOf(
 }
 
 async function drawsOf(
-  { backend }: CallPort,
+  { backend }: EndpointDependencies,
   query: Extract<Query, { readonly kind: "number" | "counterSearch" }>,
   options: ProposeOptions,
 ): Promise<Static<typeof numberAnswer>> {

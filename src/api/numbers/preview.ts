@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
 import { scopeFieldsOf } from "../rest/request-context.js";
 import { scopeValues } from "../schema/caller.js";
@@ -8,7 +8,7 @@ import { scopeProperties } from "../schema/requests.js";
 
 const COUNT_DEFAULT = 10;
 
-export const PREVIEW_NUMBERS = plainCall({
+export const PREVIEW_NUMBERS = defineEndpoint({
   name: "previewNumbers",
   route: "GET /preview/:prefix",
   access: "reader",
@@ -24,7 +24,7 @@ export const PREVIEW_NUMBERS = plainCall({
   example: {
     answer: { prefix: "INV", period: "2026", count: 2, full_numbers: ["INV2026-0003", "INV2026-0004"] },
   },
-  carryOut: async ({ prefix, count = COUNT_DEFAULT, ...place }, { port }) => {
+  handler: async ({ prefix, count = COUNT_DEFAULT, ...place }, { port }) => {
     const query = { kind: "preview", prefix, scope: scopeValues(scopeFieldsOf(place)), count } as const;
     const { answer } = await port.backend.query(query, "linearizable");
     const { fullNumbers, period } = answerOf(answer, "preview", prefix);

@@ -3,7 +3,7 @@ import { invariant } from "../../lib/assert.js";
 import type { Command, CommandResult, Provenance } from "../../sequence/command.js";
 import type { NumberNamed } from "../../sequence/settlement/number.js";
 import type { ProposeOptions } from "../backend.js";
-import type { CommandPort, EdgeCommand } from "../endpoint/custom-endpoint.js";
+import type { CommandPort, CustomEndpoint } from "../endpoint/custom-endpoint.js";
 import type { DrawAnswers } from "../endpoint/number-formatter.js";
 import { fieldsOf, messageOf, requireMessages } from "../endpoint/proto-fields.js";
 import { reservedPrefix } from "../endpoint/restricted-keys.js";
@@ -21,7 +21,7 @@ import {
   reservationIdField,
 } from "../schema/fields.js";
 import { invalidFields, Problem, snakeCase } from "../schema/problem.js";
-import { authorProperties, closed, scopeProperties } from "../schema/requests.js";
+import { authorProperties, noExtraProperties, scopeProperties } from "../schema/requests.js";
 import { nullableInteger, nullableText, problemResponses } from "../schema/responses.js";
 import { type FieldCheck, fieldCheck } from "../schema/validator.js";
 import { importUnused } from "./import-unused.js";
@@ -55,7 +55,7 @@ const placeProperties = {
   ...scopeProperties,
   message_id: Type.Optional(messageIdField),
 };
-const reservationParams = Type.Object({ id: reservationIdField }, closed);
+const reservationParams = Type.Object({ id: reservationIdField }, noExtraProperties);
 
 const answerProperties = {
   state: Type.String({ description: "confirmed, released or void" }),
@@ -81,18 +81,20 @@ interface SettlingContext {
 /** Both edges of such a command. */
 export function settlingCommand<Name extends Rpcs, Fields extends TProperties>(
   settling: SettlingCommand<Name, Fields>,
-): EdgeCommand<Name> {
+): CustomEndpoint<Name> {
   const { rpc, fields, ofReservation } = settling;
   const ofNumber = { ...numberProperties, ...placeProperties, ...fields, ...authorProperties };
   const inReservation = { ...numberProperties, ...ofReservation, ...authorProperties };
   const requestNames = ["prefix", ...(ofReservation === undefined ? [] : ["reservation_id"]), ...Object.keys(ofNumber)];
   requireMessages(rpc, { request: requestNames, response: Object.keys(answerProperties) });
-  const numberBody = Type.Object({ prefix: prefixField, ...ofNumber }, closed);
+  const numberBody = Type.Object({ prefix: prefixField, ...ofNumber }, noExtraProperties);
   const checkNumber = fieldCheck(numberBody);
-  const checkReservation = fieldCheck(Type.Object({ reservation_id: reservationIdField, ...inReservation }, closed));
+  const checkReservation = fieldCheck(
+    Type.Object({ reservation_id: reservationIdField, ...inReservation }, noExtraProperties),
+  );
 
   /** @param given has been checked */
-  const carryOut = async (given: NamingFields, asked: SettlingContext): Promise<SettledAnswer> => {
+  const handler = async (given: NamingFields, asked: SettlingContext): Promise<SettledAnswer> => {
     const { port, caller, options } = asked;
     const author = provenance(authorFieldsOf(given), caller);
     const find = () => namedNumber(given, port.backend, settling.state === "released" ? author : undefined);
@@ -110,7 +112,7 @@ export function settlingCommand<Name extends Rpcs, Fields extends TProperties>(
     const check: FieldCheck = given.reservation_id === undefined ? checkNumber : checkReservation;
     const errors = check(given);
     if (errors.length > 0) throw invalidFields(errors);
-    return messageOf(await carryOut(given, asked));
+    return messageOf(await handler(given, asked));
   };
   return {
     routes: (app, port) => {
@@ -123,19 +125,19 @@ export function settlingCommand<Name extends Rpcs, Fields extends TProperties>(
       };
       const body = { ...numberBody, examples: [{ prefix: "INV", full_number: "INV2026-0003", ...settling.example }] };
       const schema = { ...shared, operationId: rpc, summary: settling.summary, body };
-      app.post(`/${rpc}`, { config, schema }, (request) => carryOut(Object(request.body), askedBy(request)));
+      app.post(`/${rpc}`, { config, schema }, (request) => handler(Object(request.body), askedBy(request)));
       if (ofReservation === undefined) return;
       const schemaOfReservation = {
         ...shared,
         operationId: `${rpc}Reservation`,
         summary: `${settling.summary}: those of a reservation, or one of them`,
         params: reservationParams,
-        body: Type.Object(inReservation, { ...closed, examples: [settling.example] }),
+        body: Type.Object(inReservation, { ...noExtraProperties, examples: [settling.example] }),
       };
       const options = { config: ofReserved, schema: schemaOfReservation, preValidation: withoutBody };
       app.post(`/reservations/:id/${rpc}`, options, (request) => {
         const { id } = request.params as Static<typeof reservationParams>;
-        return carryOut({ ...Object(request.body), reservation_id: id }, askedBy(request));
+        return handler({ ...Object(request.body), reservation_id: id }, askedBy(request));
       });
     },
     rpcs: (port) => {

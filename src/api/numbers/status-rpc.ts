@@ -6,7 +6,7 @@ import {
 } from "../../generated/sequentialid/sequential_id.js";
 import { numbersLeft } from "../../sequence/draws/remaining.js";
 import type { Query, StatusAnswer } from "../../sequence/query.js";
-import type { ClusterView, Consistency, Reading } from "../backend.js";
+import type { ClusterView, Consistency, QueryResult } from "../backend.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { scopeValues } from "../schema/caller.js";
 import { consistencyRule, prefixRule, textRule } from "../schema/grpc-validators.js";
@@ -26,7 +26,7 @@ export function statusQueryOf(request: GetStatusRequest): { readonly query: Quer
 }
 
 /** Without next_counter the maximum is reached. leader_id 0: none is known. */
-export function statusResponseOf(status: StatusAnswer, reading: Reading): GetStatusResponse {
+export function statusResponseOf(status: StatusAnswer, reading: QueryResult): GetStatusResponse {
   const { definition } = status;
   const remaining = numbersLeft(status);
   return {

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { numbersLeft } from "../../sequence/draws/remaining.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { answerOf } from "../endpoint/results.js";
 import { scopeFieldsOf } from "../rest/request-context.js";
@@ -16,7 +16,7 @@ const replicatedLog = {
 };
 
 /** Over gRPC the answer has the definition, too (status-rpc.ts). */
-export const GET_STATUS = plainCall({
+export const GET_STATUS = defineEndpoint({
   name: "getStatus",
   route: "GET /status/:prefix",
   access: "reader",
@@ -53,7 +53,7 @@ export const GET_STATUS = plainCall({
     }),
   }),
   example: { answer: statusExample },
-  carryOut: async ({ prefix, consistency = "linearizable", ...place }, { port }) => {
+  handler: async ({ prefix, consistency = "linearizable", ...place }, { port }) => {
     const query = { kind: "status", prefix, scope: scopeValues(scopeFieldsOf(place)) } as const;
     const reading = await port.backend.query(query, consistency);
     const status = answerOf(reading.answer, "status", prefix);

@@ -1,5 +1,5 @@
 import { OperatingFailure } from "../../lib/errors.js";
-import type { Backend, ClusterView, Consistency, ProposeOptions, Reading } from "../backend.js";
+import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../backend.js";
 import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
 import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
 
@@ -35,7 +35,7 @@ export class MeasuredBackend implements Backend {
     return command.kind === "draw" ? this.#draw(command, options) : this.#inner.propose(command, options);
   }
 
-  query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<Reading> {
+  query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
     return this.#inner.query(query, consistency, options);
   }
 

@@ -39,7 +39,7 @@ const ADMINISTRATOR_KEY = {
 const KEY = { key: { ...SENT, description: "One of API_KEYS, or an administrator's" } };
 
 /** Collects the schemas of all routes that are added from now on. */
-export async function collectSchemas(app: RestApp, { version, access, guests = [] }: RestOptions): Promise<void> {
+export async function collectSchemas(app: RestApp, { version, access, plugins = [] }: RestOptions): Promise<void> {
   const isOpen = access.authorise(undefined, "drawer").ok;
   // OpenAPI 3.1 has a place for the roles that a call needs.
   const locks = (needed: Role | undefined) => {
@@ -52,7 +52,7 @@ export async function collectSchemas(app: RestApp, { version, access, guests = [
       info: { title: "Folio", description: INTRODUCTION, version, license: { name: "MIT", identifier: "MIT" } },
       components: { securitySchemes: isOpen ? ADMINISTRATOR_KEY : { ...KEY, ...ADMINISTRATOR_KEY } },
       servers: [{ url: "/", description: "The node that shows this page" }],
-      tags: [...TAGS, ...guests.flatMap(({ tags }) => tags)],
+      tags: [...TAGS, ...plugins.flatMap(({ tags }) => tags)],
     },
     transform: ({ schema, url, route: { config } }) => {
       const needed = config?.drawersPrefix === undefined ? config?.access : "drawer";

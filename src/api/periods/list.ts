@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { dayText } from "../../sequence/definition/closed-periods.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
 import { prefixField } from "../schema/fields.js";
 
@@ -10,7 +10,7 @@ const closing = Type.Object({
   mode: Type.String({ description: "soft: only administrators can draw numbers; hard: no caller can" }),
 });
 
-export const LIST_CLOSINGS = plainCall({
+export const LIST_CLOSINGS = defineEndpoint({
   name: "listClosings",
   route: "GET /periods/:prefix",
   rpc: "listClosings",
@@ -25,7 +25,7 @@ export const LIST_CLOSINGS = plainCall({
   example: {
     answer: { prefix: "INV", closings: [{ first_day: "2026-01-01", last_day: "2026-11-30", mode: "hard" }] },
   },
-  carryOut: async ({ prefix }, { port }) => {
+  handler: async ({ prefix }, { port }) => {
     const { answer } = await port.backend.query({ kind: "closings", prefix }, "linearizable");
     const { closings } = answerOf(answer, "closings", prefix);
     const days = closings.map(({ first, last, mode }) => ({

@@ -1,4 +1,4 @@
-import { NOWHERE } from "../../sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import type { FoundNumber } from "../../sequence/query.js";
 import type { NumberRange } from "../../sequence/state/series.js";
@@ -114,7 +114,11 @@ export class ReportLists {
     const { definition } = this.#records;
     const first = await this.#find(series, series.first);
     if (first === undefined) return String;
-    const render = numberRenderer(definition, first.date, scopeValuesOf(definition.scope, series.scopeKey) ?? NOWHERE);
+    const render = numberRenderer(
+      definition,
+      first.date,
+      scopeValuesOf(definition.scope, series.scopeKey) ?? EMPTY_SCOPE,
+    );
     const last = await this.#text(series, series.last);
     return render(series.first) === first.fullNumber && render(series.last) === last ? render : String;
   }

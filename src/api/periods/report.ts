@@ -4,7 +4,7 @@ import { dayText } from "../../sequence/definition/closed-periods.js";
 import { numberFinder } from "../audit/by-document-date.js";
 import { checkpointSchema, signedCheckpoints } from "../audit/checkpoints.js";
 import { daysChosen } from "../audit/export-pages.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
 import { ReportLists } from "./report-lists.js";
@@ -29,7 +29,7 @@ const example = {
 };
 
 /** The proof has the same fields as in GET /checkpoints, so `folio verify` takes a saved report as its checkpoint. */
-export const REPORT_PERIOD = plainCall({
+export const REPORT_PERIOD = defineEndpoint({
   name: "reportPeriod",
   route: "GET /periods/:prefix/report",
   access: "reader",
@@ -44,7 +44,7 @@ export const REPORT_PERIOD = plainCall({
     earlier: Type.Array(checkpointSchema, { description: "As in GET /checkpoints" }),
   }),
   example: { fields: { period: "2026-11" }, answer: example },
-  carryOut: async ({ prefix, period }, { port, reading }) => {
+  handler: async ({ prefix, period }, { port, reading }) => {
     const { definition, days } = await daysChosen(port.backend, prefix, period);
     invariant(days !== undefined, "a named period has days");
     // The checkpoint comes first, and later records are left out: the report says exactly what is signed.

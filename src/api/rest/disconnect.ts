@@ -2,8 +2,8 @@ import type { FastifyReply } from "fastify";
 import type { ProposeOptions } from "../backend.js";
 
 /** For reads that take a while: they end when the connection does. */
-export function whileWaiting({ raw }: FastifyReply): Pick<ProposeOptions, "hasLeft"> {
-  return { hasLeft: () => raw.destroyed };
+export function whileWaiting({ raw }: FastifyReply): Pick<ProposeOptions, "isAborted"> {
+  return { isAborted: () => raw.destroyed };
 }
 
 /** Aborted when the connection ends, or the answer is out. */

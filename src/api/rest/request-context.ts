@@ -23,8 +23,16 @@ interface ScopedBody {
 }
 
 export function callerOf(request: FastifyRequest): Caller {
-  const { principal, earlierPrincipals, id: requestId, isAdministrator, keyId, readsOnly, span } = request;
-  return { principal, earlierPrincipals, requestId, isAdministrator, keyId, readsOnly, traceparent: span?.traceparent };
+  const { principal, earlierPrincipals, id: requestId, isAdministrator, keyId, readablePrefixes, span } = request;
+  return {
+    principal,
+    earlierPrincipals,
+    requestId,
+    isAdministrator,
+    keyId,
+    readablePrefixes,
+    traceparent: span?.traceparent,
+  };
 }
 
 /** Where the call comes from, for limits and logs. */

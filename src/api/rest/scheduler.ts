@@ -9,7 +9,7 @@ let isTaken = false;
  * Yields to other work. Waiters resume one at a time, each followed by a pause as long as its own run: a draw needs several turns of
  * the event loop, and would otherwise wait behind a long list in each.
  */
-export function ownTurn(): Promise<void> {
+export function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => {
     waiting.push(resolve);
     if (!isTaken) takeTurn();
@@ -33,5 +33,5 @@ function endTurn(): void {
 /** Reads a body at once, or a long one when its turn has come. */
 export function whenDue(length: number, read: () => void): void {
   if (length <= LONG_BODY_LENGTH) read();
-  else void ownTurn().then(read);
+  else void yieldToEventLoop().then(read);
 }

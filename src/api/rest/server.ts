@@ -78,7 +78,7 @@ export function answerInOrder(app: RestApp, options: ServerOptions): void {
   app.addHook("onRequest", refuseBrokenQuery);
   answerProblems(app, options);
   reportAnswers(app, options);
-  speakTls(app, options.isBehindFronts === true ? undefined : options.tls);
+  speakTls(app, options.isBehindWorkers === true ? undefined : options.tls);
   // Registered before the hook that waits for the remaining clients.
   listenEverywhere(app, connectionCap(options), options.lookup);
   endConnectionsOnClose(app, options.drainMs ?? DRAIN_MS);

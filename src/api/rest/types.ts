@@ -19,7 +19,7 @@ import type { RateLimiter } from "../auth/rate-limit.js";
 import type { Role } from "../auth/roles.js";
 import type { KeyTokens } from "../auth/token-issuer.js";
 import type { TrustedProxies } from "../auth/trusted-proxies.js";
-import type { Administration, Backend, CheckpointSigner, SafetyNote } from "../backend.js";
+import type { Administration, Backend, CheckpointSigner, SecurityWarning } from "../backend.js";
 import type { RequestLogOptions } from "../observability/request-log.js";
 import type { CallSpan } from "../observability/spans.js";
 import type { Problem } from "../schema/problem.js";
@@ -30,8 +30,8 @@ export interface DemoOptions {
   readonly kill: () => void;
 }
 
-/** What a guest serves below /api/v1, behind the node's access control. */
-export interface GuestRoutes {
+/** What a plugin serves below /api/v1, behind the node's access control. */
+export interface PluginRoutes {
   /** For OpenAPI. */
   readonly tags: readonly { readonly name: string; readonly description: string }[];
   /** Added to the answer of GET /cluster: the console chooses its pages by them. */
@@ -48,7 +48,7 @@ export interface RestOptions extends RequestLogOptions {
   /** Issues tokens for keys; undefined: this node issues none. */
   readonly keyTokens?: Pick<KeyTokens, "issue"> | undefined;
   /** What is open at this node, or missing; absent: it does not say. */
-  readonly safety?: (() => readonly SafetyNote[]) | undefined;
+  readonly safety?: (() => readonly SecurityWarning[]) | undefined;
   /** For pages that follow events; absent: tickets count at this node only. */
   readonly tickets?: EventTickets | undefined;
   /** Who may read metrics and details of health; absent: any caller. */
@@ -67,13 +67,13 @@ export interface RestOptions extends RequestLogOptions {
   /** Undefined: callers connect without TLS. */
   readonly tls?: CallerSecurity | undefined;
   /** Callers come by way of this node's front processes, which speak TLS with them. */
-  readonly isBehindFronts?: boolean;
+  readonly isBehindWorkers?: boolean;
   /** How long a connection may wait for its next request. */
   readonly keepAliveTimeoutMs: number;
   /** Absent: there are no demonstrations. */
   readonly demo?: DemoOptions | undefined;
   /** Absent: numbers only. */
-  readonly guests?: readonly GuestRoutes[];
+  readonly plugins?: readonly PluginRoutes[];
   /** How many connections there may be at once; undefined: as many as the system has room for. */
   readonly connectionsMax?: number;
   /** Another process takes the connections, and hands them over. */
@@ -130,7 +130,7 @@ declare module "fastify" {
     /** With `preview=true` in its query it promises its caller nothing, and readers may call it, whatever `access` says. */
     readonly hasPreview?: true;
     /** Callers who are held to some sequences may call it without naming one: it is about none, leaves out the others, or judges by itself. */
-    readonly isForHeld?: true;
+    readonly allowsRestrictedKeys?: true;
   }
   interface FastifyRequest {
     /** Who calls; known in handlers of routes that have `access`. */
@@ -141,13 +141,13 @@ declare module "fastify" {
     /** Which of the keys that the cluster holds it came with. */
     keyId: string | undefined;
     /** It may change some sequences only, or numbers of some sites. */
-    isHeld: boolean;
+    isRestricted: boolean;
     /** Which sequences; undefined: it reads all. */
-    readsOnly: readonly string[] | undefined;
+    readablePrefixes: readonly string[] | undefined;
     /** What a token says of the caller; undefined: there was none. */
     bearer: Bearer | undefined;
     /** Whether the caller would still be let in; of routes that have `access`. */
-    mayStay(): Promise<boolean>;
+    isStillAuthorized(): Promise<boolean>;
     /** Why it was refused; undefined: it was not. */
     problem: Problem | undefined;
     /** Where traces are kept. */

@@ -1,7 +1,7 @@
 import type { FastifyReply, FastifyRequest, FastifySchemaCompiler, RouteOptions } from "fastify";
 import { type TSchema, Type } from "typebox";
 import { type FieldError, invalidField, invalidFields, type Problem } from "../schema/problem.js";
-import { closed } from "../schema/requests.js";
+import { noExtraProperties } from "../schema/requests.js";
 import { queryBeside, strayCheck, type strayLog } from "../schema/unknown-fields.js";
 import { type FieldCheck, fieldCheck } from "../schema/validator.js";
 import type { RestApp } from "./types.js";
@@ -9,7 +9,7 @@ import type { RestApp } from "./types.js";
 /** A route that says nothing of a query takes none: a count in the query of a POST must not be lost in silence. */
 export function refuseUnknownQueries(app: RestApp): void {
   app.addHook("onRoute", (route) => {
-    if (route.schema !== undefined) route.schema = { querystring: Type.Object({}, closed), ...route.schema };
+    if (route.schema !== undefined) route.schema = { querystring: Type.Object({}, noExtraProperties), ...route.schema };
   });
 }
 

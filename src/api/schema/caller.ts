@@ -13,9 +13,9 @@ export interface Caller {
   /** Which of the keys that the cluster holds it came with; undefined: none of them. */
   readonly keyId?: string | undefined;
   /** It may change some sequences only, or numbers of some sites. */
-  readonly isHeld?: boolean | undefined;
+  readonly isRestricted?: boolean | undefined;
   /** Which sequences; undefined: it reads all. */
-  readonly readsOnly?: readonly string[] | undefined;
+  readonly readablePrefixes?: readonly string[] | undefined;
   readonly traceparent?: string | undefined;
 }
 

@@ -1,9 +1,9 @@
 import { type Static, Type } from "typebox";
 import { prefixField } from "./fields.js";
 import { invalidField } from "./problem.js";
-import { closed } from "./requests.js";
+import { noExtraProperties } from "./requests.js";
 
-export const prefixParams = Type.Object({ prefix: prefixField }, closed);
+export const prefixParams = Type.Object({ prefix: prefixField }, noExtraProperties);
 
 /** For requests whose path names the prefix: one who fills in the same body for every route may name it again. */
 export const prefixAgain = { prefix: Type.Optional(prefixField) };

@@ -3,7 +3,7 @@ import { idempotencyKeyField, textField } from "./fields.js";
 
 /** Parts of requests that several routes share. Every object is closed: an unknown field is an error. */
 
-export const closed = { additionalProperties: false } as const;
+export const noExtraProperties = { additionalProperties: false } as const;
 
 export const authorProperties = {
   client_id: Type.Optional(textField),

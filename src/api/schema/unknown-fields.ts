@@ -22,7 +22,7 @@ export interface OlderService {
   readonly instead?: Readonly<Record<string, string>>;
 }
 
-interface StrayRules {
+interface UnknownFieldRules {
   readonly older?: OlderService | undefined;
   /** Fields of the record that may come back as they were read. The route compares them with what is stored: `lostChanges`. */
   readonly sentBack?: readonly string[];
@@ -33,17 +33,17 @@ interface StrayRules {
 interface SchemaNode {
   readonly properties?: Readonly<Record<string, SchemaNode>>;
   readonly items?: SchemaNode;
-  readonly [RULES]?: StrayRules;
+  readonly [RULES]?: UnknownFieldRules;
 }
 
-export function withStrays<Schema extends TSchema>(schema: Schema, rules: StrayRules): Schema {
+export function withUnknownFields<Schema extends TSchema>(schema: Schema, rules: UnknownFieldRules): Schema {
   return Object.defineProperty(schema, RULES, { value: rules });
 }
 
 /** The query of a call that reads only this body. */
 export function queryBeside(body: TSchema): TSchema {
   const instead = Object.fromEntries(namesIn(body).map((name) => [name, "send it in the body"]));
-  return withStrays(Type.Object({}), { older: (body as SchemaNode)[RULES]?.older && { instead } });
+  return withUnknownFields(Type.Object({}), { older: (body as SchemaNode)[RULES]?.older && { instead } });
 }
 
 /** At any depth. */

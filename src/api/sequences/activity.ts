@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { definitionsFor } from "../endpoint/restricted-keys.js";
 import { activityExample } from "../schema/examples.js";
@@ -16,11 +16,11 @@ const activityAnswer = Type.Object({
 });
 
 /** For the same pages as LIST_SEQUENCES. */
-export const LIST_ACTIVITY = plainCall({
+export const LIST_ACTIVITY = defineEndpoint({
   name: "listActivity",
   route: "GET /sequences/activity",
   access: "reader",
-  isForHeld: true,
+  allowsRestrictedKeys: true,
   tag: "sequences",
   summary: "How many numbers each sequence gave today, and by the hour",
   description: "`since`: what was drawn before is not counted yet. It is a day back after a few calls at the most.",
@@ -31,7 +31,7 @@ export const LIST_ACTIVITY = plainCall({
   },
   answer: Type.Object({ since: instant, sequences: Type.Array(activityAnswer), next: nullableText }),
   example: { answer: activityExample },
-  carryOut: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "" }, { port, caller }) => {
+  handler: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "" }, { port, caller }) => {
     const { backend, activity } = port;
     const { definitions, next } = await definitionsFor(caller, backend, { after, limit, start }, "local");
     const { tally, since } = await activity.read(Date.now() + backend.cluster().timeAheadMs);

@@ -6,7 +6,7 @@ import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequen
 import { definitionWarning } from "../../sequence/definition/expiry-warning.js";
 import type { Configured } from "../../sequence/result.js";
 import type { Backend } from "../backend.js";
-import type { EdgeCommand } from "../endpoint/custom-endpoint.js";
+import type { CustomEndpoint } from "../endpoint/custom-endpoint.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
 import {
   conditionHeaders,
@@ -33,7 +33,7 @@ import {
 } from "../schema/grpc-validators.js";
 import { prefixAgain, prefixOf, prefixParams } from "../schema/path-prefix.js";
 import { invalidField, Problem, snakeCase } from "../schema/problem.js";
-import { authorProperties, closed } from "../schema/requests.js";
+import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { changeOf, EDGE_NAMES } from "../schema/setting-names.js";
 import { configInfoOf } from "./definition-message.js";
@@ -45,7 +45,7 @@ import { type expandZone, zoneExpander } from "./zone-transitions.js";
 export const overlapField = Type.Boolean({ description: "Also where another sequence could write the same numbers" });
 
 /** Founds a sequence or changes its definition; what is absent stays as it is. */
-export const CONFIGURE: EdgeCommand<"updateConfig"> = {
+export const CONFIGURE: CustomEndpoint<"updateConfig"> = {
   routes: (app, { backend }) => {
     for (const path of PATHS) {
       readRoute(app, backend, path);
@@ -160,7 +160,7 @@ function defineRoute(app: RestApp, backend: Backend, { url, define, notes }: Pat
       ...olderAuthorProperties,
       ...olderConfigProperties,
     },
-    { ...closed, examples: [settingsExample] },
+    { ...noExtraProperties, examples: [settingsExample] },
   );
   const expand = zoneExpander();
   const summary = "Define a sequence or change its definition; absent fields stay as they are";

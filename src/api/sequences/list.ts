@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import type { Backend } from "../backend.js";
-import { plainCall } from "../endpoint/endpoint.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { definitionsFor } from "../endpoint/restricted-keys.js";
 import { answerOf } from "../endpoint/results.js";
 import { scopeValues } from "../schema/caller.js";
@@ -19,11 +19,11 @@ const listed = Type.Object({
   ),
 });
 
-export const LIST_SEQUENCES = plainCall({
+export const LIST_SEQUENCES = defineEndpoint({
   name: "listSequences",
   route: "GET /sequences",
   access: "reader",
-  isForHeld: true,
+  allowsRestrictedKeys: true,
   tag: "sequences",
   summary: "All definitions, in pages",
   fields: {
@@ -34,7 +34,7 @@ export const LIST_SEQUENCES = plainCall({
   },
   answer: Type.Object({ sequences: Type.Array(listed), next: nullableText }),
   example: { answer: { sequences: [definitionExample], next: null } },
-  carryOut: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status }, asked) => {
+  handler: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status }, asked) => {
     const { backend } = asked.port;
     const { definitions, next } = await definitionsFor(asked.caller, backend, { after, limit, start }, "linearizable");
     const sequences = definitions.map(definitionOf);

@@ -11,7 +11,7 @@ import { planExample, plannedExample } from "../schema/examples.js";
 import { restName } from "../schema/field-names.js";
 import { flagField, prefixField } from "../schema/fields.js";
 import { problemOfRefusal } from "../schema/problem.js";
-import { closed } from "../schema/requests.js";
+import { noExtraProperties } from "../schema/requests.js";
 import { nullableText, problemResponses } from "../schema/responses.js";
 import { changeOf, EDGE_NAMES } from "../schema/setting-names.js";
 import { configureCommand, overlapField } from "./configure.js";
@@ -40,7 +40,7 @@ const planned = Type.Object({
 export function planRoutes(app: RestApp, backend: Backend): void {
   const sequence = Type.Object(
     { prefix: prefixField, ...settingProperties, allow_overlap: Type.Optional(overlapField) },
-    closed,
+    noExtraProperties,
   );
   const sequences = Type.Array(sequence, {
     minItems: 1,
@@ -57,8 +57,8 @@ export function planRoutes(app: RestApp, backend: Backend): void {
         operationId: "planSequences",
         tags: ["administration"],
         summary: "What these definitions would change, one after the other, changing nothing",
-        querystring: Type.Object({ preview: Type.Optional(flagField) }, closed),
-        body: Type.Object({ sequences }, { ...closed, examples: [planExample] }),
+        querystring: Type.Object({ preview: Type.Optional(flagField) }, noExtraProperties),
+        body: Type.Object({ sequences }, { ...noExtraProperties, examples: [planExample] }),
         response: {
           200: Type.Object({ sequences: Type.Array(planned) }, { examples: [plannedExample] }),
           ...problemResponses,

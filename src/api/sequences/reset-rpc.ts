@@ -1,6 +1,6 @@
 import type { ResetCounterRequest, ResetCounterResponse } from "../../generated/sequentialid/sequential_id.js";
 import type { ResetDone } from "../../sequence/result.js";
-import type { EdgeCommand } from "../endpoint/custom-endpoint.js";
+import type { CustomEndpoint } from "../endpoint/custom-endpoint.js";
 import { resultOf } from "../endpoint/results.js";
 import {
   optionalSafeNumber,
@@ -15,7 +15,7 @@ import { snakeCase } from "../schema/problem.js";
 import { type ResetFields, resetCommand, resetSentence } from "./reset.js";
 
 /** Its routes are plain calls. */
-export const RESET: EdgeCommand<"resetCounter"> = {
+export const RESET: CustomEndpoint<"resetCounter"> = {
   routes: () => undefined,
   rpcs: ({ backend }) => ({
     resetCounter: {

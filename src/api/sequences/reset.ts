@@ -1,7 +1,7 @@
 import { type Static, type TObject, Type } from "typebox";
 import type { Reset } from "../../sequence/command.js";
 import type { ResetDone } from "../../sequence/result.js";
-import { type CallContext, plainCall } from "../endpoint/endpoint.js";
+import { type CallContext, defineEndpoint } from "../endpoint/endpoint.js";
 import { resultOf } from "../endpoint/results.js";
 import { authorFieldsOf, scopeFieldsOf } from "../rest/request-context.js";
 import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../schema/caller.js";
@@ -46,12 +46,12 @@ const shared = {
     reset_id: Type.String({ description: "What the audit trail has as request_id" }),
   }),
   example: { fields: resetFieldsExample, answer: resetDoneExample },
-  carryOut: reset,
+  handler: reset,
 } as const;
 
 /** Over gRPC the series is a message of its own (reset-rpc.ts). */
-export const RESET_COUNTER = plainCall({ ...shared, name: "resetCounter", route: "POST /reset" });
-export const RESET_COUNTER_OF_PREFIX = plainCall({
+export const RESET_COUNTER = defineEndpoint({ ...shared, name: "resetCounter", route: "POST /reset" });
+export const RESET_COUNTER_OF_PREFIX = defineEndpoint({
   ...shared,
   name: "resetCounterOfPrefix",
   route: "POST /reset/:prefix",

@@ -1,6 +1,6 @@
 import type { Configure } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import { NOWHERE } from "../../sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { Configured } from "../../sequence/result.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 
@@ -16,7 +16,7 @@ export async function startHint(
 ): Promise<string> {
   if (start === undefined) return "";
   if (created) return restartHint(definition);
-  const { answer } = await backend.query({ kind: "status", prefix, scope: NOWHERE }, "linearizable", options);
+  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "linearizable", options);
   if (answer.kind !== "status" || answer.totalGenerated === 0) return restartHint(definition);
   const { scope, step } = definition;
   const { nextCounter = 0, nextFullNumber = `number ${nextCounter}` } = answer;

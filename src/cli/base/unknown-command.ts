@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { OWN_CALL } from "./program-name.js";
+import { PROGRAM_NAME } from "./program-name.js";
 
 /** Commander takes it for a parameter of the command that runs where none is named, and speaks of too many. */
 export function refuseUnknown(group: Command): void {
@@ -31,7 +31,7 @@ export function withHint(message: string): string {
   const [, name = ""] = /^error: unknown command '(.*?)'/.exec(message) ?? [];
   if (!Object.hasOwn(TRIED, name)) return message;
   const [purpose, command] = TRIED[name] ?? [];
-  return `error: there is no command '${name}'; ${purpose}: ${OWN_CALL} ${command}\n`;
+  return `error: there is no command '${name}'; ${purpose}: ${PROGRAM_NAME} ${command}\n`;
 }
 
 /** Commands that are safe to run by mistake. New commands count as unsafe until they are added here. */

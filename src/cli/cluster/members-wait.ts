@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { NodeLook } from "../../admin/doctor/node-report.js";
+import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { list, property } from "../../admin/json.js";
@@ -43,12 +43,12 @@ export async function waitForMembers(options: ConnectionOptions): Promise<unknow
   }
 }
 
-function failureOf({ address, failure }: NodeLook): string {
+function failureOf({ address, failure }: NodeReport): string {
   return `${address}: ${failure}`;
 }
 
 /** @param view whose members count; undefined: no node answered */
-function missingOf(view: unknown, looks: readonly NodeLook[], committed: number): readonly string[] {
+function missingOf(view: unknown, looks: readonly NodeReport[], committed: number): readonly string[] {
   if (view === undefined) return looks.map(failureOf);
   const answers = looks.filter(({ cluster }) => property(cluster, "cluster_id") === property(view, "cluster_id"));
   return list(view, "nodes").flatMap((member) => {
@@ -59,7 +59,7 @@ function missingOf(view: unknown, looks: readonly NodeLook[], committed: number)
   });
 }
 
-function absenceOf(member: unknown, looks: readonly NodeLook[]): string {
+function absenceOf(member: unknown, looks: readonly NodeReport[]): string {
   const look = looks.find(({ address }) => address === property(member, "rest_address"));
   if (look === undefined) return "does not answer";
   if (look.cluster === undefined) return `does not answer at ${failureOf(look)}`;

@@ -4,7 +4,7 @@ import { arch, cpus, release, totalmem } from "node:os";
 import { join } from "node:path";
 import { strToU8, zipSync } from "fflate";
 import { diagnose, lineOf } from "../../admin/doctor/diagnose.js";
-import type { NodeLook } from "../../admin/doctor/node-report.js";
+import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
@@ -15,7 +15,7 @@ import { HIDDEN, keysIn, redactor } from "./redaction.js";
 
 export interface BundleParts {
   readonly version: string;
-  readonly looks: readonly NodeLook[];
+  readonly looks: readonly NodeReport[];
   readonly env: NodeJS.ProcessEnv;
   /** Known to the caller beside those in `env`. */
   readonly secrets: readonly string[];
@@ -77,7 +77,7 @@ function configurationOf(env: NodeJS.ProcessEnv): Readonly<Record<string, string
   return Object.fromEntries(given);
 }
 
-function filesOfNode({ address, cluster, health, metrics, failure }: NodeLook): Readonly<Record<string, string>> {
+function filesOfNode({ address, cluster, health, metrics, failure }: NodeReport): Readonly<Record<string, string>> {
   const id = property(cluster, "node_id");
   const folder = `nodes/${id === undefined ? address.replace(/[^\w.-]/g, "-") : `node-${id}`}`;
   if (failure !== "") return { [`${folder}/failure.txt`]: `${address}: ${failure}` };

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import type { NodeLook } from "../../admin/doctor/node-report.js";
+import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { list, property } from "../../admin/json.js";
 import { originOf } from "../../client/rest/client.js";
 import { trustedFetch } from "../../client/rest/fetch.js";
@@ -41,7 +41,7 @@ interface Answer {
 export async function lookAtNodes(
   options: LookOptions,
   { isBrief = false, timeoutMs = TIMEOUT_MS }: Depth = {},
-): Promise<readonly NodeLook[]> {
+): Promise<readonly NodeReport[]> {
   const { servers, ca } = namedNodes(options);
   const origins = servers.map(originOf);
   const fetch = trustedFetch(ca);
@@ -72,7 +72,7 @@ async function lookAt(
   origin: URL,
   isFound: boolean,
   ask: (origin: URL, path: string) => Promise<Answer>,
-): Promise<NodeLook> {
+): Promise<NodeReport> {
   const nothing = { address: origin.host, cluster: undefined, health: undefined, metrics: "", isFound };
   try {
     const cluster = await ask(origin, "/api/v1/cluster");

@@ -74,7 +74,7 @@ async function importNumbers(
   }
   const author = { prefix, reason: reason || "dry run", clientId: options.clientId };
   // A list that would be refused halfway is refused before anything is written.
-  const rehearsed = await rehearse(client, plan, { ...author, isDryRun: true });
+  const rehearsed = await dryRunImport(client, plan, { ...author, isDryRun: true });
   const counts = isWritten ? await takeOver(client, plan, { ...author, isDryRun: false }) : rehearsed;
   const closed = close === undefined || counts === undefined ? [] : pastPeriods(definition, plan, timeZone);
   if (isWritten && close !== undefined) await closePeriods(client, prefix, closed, { ...author, mode: close });
@@ -85,7 +85,7 @@ async function importNumbers(
 }
 
 /** undefined: only administrators may ask what would come of it. */
-function rehearse(...asked: Parameters<typeof takeOver>): Promise<Counts | undefined> {
+function dryRunImport(...asked: Parameters<typeof takeOver>): Promise<Counts | undefined> {
   return takeOver(...asked).catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
 }
 

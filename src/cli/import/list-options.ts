@@ -10,7 +10,7 @@ import {
 } from "../../admin/import/merge-files.js";
 import { COLUMN_ROLES } from "../../admin/number-lists/column-names.js";
 import { DATE_ORDERS } from "../../admin/number-lists/parse-date.js";
-import { ListFault } from "../../admin/spreadsheet/errors.js";
+import { ListError } from "../../admin/spreadsheet/errors.js";
 import { LIST_BYTES_MAX, listFile } from "../../admin/spreadsheet/read-file.js";
 
 const MEANINGS = {
@@ -69,7 +69,7 @@ export async function readList(
     files.push({ name: nameOf(path), bytes });
   }
   return readListFiles(files, sequence, options).catch((error: unknown) => {
-    throw error instanceof ListFault ? new CommandFailure(exitCode.usage, error.message) : error;
+    throw error instanceof ListError ? new CommandFailure(exitCode.usage, error.message) : error;
   });
 }
 
@@ -82,7 +82,7 @@ export async function aboutList<Result>(path: string, read: () => Result | Promi
   try {
     return await read();
   } catch (error) {
-    if (!(error instanceof ListFault)) throw error;
+    if (!(error instanceof ListError)) throw error;
     throw new CommandFailure(exitCode.usage, `${nameOf(path)}: ${error.message}`);
   }
 }

@@ -44,7 +44,7 @@ async function apply(path: string, options: ApplyOptions): Promise<void> {
   const plan = await planFor(client, sequences);
   const refused = plan.find(({ outcome }) => outcome === "refused");
   const isApplied = refused === undefined && options.dryRun !== true;
-  if (isApplied) await carryOut(client, plan, { sequences, clientId: options.clientId });
+  if (isApplied) await applyChanges(client, plan, { sequences, clientId: options.clientId });
   if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
   else if (options.output === "csv") writeCsv(rowsOf(plan), ["prefix", "outcome", "setting", "from", "to"]);
   else writePlan(plan, isApplied);
@@ -72,7 +72,7 @@ async function planFor(client: FolioRestClient, sequences: readonly FileSequence
 }
 
 /** Applies each change only to the version that was previewed. */
-async function carryOut(
+async function applyChanges(
   client: FolioRestClient,
   plan: readonly Planned[],
   { sequences, clientId }: { readonly sequences: readonly FileSequence[]; readonly clientId: string | undefined },

@@ -2,7 +2,7 @@ import type { LocalCluster } from "../../../cluster/launcher.js";
 import { centrePorts, storePorts } from "../../../cluster/ports.js";
 import type { ServicePorts } from "../../../cluster/service-ports.js";
 import { nodeEnvironment } from "../../node/config/config.js";
-import { OWN_CALL, quotedWord } from "../base/program-name.js";
+import { PROGRAM_NAME, quotedWord } from "../base/program-name.js";
 
 /** No secret: the banner prints it, and a local cluster listens on loopback only. */
 export const adminKey = "admin-demo";
@@ -39,7 +39,7 @@ function stockRows({ stores, stockOffset }: Layout): string {
   });
   return `
   Stock               ${at(stock)}/v1/inventory   metrics ${at(metrics)}/metrics
-${rows.join("")}  Sample products     ${OWN_CALL} stock import --samples --server ${at(stock)} --api-key ${adminKey}
+${rows.join("")}  Sample products     ${PROGRAM_NAME} stock import --samples --server ${at(stock)} --api-key ${adminKey}
 `;
 }
 
@@ -72,7 +72,7 @@ ${stockRows(options)}
 Try:
   ${curl} -X POST ${first}/api/v1/next ${json} ${quotedWord('{"prefix":"INV","document_ref":"invoice-4711"}')}
   ${curl} -X POST ${second}/api/v1/batch ${json} ${quotedWord('{"prefix":"INV","count":3}')}
-  ${OWN_CALL} members --server ${first}${trust}
-  ${OWN_CALL} cluster add --data-dir ${dataDir}
+  ${PROGRAM_NAME} members --server ${first}${trust}
+  ${PROGRAM_NAME} cluster add --data-dir ${dataDir}
 ${canFailOver ? demo : ""}`;
 }

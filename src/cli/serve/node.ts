@@ -8,14 +8,14 @@ import { type Config, loadConfig, misspeltVariables, nodeEnvironment } from "../
 import { ConfigError, quoted } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
 import { founderDoubts } from "../../node/config/single-node-check.js";
-import { frontCount } from "../../node/config/worker-count.js";
+import { workerCount } from "../../node/config/worker-count.js";
 import { Interrupted } from "../../node/join/join.js";
 import { claimNodeIdentity } from "../../node/join/membership.js";
 import { type RunningNode, startNode } from "../../node/node.js";
 import type { NodeOptions } from "../../node/replica.js";
 import { LineOutput, lineDescriptor } from "../../node/telemetry/log-writer.js";
 import { createLogger, logDropped } from "../../node/telemetry/logger.js";
-import { FRONT_MARK } from "../../node/workers/messages.js";
+import { WORKER_MARKER } from "../../node/workers/messages.js";
 import { FolderFailure } from "../../raft/storage/durable-directory.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { nodeFolder } from "../base/find-data-dir.js";
@@ -114,8 +114,7 @@ async function runNode(version: string): Promise<void> {
   quietenGrpc();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
   const config = orExit(() => configOf(env));
-  if (process.env[FRONT_MARK] !== undefined)
-    return (await import("../../node/workers/worker.js")).runFrontProcess(config);
+  if (process.env[WORKER_MARKER] !== undefined) return (await import("../../node/workers/worker.js")).runWorker(config);
   const level = config.logLevel;
   const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
   process.once("exit", () => output.flushSync());
@@ -140,7 +139,7 @@ async function runNode(version: string): Promise<void> {
         version,
         logger,
         logLines: output,
-        fronts: await frontsOf(config, output, logger),
+        workers: await workersOf(config, output, logger),
         fatal,
         stopping: stopping.signal,
       });
@@ -179,11 +178,11 @@ async function runNode(version: string): Promise<void> {
 }
 
 /** Loaded where there are any. */
-async function frontsOf(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["fronts"]> {
-  const count = frontCount(config);
+async function workersOf(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["workers"]> {
+  const count = workerCount(config);
   if (count === 0) return undefined;
-  const { frontsFor } = await import("../../node/workers/pool.js");
-  return frontsFor({ count, logger, writeLine: (line) => output.write(line) });
+  const { workersFor } = await import("../../node/workers/pool.js");
+  return workersFor({ count, logger, writeLine: (line) => output.write(line) });
 }
 
 function warnOfSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {

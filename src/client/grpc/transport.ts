@@ -5,12 +5,12 @@ import {
   type GetNextResponse,
   SequentialIDServiceService as rpcs,
 } from "../../generated/sequentialid/sequential_id.js";
-import { Rotation } from "../balancer.js";
+import { LoadBalancer } from "../balancer.js";
 import { FolioError } from "../error.js";
 import { defaultRetryLimits, type RetryLimits, requireDeadline, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
 import { Lanes } from "../idempotency-lanes.js";
-import type { Call, Caller, CallOptions, RequestOf, ResponseOf, Responses, RpcName } from "../transport.js";
+import type { Call, CallOptions, RequestOf, ResponseOf, Responses, RpcName, Transport } from "../transport.js";
 import { NodeConnection } from "./connection.js";
 import { folioErrorOf } from "./errors.js";
 import { ResponseStream } from "./response-stream.js";
@@ -45,8 +45,8 @@ type Attempt<Request, Response> = (
 ) => Promise<Response>;
 
 /** Calls over gRPC, at whichever node answers, with the retries that are safe for each. */
-export class GrpcCaller implements Caller {
-  readonly #rotation: Rotation<NodeConnection>;
+export class GrpcTransport implements Transport {
+  readonly #rotation: LoadBalancer<NodeConnection>;
   readonly #nodes: readonly NodeConnection[];
   readonly #lanes = new Lanes();
   readonly #limits: RetryLimits;
@@ -65,7 +65,7 @@ export class GrpcCaller implements Caller {
     this.#nodes = options.addresses.map(
       (address) => new NodeConnection({ address, credentials, metadata: () => this.#metadata() }),
     );
-    this.#rotation = new Rotation(this.#nodes, options.addresses);
+    this.#rotation = new LoadBalancer(this.#nodes, options.addresses);
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { Rotation } from "../balancer.js";
+import { LoadBalancer } from "../balancer.js";
 import { FolioError, withDocument, withKey } from "../error.js";
 import { defaultRetryLimits, type Repeatability, type RetryLimits, withFailover } from "../failover.js";
 import { namesDocument } from "../transport.js";
@@ -44,7 +44,7 @@ export interface RestAnswer {
  * rejects with FolioError only.
  */
 export class FolioRestClient {
-  readonly #rotation: Rotation<URL>;
+  readonly #rotation: LoadBalancer<URL>;
   readonly #limits: RetryLimits;
   readonly #apiKey: string | undefined;
   readonly #fetch: Fetch;
@@ -52,7 +52,7 @@ export class FolioRestClient {
   /** @throws FolioError VALIDATION_ERROR for a server that is no URL */
   constructor(options: FolioRestClientOptions) {
     const origins = options.servers.map(originOf);
-    this.#rotation = new Rotation(
+    this.#rotation = new LoadBalancer(
       origins,
       origins.map(({ host }) => host),
     );

@@ -1,6 +1,6 @@
 import runbook from "../../../docs/operations/alerts.md";
 import { diagnose } from "../../admin/doctor/diagnose.js";
-import type { NodeLook } from "../../admin/doctor/node-report.js";
+import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { safetyLines } from "../../admin/doctor/security-report.js";
 import { readTypos } from "../../admin/doctor/typos.js";
 import type { Connection } from "../api/connection.js";
@@ -53,7 +53,7 @@ export async function typosOf(connection: Connection) {
   return Promise.all(shown);
 }
 
-async function lookAt(connection: Connection, base: string): Promise<NodeLook> {
+async function lookAt(connection: Connection, base: string): Promise<NodeReport> {
   // The other nodes tell of one that is down.
   const nothing = { address: new URL(base).host, cluster: undefined, health: undefined, metrics: "", isFound: true };
   try {

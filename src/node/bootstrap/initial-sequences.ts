@@ -7,14 +7,14 @@ import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
 import { systemPause } from "../../raft/system-clock.js";
 import type { Configure } from "../../sequence/command.js";
 import { NumbersInUse } from "../../sequence/definition/overlap-index.js";
-import { NO_ROWS, rehearse } from "../../sequence/machine/dry-run.js";
+import { dryRun, NO_ROWS } from "../../sequence/machine/dry-run.js";
 import type { NodeConfig } from "../config/config.js";
 import { ConfigError } from "../config/parsers.js";
 import { type FileSequence, readSequencesFile } from "./sequences-file.js";
 import { SequencesFileFault } from "./sequences-file-error.js";
 
 /** What a new cluster begins with. */
-export interface Beginning {
+export interface InitialSequences {
   /** Each founds a sequence, and leaves one alone that is there. */
   readonly definitions: readonly Configure[];
   /** Equal for all founders, or they do not found; "": no sequences. */
@@ -23,7 +23,7 @@ export interface Beginning {
 
 const NODE = { principal: "node", requestId: "" };
 
-export const NOTHING_DEFINED: Beginning = { definitions: [], hash: "" };
+export const NOTHING_DEFINED: InitialSequences = { definitions: [], hash: "" };
 
 /**
  * Reads SEQUENCES_FILE, and tries its definitions out: what is refused now could not be mended once the cluster is founded.
@@ -32,12 +32,12 @@ export const NOTHING_DEFINED: Beginning = { definitions: [], hash: "" };
 export async function readBeginning(
   { sequencesFile: path, timeZone }: Pick<NodeConfig, "sequencesFile" | "timeZone">,
   time: number,
-): Promise<Beginning> {
+): Promise<InitialSequences> {
   try {
     const { sequences, hash } = await readSequencesFile(path);
     const definitions = founding(sequences, timeZone);
     const numbers = new NumbersInUse();
-    for (const [place, { prefix, result }] of rehearse(NO_ROWS, definitions, { time, level: NEWEST_LEVEL }).entries()) {
+    for (const [place, { prefix, result }] of dryRun(NO_ROWS, definitions, { time, level: NEWEST_LEVEL }).entries()) {
       const { line, settings } = sequences[place] ?? {};
       if (result.kind === "refused") {
         throw new SequencesFileFault(`${prefix}: ${problemOfRefusal(result, restName).message}`, line);

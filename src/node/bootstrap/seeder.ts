@@ -4,7 +4,7 @@ import { OperatingFailure } from "../../lib/errors.js";
 import type { SeedSettings } from "../../sequence/command.js";
 import type { CommandResult } from "../../sequence/result.js";
 import type { NodeBackend } from "../backend.js";
-import type { Beginning } from "./initial-sequences.js";
+import type { InitialSequences } from "./initial-sequences.js";
 
 /** How many definitions are on their way at a time. */
 const DEFINITIONS_AT_ONCE = 100;
@@ -14,8 +14,8 @@ const RETRY_MS = 500;
  * Seeds a new cluster: definitions first, then the settings, which mark the seeding as complete. Every founder does
  * this, and repeats change nothing.
  */
-export class Founding {
-  readonly #beginning: Beginning;
+export class Seeder {
+  readonly #beginning: InitialSequences;
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
   readonly #backend: Pick<NodeBackend, "caughtUp" | "proposeOwn">;
   readonly #logger: Logger;
@@ -23,7 +23,7 @@ export class Founding {
   #reported = "";
 
   constructor(options: {
-    readonly beginning: Beginning;
+    readonly beginning: InitialSequences;
     readonly seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
     readonly backend: Pick<NodeBackend, "caughtUp" | "proposeOwn">;
     readonly logger: Logger;

@@ -189,8 +189,8 @@ export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
   return misspeltAmong(env, variableNames, shopSettings.formerNames);
 }
 
-/** The ports that guests open, by variable. */
-export const guestPorts = shopSettings.ports;
+/** The ports that plugins open, by variable. */
+export const pluginPorts = shopSettings.ports;
 
 function refused(name: VariableName, env: NodeJS.ProcessEnv): ConfigError {
   const schema: Described = environmentSchema.properties[name];
@@ -356,6 +356,6 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
   };
   if (config.join.length > 0) checkJoiner(config, variables);
   else checkFounder(config, variables, env);
-  requireTogether(config, guestPorts(config));
+  requireTogether(config, pluginPorts(config));
   return config;
 }

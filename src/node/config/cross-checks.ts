@@ -16,7 +16,7 @@ interface Related {
 export const wildcards: readonly string[] = ["0.0.0.0", "::"];
 
 /** Variables that are right by themselves may contradict each other. @throws ConfigError */
-export function requireTogether(config: Related, guestPorts: Readonly<Record<string, number | undefined>>): void {
+export function requireTogether(config: Related, pluginPorts: Readonly<Record<string, number | undefined>>): void {
   if (wildcards.includes(config.advertiseAddress)) {
     throw new ConfigError(
       "ADVERTISE_ADDRESS",
@@ -41,7 +41,7 @@ export function requireTogether(config: Related, guestPorts: Readonly<Record<str
     PORT: config.port,
     GRPC_PORT: config.grpcPort,
     PEER_PORT: config.peerPort,
-    ...guestPorts,
+    ...pluginPorts,
   };
   const taken = new Map<number, string>();
   for (const [name, value = 0] of Object.entries(ports)) {

@@ -35,8 +35,8 @@ export function optionalPort() {
   return described(Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })), port(0).description);
 }
 
-/** A guest's environment variables (node/plugins/plugin.ts). They are checked like the node's own. */
-export interface GuestSettings<Variables extends TProperties, Settings> {
+/** A plugin's environment variables (node/plugins/plugin.ts). They are checked like the node's own. */
+export interface PluginSettings<Variables extends TProperties, Settings> {
   readonly variables: Variables;
   /** What replaces the variables of older services: a variable, optionally followed by further advice. */
   readonly formerNames: Readonly<Record<string, string>>;

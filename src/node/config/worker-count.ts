@@ -13,13 +13,13 @@ const SOME = 3;
 const MEMORY_MIN = 2 ** 30;
 
 /** How many front processes a node has. Budgets and traces of all callers are kept in one place: with these it has none. */
-export function frontCount(
+export function workerCount(
   { frontProcesses, rateLimitEnabled, tracesEndpoint }: Settings,
   platform = process.platform,
 ): number {
   // Windows has no sockets in the file system by which they could reach their node.
   if (rateLimitEnabled || tracesEndpoint !== "" || platform === "win32") return 0;
-  return frontProcesses === "auto" ? frontCountFor(ownProcessors(), process.constrainedMemory()) : frontProcesses;
+  return frontProcesses === "auto" ? workerCountFor(ownProcessors(), process.constrainedMemory()) : frontProcesses;
 }
 
 /**
@@ -27,7 +27,7 @@ export function frontCount(
  * @param processors that it has to itself
  * @param memory that its container may take, in bytes; 0: there is no limit
  */
-export function frontCountFor(processors: number, memory = 0): number {
+export function workerCountFor(processors: number, memory = 0): number {
   if (processors < PROCESSORS_MIN || (memory > 0 && memory < MEMORY_MIN)) return 0;
   return processors < 2 * PROCESSORS_MIN ? FEW : SOME;
 }

@@ -1,28 +1,36 @@
 import { randomUUID } from "node:crypto";
-import { Rotation } from "../../client/balancer.js";
+import { LoadBalancer } from "../../client/balancer.js";
 import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits, requireDeadline, withFailover } from "../../client/failover.js";
 import { requireUnicode } from "../../client/fields.js";
 import { Lanes } from "../../client/idempotency-lanes.js";
-import type { Call, Caller, CallOptions, RequestOf, ResponseOf, Responses, RpcName } from "../../client/transport.js";
+import type {
+  Call,
+  CallOptions,
+  RequestOf,
+  ResponseOf,
+  Responses,
+  RpcName,
+  Transport,
+} from "../../client/transport.js";
 import type { Attempt, Failure } from "./in-process-rpcs.js";
 
 /** How calls reach the node: in this thread, or in another one. Both throw a Failure, or a FolioError. */
-export interface Way {
+export interface Channel {
   run(rpc: string, request: unknown, attempt: Attempt): Promise<unknown>;
   stream(rpc: string, request: unknown, signal: AbortSignal): AsyncGenerator<unknown, void, undefined>;
   close(): void;
 }
 
 /** Calls of a program to the node that runs in it. They are repeated as those of other programs are. */
-export class OwnCaller implements Caller {
-  readonly #way: Way;
+export class InProcessTransport implements Transport {
+  readonly #way: Channel;
   readonly #lanes = new Lanes();
-  readonly #rotation: Rotation<Way>;
+  readonly #rotation: LoadBalancer<Channel>;
 
-  constructor(way: Way) {
+  constructor(way: Channel) {
     this.#way = way;
-    this.#rotation = new Rotation([way]);
+    this.#rotation = new LoadBalancer([way]);
   }
 
   async run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {

@@ -1,4 +1,4 @@
-import type { Backend, ClusterView, Reading } from "../../api/backend.js";
+import type { Backend, ClusterView, QueryResult } from "../../api/backend.js";
 import type { Command, CommandResult } from "../../sequence/command.js";
 import { encodeCommand } from "../../sequence/machine/codec/commands.js";
 import { SequenceQueries } from "../../sequence/machine/queries/queries.js";
@@ -34,7 +34,7 @@ export class MemoryNode implements Backend {
     return this.#memory.apply({ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }) as CommandResult;
   }
 
-  async query(query: Query): Promise<Reading> {
+  async query(query: Query): Promise<QueryResult> {
     const answer = await this.#queries.run(query, this.#now(), this.#memory.level);
     const { appliedIndex } = this.#memory;
     return { answer, servedBy: ID, leaderId: ID, appliedIndex, lag: 0, clusterHealthy: true };

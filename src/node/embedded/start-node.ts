@@ -4,7 +4,7 @@ import { Worker } from "node:worker_threads";
 import { FolioError } from "../../client/error.js";
 import { FolioCalls } from "../../client/folio-calls.js";
 import type { Attempt } from "./in-process-rpcs.js";
-import { OwnCaller, type Way } from "./in-process-transport.js";
+import { type Channel, InProcessTransport } from "./in-process-transport.js";
 import type { FromNode, NodeStart, ToNode } from "./messages.js";
 
 // What `import … from "folio-numbers/node"` gives.
@@ -43,7 +43,7 @@ export class FolioNode extends FolioCalls {
   readonly #thread: NodeThread;
 
   private constructor(thread: NodeThread) {
-    super(new OwnCaller(thread));
+    super(new InProcessTransport(thread));
     this.#thread = thread;
   }
 
@@ -78,7 +78,7 @@ interface Waiting {
 const ENDED = Symbol("a stream's end");
 
 /** The program's end of the thread (node-thread.ts). It keeps the program alive only while a call is under way. */
-class NodeThread implements Way {
+class NodeThread implements Channel {
   readonly started: Promise<void>;
   readonly ended: Promise<void>;
   readonly #worker: Worker;

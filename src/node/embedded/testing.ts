@@ -2,7 +2,7 @@ import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import type { CheckpointSigner } from "../../api/backend.js";
 import { FolioCalls } from "../../client/folio-calls.js";
 import { OwnRpcs } from "./in-process-rpcs.js";
-import { OwnCaller } from "./in-process-transport.js";
+import { InProcessTransport } from "./in-process-transport.js";
 import { MemoryNode } from "./memory-node.js";
 
 // What `import … from "folio-numbers/testing"` gives.
@@ -23,7 +23,7 @@ export class TestFolio extends FolioCalls {
     const clock = { now: timeOf(now) };
     const rpcs = new OwnRpcs({ backend: new MemoryNode(() => clock.now), signer: new OwnKey(), version: "testing" });
     super(
-      new OwnCaller({
+      new InProcessTransport({
         run: (...call) => rpcs.run(...call),
         stream: (...call) => rpcs.stream(...call),
         close: () => rpcs.stop(),

@@ -18,7 +18,7 @@ import {
 import { ownPeerAddress } from "./peers.js";
 import { requirePorts } from "./port-check.js";
 import { reminding } from "./progress-log.js";
-import { WaitingRoom } from "./startup-server.js";
+import { StartupServer } from "./startup-server.js";
 import { type NodeSecurity, openSecurity } from "./tls.js";
 
 /** A stopping node has little time. The next start finishes what is left. */
@@ -88,7 +88,7 @@ async function asking<Result>(
   work: (joining: Joining) => Promise<Result>,
 ): Promise<Result> {
   // No probe could find a random port.
-  const room = config.port === 0 ? undefined : await WaitingRoom.open(config, security.callers);
+  const room = config.port === 0 ? undefined : await StartupServer.open(config, security.callers);
   const joining = joiningOf(config, logger, security);
   const notice = (message: string): void => {
     room?.setReason(message);

@@ -1,7 +1,7 @@
 import { createServer } from "node:net";
 import { listenFailure } from "../../lib/errors.js";
 import { bindEverywhere } from "../../lib/net/listen-all.js";
-import { type Config, guestPorts } from "../config/config.js";
+import { type Config, pluginPorts } from "../config/config.js";
 import { addressAt } from "../config/parsers.js";
 
 /**
@@ -18,7 +18,7 @@ export async function requirePorts(config: Config): Promise<void> {
     throw listenFailure("the peer port", addressAt(host, peerPort), error);
   });
   await tryPort(host, port);
-  for (const other of Object.values(guestPorts(config))) {
+  for (const other of Object.values(pluginPorts(config))) {
     if (other !== undefined) await tryPort(host, other);
   }
   await tryPort(host, grpcPort).catch((error: Error) => {

@@ -7,7 +7,7 @@ import { connectionsMax } from "../config/connection-limits.js";
  * Serves the REST port while the node waits to join: it passes liveness probes and says why the node isn't ready. The real
  * app replaces it once the stores are open and the membership is known.
  */
-export class WaitingRoom {
+export class StartupServer {
   readonly #server: Server;
   readonly #secure: { close(): void } | undefined;
   #reason = "Waiting until the cluster lets this node in.";
@@ -39,8 +39,8 @@ export class WaitingRoom {
   static async open(
     { host, port }: { readonly host: string; readonly port: number },
     tls: CallerSecurity | undefined,
-  ): Promise<WaitingRoom> {
-    const room = new WaitingRoom(tls);
+  ): Promise<StartupServer> {
+    const room = new StartupServer(tls);
     room.#server.listen({ host, port });
     await once(room.#server, "listening");
     return room;

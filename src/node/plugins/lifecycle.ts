@@ -1,14 +1,14 @@
-import type { GuestPort, OpenGuest } from "./plugin.js";
+import type { OpenPlugin, PluginPort } from "./plugin.js";
 
-/** Starts and stops the ports and the background work of a node's guests. */
-export class OpenGuests {
-  readonly ports: readonly GuestPort[];
-  readonly #work: readonly NonNullable<OpenGuest["work"]>[];
+/** Starts and stops the ports and the background work of a node's plugins. */
+export class OpenPlugins {
+  readonly ports: readonly PluginPort[];
+  readonly #work: readonly NonNullable<OpenPlugin["work"]>[];
   readonly #leavesCluster: boolean;
 
-  constructor(guests: readonly OpenGuest[], { leave }: { readonly leave: boolean }) {
-    this.ports = guests.flatMap(({ ports }) => ports);
-    this.#work = guests.flatMap(({ work }) => work ?? []);
+  constructor(plugins: readonly OpenPlugin[], { leave }: { readonly leave: boolean }) {
+    this.ports = plugins.flatMap(({ ports }) => ports);
+    this.#work = plugins.flatMap(({ work }) => work ?? []);
     this.#leavesCluster = leave;
   }
 

@@ -1,10 +1,10 @@
 import type { Logger } from "pino";
 import type { Registry } from "prom-client";
 import type { ApiKeys } from "../../api/auth/api-keys.js";
-import type { SafetyNote } from "../../api/backend.js";
-import type { GuestProtocol } from "../../api/grpc/service-definitions.js";
-import type { GuestService } from "../../api/grpc-server.js";
-import type { GuestRoutes, RestApp } from "../../api/rest/types.js";
+import type { SecurityWarning } from "../../api/backend.js";
+import type { PluginProtocol } from "../../api/grpc/service-definitions.js";
+import type { PluginService } from "../../api/grpc-server.js";
+import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import type { Replica } from "../../raft/replica/replica.js";
 import type { Machine, SenderCheck } from "../../raft/state-machine/state-machine.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
@@ -16,24 +16,24 @@ import type { PortOptions } from "./port-options.js";
 /**
  * A second product on a node's log, and what it brings: machines, routes, RPCs, ports and metrics.
  *
- * Three more parts are needed where no node is loaded, so they are mounted separately: settings (`GuestSettings`, in node/config/config.ts),
+ * Three more parts are needed where no node is loaded, so they are mounted separately: settings (`PluginSettings`, in node/config/config.ts),
  * commands (commander's `Command`, in cli/commands.ts) and pages (`Page`, in console/app.tsx).
  */
-export interface Guest {
-  /** Its gRPC services, which front processes relay without mounting the guest. */
-  readonly protocols: readonly GuestProtocol[];
+export interface Plugin {
+  /** Its gRPC services, which front processes relay without mounting the plugin. */
+  readonly protocols: readonly PluginProtocol[];
   /** What its settings leave open, for `folio doctor`. */
   risks(config: Config, exposure: Exposure): readonly Risk[];
   /** Called before the replica exists, which needs all machines to replay the log. */
-  mount(state: StateStore, senderProblem: SenderCheck): MountedGuest;
+  mount(state: StateStore, senderProblem: SenderCheck): MountedPlugin;
 }
 
-export interface MountedGuest {
+export interface MountedPlugin {
   readonly machines: readonly Machine[];
-  open(host: Host): Promise<OpenGuest>;
+  open(host: Host): Promise<OpenPlugin>;
 }
 
-/** What a node offers its guests. */
+/** What a node offers its plugins. */
 export interface Host {
   readonly config: Config;
   readonly logger: Logger;
@@ -41,23 +41,23 @@ export interface Host {
   readonly replica: Replica;
   readonly numbers: Pick<NodeBackend, "query" | "prepareDraws">;
   readonly access: ApiKeys;
-  /** A guest registers its metrics here. */
+  /** A plugin registers its metrics here. */
   readonly metrics: Registry;
-  /** @param name of one of the guest's ports, for the log */
+  /** @param name of one of the plugin's ports, for the log */
   portOptions(name: string): PortOptions;
 }
 
-export interface OpenGuest {
+export interface OpenPlugin {
   /** At the node's REST port. */
-  readonly routes: readonly GuestRoutes[];
+  readonly routes: readonly PluginRoutes[];
   /** At the node's gRPC port. */
-  readonly services: readonly GuestService[];
+  readonly services: readonly PluginService[];
   /** The node binds, drains and closes them. */
-  readonly ports: readonly GuestPort[];
+  readonly ports: readonly PluginPort[];
   readonly work?: BackgroundWork | undefined;
 }
 
-export interface GuestPort {
+export interface PluginPort {
   /** Its field in the log line that says where the node listens. */
   readonly name: string;
   readonly port: number;
@@ -80,4 +80,4 @@ export interface Exposure {
   readonly anyone: string;
 }
 
-export type Risk = readonly [about: SafetyNote["about"], problem: string, remedy: string];
+export type Risk = readonly [about: SecurityWarning["about"], problem: string, remedy: string];

@@ -23,7 +23,7 @@ interface NodeFacts {
 
 export type PortOptions = ReturnType<typeof portOptions>;
 
-/** What a guest's port shares with the node's own: TLS, limits, logs and callers. @param edge the port's name in the log */
+/** What a plugin's port shares with the node's own: TLS, limits, logs and callers. @param edge the port's name in the log */
 export function portOptions({ config, logger, security, version, fatal }: NodeFacts, access: ApiKeys, edge: string) {
   const { trustedProxies, logRequests } = config;
   const most = Math.max(1, Math.floor(connectionsMax().rest * CONNECTIONS_SHARE));

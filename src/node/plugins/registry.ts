@@ -1,5 +1,5 @@
 import { shop } from "../../shop/plugin.js";
-import type { Guest } from "./plugin.js";
+import type { Plugin } from "./plugin.js";
 
 /** All members of a cluster need the same ones: a node stops at a log entry for a machine that it lacks. */
-export const GUESTS: readonly Guest[] = [shop];
+export const PLUGINS: readonly Plugin[] = [shop];

@@ -6,7 +6,7 @@ import type { SequenceMachine } from "../../sequence/machine/sequence-machine.js
 const INTERVAL_MS = 1000;
 const ROWS_PER_RUN = 1000;
 
-export interface Upkeep {
+export interface BackgroundTask {
   /** Resolves when nothing runs any more: before the state store is closed. */
   stop(): Promise<void>;
 }
@@ -16,7 +16,7 @@ export function startUpkeep(
   machine: Pick<SequenceMachine, "sweep">,
   replica: Pick<Replica, "appliedIndex">,
   logger: Logger,
-): Upkeep {
+): BackgroundTask {
   let running: Promise<void> = Promise.resolve();
   let roundBegunAt = replica.appliedIndex;
   let sweptAt: LogIndex | undefined;

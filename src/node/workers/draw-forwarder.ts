@@ -13,7 +13,7 @@ interface Waiting {
 }
 
 /** The node, as the edges of a front process see it: draws go there, many in a message, and their answers come back. */
-export class CarriedDraws implements DrawBackend {
+export class DrawForwarder implements DrawBackend {
   /** As of the node's latest answer. */
   isLeader = false;
   readonly #waiting = new Map<number, Waiting>();

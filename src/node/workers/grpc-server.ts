@@ -7,26 +7,26 @@ import { addReflection } from "../../api/grpc/reflection.js";
 import { RequestIds } from "../../api/grpc/request-id.js";
 import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "../../api/grpc/server.js";
 import { serverOptions } from "../../api/grpc/server-options.js";
-import { type GuestProtocol, olderDefinition, sequentialIdDefinition } from "../../api/grpc/service-definitions.js";
+import { olderDefinition, type PluginProtocol, sequentialIdDefinition } from "../../api/grpc/service-definitions.js";
 import { type UnaryEdge, unary } from "../../api/grpc/unary.js";
 import { DRAW } from "../../api/numbers/draw.js";
 import { drawStream } from "../../api/numbers/draw-stream.js";
 import { RequestLog, type RequestLogOptions } from "../../api/observability/request-log.js";
 import { GrpcRelay } from "./grpc-proxy.js";
 
-export interface GrpcFrontOptions
+export interface WorkerGrpcOptions
   extends Omit<UnaryEdge, "requestIds" | "requestLog" | "limiter">,
     RequestLogOptions,
     Omit<GrpcPortOptions, "begins" | "leaves" | "ends"> {
   readonly access: CallerAccess;
   readonly draws: DrawBackend;
-  readonly guests: readonly GuestProtocol[];
+  readonly plugins: readonly PluginProtocol[];
   /** Of the socket at which the node answers all that is no draw. */
   readonly innerPath: string;
 }
 
 /** gRPC as a front process serves it: draws are read and answered here, by the very code of the node; the rest goes there. */
-export function buildGrpcFront(options: GrpcFrontOptions): GrpcServer {
+export function buildWorkerGrpcServer(options: WorkerGrpcOptions): GrpcServer {
   const server = new Server(serverOptions);
   const requestIds = new RequestIds();
   const edge: UnaryEdge = { ...options, limiter: undefined, requestIds, requestLog: new RequestLog(options) };
@@ -41,8 +41,8 @@ export function buildGrpcFront(options: GrpcFrontOptions): GrpcServer {
       edge,
     ) as UntypedHandleCall,
   });
-  const ofGuests = options.guests.map(({ definition }) => definition);
-  for (const definition of [olderDefinition, ...ofGuests, healthService]) relay.addService(server, definition);
-  addReflection(server, options.guests);
+  const ofPlugins = options.plugins.map(({ definition }) => definition);
+  for (const definition of [olderDefinition, ...ofPlugins, healthService]) relay.addService(server, definition);
+  addReflection(server, options.plugins);
   return openGrpcPort(server, { ...options, leaves: () => leaving.abort(), ends: () => closing.abort() });
 }

@@ -8,7 +8,7 @@ import type { Credentials } from "./credentials.js";
 /** What a node and its front processes tell each other. Both are of one version: they begin and end together. */
 
 /** The variable by which a process knows that it is a front process: others may be workers of a cluster of Node's, too. */
-export const FRONT_MARK = "FOLIO_FRONT";
+export const WORKER_MARKER = "FOLIO_FRONT";
 
 export interface CarriedDraw {
   /** Of this draw among those of its process. */
@@ -52,7 +52,7 @@ export type ToNode =
   | { readonly kind: "line"; readonly line: string }
   | { readonly kind: "calls"; readonly draws: readonly CarriedDraw[]; readonly answered: readonly AnsweredCall[] };
 
-export type ToFront =
+export type ToWorker =
   | { readonly kind: "begin"; readonly nodeId: number; readonly inner: InnerPorts }
   | { readonly kind: "answers"; readonly answers: readonly CarriedAnswer[] }
   /** Callers are to go elsewhere. */

@@ -8,7 +8,7 @@ import { ListenFailure } from "../../lib/errors.js";
 import { Interrupted } from "../join/join.js";
 import type { Admission } from "./admission.js";
 import { Outbox } from "./ipc-batcher.js";
-import { type CarriedAnswer, FRONT_MARK, type InnerPorts, type ToFront, type ToNode } from "./messages.js";
+import { type CarriedAnswer, type InnerPorts, type ToNode, type ToWorker, WORKER_MARKER } from "./messages.js";
 
 /** One that ended is started again after that long. */
 const RESTART_MS = 500;
@@ -16,14 +16,14 @@ const RESTART_MS = 500;
 const CLOSE_MS = 8000;
 
 /** What front processes need of the node that has them. */
-export interface FrontDesk {
+export interface WorkerHost {
   readonly nodeId: number;
   readonly logger: Logger;
   readonly admission: Admission;
   readonly requestMetrics: Pick<RequestMetrics, "answered">;
 }
 
-interface FrontProcessesOptions extends FrontDesk {
+interface WorkerPoolOptions extends WorkerHost {
   readonly count: number;
   /** Where the logger's lines go, for those of the front processes. */
   readonly writeLine: (line: string) => void;
@@ -32,16 +32,16 @@ interface FrontProcessesOptions extends FrontDesk {
 }
 
 /** @returns undefined where this process can have none */
-export function frontsFor({
+export function workersFor({
   logger,
   ...options
-}: Pick<FrontProcessesOptions, "count" | "logger" | "writeLine">): ((desk: FrontDesk) => FrontProcesses) | undefined {
+}: Pick<WorkerPoolOptions, "count" | "logger" | "writeLine">): ((desk: WorkerHost) => WorkerPool) | undefined {
   // A worker of the host program's node:cluster can't fork its own workers.
   if (cluster.isWorker) return undefined;
   try {
-    const folder = mkdtempSync(join(tmpdir(), "folio-fronts-"));
+    const folder = mkdtempSync(join(tmpdir(), "folio-workers-"));
     process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-    return (desk) => new FrontProcesses({ ...options, ...desk, folder });
+    return (desk) => new WorkerPool({ ...options, ...desk, folder });
   } catch (error) {
     // As in a container that may write nowhere but to its data.
     const why = (error as Error).message;
@@ -60,13 +60,13 @@ interface Ending {
  * Processes that listen at a node's public ports, read calls and write answers, so that the node itself is left with the draws,
  * many in a message. They are this very program again, and end with the node.
  */
-export class FrontProcesses {
-  readonly #options: FrontProcessesOptions;
+export class WorkerPool {
+  readonly #options: WorkerPoolOptions;
   readonly #listening = new Set<Worker>();
   readonly #starting = new Set<Worker>();
   #isClosing = false;
 
-  constructor(options: FrontProcessesOptions) {
+  constructor(options: WorkerPoolOptions) {
     this.#options = options;
   }
 
@@ -112,7 +112,7 @@ export class FrontProcesses {
   }
 
   async #begin(): Promise<void> {
-    const worker = cluster.fork({ [FRONT_MARK]: "1" });
+    const worker = cluster.fork({ [WORKER_MARKER]: "1" });
     this.#starting.add(worker);
     const answers = new Outbox<CarriedAnswer>((items) => post(worker, { kind: "answers", answers: items }));
     await new Promise<void>((resolve, reject) => {
@@ -180,7 +180,7 @@ function earlyEnd({ code, signal }: Ending): Error {
   return new ListenFailure(`a front process ended before it listened (${signal ?? `code ${code}`})`);
 }
 
-function post(worker: Worker, message: ToFront): void {
+function post(worker: Worker, message: ToWorker): void {
   // A worker can exit at any moment. Its exit event reports that, so send errors are ignored.
   if (worker.isConnected()) worker.send(message, () => undefined);
 }

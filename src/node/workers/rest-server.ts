@@ -11,7 +11,7 @@ import type { RestApp } from "../../api/rest/types.js";
 import { refuseUnknownQueries } from "../../api/rest/validator.js";
 import { httpRelay } from "./http-proxy.js";
 
-export interface RestFrontOptions extends ServerOptions {
+export interface WorkerRestOptions extends ServerOptions {
   readonly access: CallerAccess;
   readonly draws: Pick<Backend, "propose">;
   /** Of the socket at which the node answers all that is no draw. */
@@ -25,7 +25,7 @@ const DRAWS: Readonly<Record<string, RegExp>> = {
 };
 
 /** REST as a front process serves it: draws are read and answered here, by the very code of the node; the rest goes there. */
-export async function buildRestFront(options: RestFrontOptions): Promise<RestApp> {
+export async function buildWorkerRestServer(options: WorkerRestOptions): Promise<RestApp> {
   const app = openServer(options);
   answerInOrder(app, options);
   await app.register(draws, { prefix: "/api/v1", options });
@@ -38,7 +38,7 @@ export async function buildRestFront(options: RestFrontOptions): Promise<RestApp
   return app;
 }
 
-const draws: FastifyPluginAsyncTypebox<{ options: RestFrontOptions }> = async (api, { options }) => {
+const draws: FastifyPluginAsyncTypebox<{ options: WorkerRestOptions }> = async (api, { options }) => {
   await controlAccess(api, { access: options.access, limiter: undefined });
   refuseUnknownQueries(api);
   DRAW.routes(api, { backend: options.draws, answers: new DrawAnswers() });

@@ -5,21 +5,21 @@ import type { Config } from "../config/config.js";
 import { connectionsMax } from "../config/connection-limits.js";
 import { addressAt } from "../config/parsers.js";
 import { openSecurity } from "../join/tls.js";
-import { GUESTS } from "../plugins/registry.js";
+import { PLUGINS } from "../plugins/registry.js";
 import { createLogger } from "../telemetry/logger.js";
 import { CarriedCredentials } from "./credentials.js";
-import { CarriedDraws } from "./draw-forwarder.js";
-import { buildGrpcFront } from "./grpc-server.js";
-import type { ToFront, ToNode } from "./messages.js";
-import { buildRestFront } from "./rest-server.js";
+import { DrawForwarder } from "./draw-forwarder.js";
+import { buildWorkerGrpcServer } from "./grpc-server.js";
+import type { ToNode, ToWorker } from "./messages.js";
+import { buildWorkerRestServer } from "./rest-server.js";
 
 /** One of a node's front processes (pool.ts), from its first message until the node closes it. */
-export async function runFrontProcess(config: Config): Promise<void> {
+export async function runWorker(config: Config): Promise<void> {
   const post = (message: ToNode): void => {
     // The node may have ended, and this process ends with it.
     if (process.connected) process.send?.(message, undefined, undefined, () => undefined);
   };
-  const firstMessage = once(process, "message") as Promise<[ToFront]>;
+  const firstMessage = once(process, "message") as Promise<[ToWorker]>;
   post({ kind: "starts" });
   const [begin] = await firstMessage;
   if (begin.kind !== "begin") return;
@@ -29,7 +29,7 @@ export async function runFrontProcess(config: Config): Promise<void> {
   // Only the node speaks with its peers.
   const security = await openSecurity({ ...config, nodeId, peerTlsDir: "" }, logger);
   const access = new CarriedCredentials(config.tokens !== undefined || config.tokenSecret !== "");
-  const draws = new CarriedDraws(access, post);
+  const draws = new DrawForwarder(access, post);
   const shared = {
     logger,
     logRequests: config.logRequests,
@@ -49,10 +49,15 @@ export async function runFrontProcess(config: Config): Promise<void> {
   const most = connectionsMax();
   const { requestDeadlineMs, keepAliveTimeoutMs, host, port, grpcPort } = config;
   const times = { requestDeadlineMs, keepAliveTimeoutMs };
-  const rest = await buildRestFront({ ...shared, ...times, connectionsMax: most.rest, innerPath: begin.inner.rest });
-  const guests = GUESTS.flatMap(({ protocols }) => protocols);
-  const grpc = buildGrpcFront({ ...shared, guests, connectionsMax: most.grpc, innerPath: begin.inner.grpc });
-  process.on("message", (message: ToFront) => {
+  const rest = await buildWorkerRestServer({
+    ...shared,
+    ...times,
+    connectionsMax: most.rest,
+    innerPath: begin.inner.rest,
+  });
+  const plugins = PLUGINS.flatMap(({ protocols }) => protocols);
+  const grpc = buildWorkerGrpcServer({ ...shared, plugins, connectionsMax: most.grpc, innerPath: begin.inner.grpc });
+  process.on("message", (message: ToWorker) => {
     if (message.kind === "answers") draws.take(message.answers);
     if (message.kind === "sendAway") {
       grpc.sendAway();

@@ -4,7 +4,7 @@ import type { LogCut, NodeId, OutgoingMessage, RaftMessage, Write } from "../cor
 import type { LogStore } from "../storage/log-store.js";
 import type { Transport } from "../transport/transport.js";
 import type { EntryCache } from "./entry-cache.js";
-import type { Life } from "./lifecycle.js";
+import type { Lifecycle } from "./lifecycle.js";
 import type { Clock, ReplicaObserver } from "./ports.js";
 
 /** Messages that a leader sends only to the member's own store, not to another process with its id. */
@@ -24,7 +24,7 @@ export class CoreIo {
   readonly #mayHear: (peer: NodeId) => boolean;
   readonly #baseWritten: (base: LogCut) => void;
   readonly #written: () => void;
-  readonly #life: Life;
+  readonly #life: Lifecycle;
   #writingSince: number | undefined;
   #retired: RaftCore | undefined;
 
@@ -40,7 +40,7 @@ export class CoreIo {
     readonly baseWritten: (base: LogCut) => void;
     /** A write has completed and the core knows it. */
     readonly written: () => void;
-    readonly life: Life;
+    readonly life: Lifecycle;
   }) {
     this.#entries = options.entries;
     this.#log = options.log;

@@ -1,5 +1,5 @@
 /** From start to end: serves, drains, stops; or fails. Ends once, and is silent from then on. */
-export class Life {
+export class Lifecycle {
   readonly #silence: () => void;
   readonly #fatal: (failure: Error) => void;
   #phase: "serving" | "draining" | "stopped" = "serving";

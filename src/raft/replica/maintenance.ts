@@ -15,7 +15,7 @@ import type { StatusExchange } from "./status/exchange.js";
 import type { NodeStatus } from "./status/node-status.js";
 
 /** What has to be looked at now and then: deadlines, retries, clocks, reports. */
-export class Upkeep {
+export class Maintenance {
   readonly #parts: UpkeepParts;
 
   constructor(parts: UpkeepParts) {
@@ -31,11 +31,11 @@ export class Upkeep {
     const { serving, fetching, changes, time, timer, stall } = this.#parts;
     const now = clock.monotonic();
     const { core } = membership;
-    proposals.housekeep(now, { repeatUnanswered: core !== undefined && core.roleName !== "leader" });
-    reads.housekeep(now);
-    membership.housekeep(now);
-    serving.housekeep(now);
-    fetching.housekeep(now);
+    proposals.expire(now, { repeatUnanswered: core !== undefined && core.roleName !== "leader" });
+    reads.expire(now);
+    membership.expire(now);
+    serving.expire(now);
+    fetching.expire(now);
     stall.watch(now);
     if (core === undefined) return;
     changes.readdress(core, now);

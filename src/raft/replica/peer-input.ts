@@ -2,19 +2,19 @@ import type { RaftCore } from "../core/raft.js";
 import type { NodeId } from "../core/types.js";
 import type { Hello, PeerMessage, Transport, TransportEvents } from "../transport/transport.js";
 import type { SkewGuard } from "./leadership/skew-guard.js";
-import type { Life } from "./lifecycle.js";
+import type { Lifecycle } from "./lifecycle.js";
 import type { Membership } from "./membership/membership.js";
 import type { Clock } from "./ports.js";
 import type { Dispatch } from "./requests/dispatcher.js";
 import type { StatusExchange } from "./status/exchange.js";
 import type { NodeStatus } from "./status/node-status.js";
-import type { PeerBook } from "./status/peer-status.js";
+import type { PeerStatuses } from "./status/peer-status.js";
 
 /** Input from the peers: fed to the core or queued at once, its effects carried out in the turn that follows. */
 export class PeerInput {
-  readonly #life: Life;
+  readonly #life: Lifecycle;
   readonly #membership: Membership;
-  readonly #peers: PeerBook;
+  readonly #peers: PeerStatuses;
   readonly #statuses: StatusExchange;
   readonly #dispatch: Dispatch;
   readonly #skew: SkewGuard;
@@ -25,9 +25,9 @@ export class PeerInput {
   readonly #wake: () => void;
 
   constructor(options: {
-    readonly life: Life;
+    readonly life: Lifecycle;
     readonly membership: Membership;
-    readonly peers: PeerBook;
+    readonly peers: PeerStatuses;
     readonly statuses: StatusExchange;
     readonly dispatch: Dispatch;
     readonly skew: SkewGuard;

@@ -9,7 +9,7 @@ import type { CoreIo } from "./core-io.js";
 import type { EntryCache } from "./entry-cache.js";
 import type { ElectionTimer } from "./leadership/election-timer.js";
 import type { SkewGuard } from "./leadership/skew-guard.js";
-import type { Life } from "./lifecycle.js";
+import type { Lifecycle } from "./lifecycle.js";
 import type { ClusterLevel } from "./membership/cluster-level.js";
 import type { MemberChanges } from "./membership/member-changes.js";
 import type { Membership } from "./membership/membership.js";
@@ -17,14 +17,14 @@ import type { Clock, ReplicaObserver, Timers } from "./ports.js";
 import type { Dispatch } from "./requests/dispatcher.js";
 import type { Reads } from "./requests/reads.js";
 import type { SnapshotFetching } from "./snapshots/fetcher.js";
-import type { PeerBook } from "./status/peer-status.js";
+import type { PeerStatuses } from "./status/peer-status.js";
 
 /** What a turn works on. */
 export interface TurnParts {
-  readonly life: Life;
+  readonly life: Lifecycle;
   readonly membership: Membership;
   readonly level: ClusterLevel;
-  readonly peers: PeerBook;
+  readonly peers: PeerStatuses;
   readonly dispatch: Dispatch;
   readonly reads: Reads;
   readonly skew: SkewGuard;
@@ -48,7 +48,7 @@ export interface TurnParts {
  * One turn: tick if due, pack what arrived, send, write, apply, answer. Input that arrives while
  * a write is in flight forms the next entry (group commit).
  */
-export class Turn {
+export class ReadyLoop {
   readonly #parts: TurnParts;
   #isScheduled = false;
 

@@ -13,14 +13,14 @@ import { TimeAhead } from "./leadership/clock-ahead.js";
 import { DiskGuard } from "./leadership/disk-guard.js";
 import { ElectionTimer } from "./leadership/election-timer.js";
 import { SkewGuard } from "./leadership/skew-guard.js";
-import { Life } from "./lifecycle.js";
-import { Upkeep } from "./maintenance.js";
+import { Lifecycle } from "./lifecycle.js";
+import { Maintenance } from "./maintenance.js";
 import { ClusterLevel } from "./membership/cluster-level.js";
 import { MemberChanges } from "./membership/member-changes.js";
 import { Membership } from "./membership/membership.js";
 import { DEFAULTS, LIMITS, type ReplicaOptions, type ReplicaPorts } from "./options.js";
 import { PeerInput } from "./peer-input.js";
-import { Turn } from "./ready-loop.js";
+import { ReadyLoop } from "./ready-loop.js";
 import { RepeatingTimer } from "./repeating-timer.js";
 import { Dispatch } from "./requests/dispatcher.js";
 import { Proposals } from "./requests/proposals.js";
@@ -33,17 +33,17 @@ import { assertLogHoldsState } from "./startup-check.js";
 import { DiskStall } from "./status/disk-stall.js";
 import { StatusExchange } from "./status/exchange.js";
 import { NodeStatus, STOPPING } from "./status/node-status.js";
-import { PeerBook } from "./status/peer-status.js";
+import { PeerStatuses } from "./status/peer-status.js";
 
 /** The parts that make a replica, joined. */
 export interface Parts {
-  readonly life: Life;
+  readonly life: Lifecycle;
   readonly replicated: ReplicatedState;
   readonly applier: Applier;
   readonly membership: Membership;
   readonly level: ClusterLevel;
   readonly changes: MemberChanges;
-  readonly peers: PeerBook;
+  readonly peers: PeerStatuses;
   readonly proposals: Proposals;
   readonly reads: Reads;
   readonly serving: SnapshotServing;
@@ -51,8 +51,8 @@ export interface Parts {
   readonly stall: DiskStall;
   readonly nodeStatus: NodeStatus;
   readonly peerInput: PeerInput;
-  readonly turn: Turn;
-  readonly upkeep: Upkeep;
+  readonly turn: ReadyLoop;
+  readonly upkeep: Maintenance;
 }
 
 /** How parts call back those that are joined after them. */
@@ -85,11 +85,11 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
     upkeepDue: () => life.guarded(() => upkeep.run()),
   };
   const { wake, failed } = hooks;
-  const life = new Life({ silence: () => silence(), fatal: ports.fatal });
+  const life = new Lifecycle({ silence: () => silence(), fatal: ports.fatal });
   const kept = assembleKeeping(options, ports, { ...hooks, life });
   const { applier, serving, fetching, rows, digests } = kept;
   const appliedIndex = () => applier.appliedIndex;
-  const peers = new PeerBook();
+  const peers = new PeerStatuses();
   const opened = (core: RaftCore) => {
     changes.seen(core.configuration.members);
     wake();
@@ -128,13 +128,13 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const nodeStatus = new NodeStatus(options, { ...kept, life, membership, peers, sessions, appliedIndex, time });
   const common = { ...kept, life, membership, changes, peers, dispatch, skew, clock, statuses, nodeStatus, wake };
   const peerInput = new PeerInput({ ...common, transport, leaderIsBack: (leader) => turn.leaderIs(leader) });
-  const turn = new Turn({ ...common, reads, electionTimer, own, timers, observer });
-  const upkeep = new Upkeep({ ...common, disk, time, proposals, reads, timer: housekeeping });
+  const turn = new ReadyLoop({ ...common, reads, electionTimer, own, timers, observer });
+  const upkeep = new Maintenance({ ...common, disk, time, proposals, reads, timer: housekeeping });
   return { ...common, proposals, reads, peerInput, turn, upkeep };
 }
 
 /** What the node keeps: its log, what apply made of it, and copies of that on their way. */
-function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Hooks & { readonly life: Life }) {
+function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Hooks & { readonly life: Lifecycle }) {
   const { log, state, machines, transport, clock, observer } = ports;
   const { core, clusterId, wake, failed, mayHear, life, stateReplaced } = hooks;
   const { recovery } = log;

@@ -26,7 +26,7 @@ export const SESSION_MACHINE_ID = 0;
 const HEADER_KEY = "h/header";
 const NOTHING = new Uint8Array(0);
 const ACTED = Uint8Array.of(1);
-const OPEN: Recollection = { kind: "open" };
+const OPEN: SessionLookup = { kind: "open" };
 
 /** What the node itself waits for in an entry: it finds its own tags and answers from its own apply. */
 export interface OwnOutcomes {
@@ -51,7 +51,7 @@ interface Header {
 }
 
 /** What became of a tag, as the session table and the journal tell it. */
-export type Recollection =
+export type SessionLookup =
   /** It acted: with the very result that its apply returned. */
   | { readonly kind: "acted"; readonly result: unknown }
   /** Below the mark: whether it acted is no longer known; it never acts (again). */
@@ -149,7 +149,7 @@ export class ReplicatedState {
   }
 
   /** What became of a tag, for a waiter whose entry was not applied here but came with a snapshot. */
-  recall(session: number, request: number): Recollection {
+  recall(session: number, request: number): SessionLookup {
     const admission = this.#sessions.admit(session, request);
     if (admission.kind === "execute") return OPEN;
     if (admission.kind !== "repeated") return admission;

@@ -38,7 +38,7 @@ export interface CommandPart {
 }
 
 /** What a part of a command would come to; nothing of it has happened (transaction.ts). */
-export interface Judgement {
+export interface PrepareResult {
   /** A repeat of an earlier command comes to what that one came to, whatever the other parts say. */
   readonly verdict: "acts" | "refuses" | "repeats";
   /** For the machines of the other parts, who know no more of it: what it hands out (`SG000001`), or why it refuses. */
@@ -65,7 +65,7 @@ export interface RowRange {
 }
 
 /**
- * A replicated state machine: that of sequences, or one of a guest (node/plugins/plugin.ts).
+ * A replicated state machine: that of sequences, or one of a plugin (node/plugins/plugin.ts).
  *
  * `apply` is deterministic and synchronous: the same commands in the same order give the same
  * state and the same records on every node. No clock, randomness, locale, time-zone data,
@@ -81,13 +81,13 @@ export interface Machine {
   /**
    * What `apply` would come to here and now; changes nothing. A machine without it takes part in no command of several parts.
    */
-  judge?(payload: Uint8Array, context: CommandContext): Judgement;
+  prepare?(payload: Uint8Array, context: CommandContext): PrepareResult;
   /**
    * The command was refused for another part's sake, so this one changes nothing, save that a machine may keep the refusal under
    * the command's idempotency key. Without it, or undefined: nothing is kept.
    * @param why in the other part's words
    */
-  forgo?(payload: Uint8Array, context: CommandContext, why: string): Applied | undefined;
+  abort?(payload: Uint8Array, context: CommandContext, why: string): Applied | undefined;
   /** All commands of an entry were applied: what is made once for an entry is made now. */
   endEntry?(): void;
   /** Puts everything that apply changed and that is still only in caches into the state store. */

@@ -1,5 +1,5 @@
 import { invariant } from "../../lib/assert.js";
-import type { Applied, CommandContext, Judgement, Machine } from "./state-machine.js";
+import type { Applied, CommandContext, Machine, PrepareResult } from "./state-machine.js";
 
 /** From this level on a command may have several parts. */
 export const JOINT_LEVEL = 3;
@@ -12,7 +12,7 @@ interface Part {
   readonly payload: Uint8Array;
 }
 
-interface Judged extends Part, Judgement {
+interface Judged extends Part, PrepareResult {
   readonly context: CommandContext;
 }
 
@@ -31,7 +31,7 @@ export function applyJointly(parts: readonly Part[], context: CommandContext): r
   for (const { machine, payload } of parts) {
     const earlierOutputs = judged.flatMap(({ verdict, output }) => (verdict === "acts" ? output : []));
     const own = { ...context, ordinal: context.ordinal + judged.length, earlierOutputs };
-    const judgement = machine.judge?.(payload, own);
+    const judgement = machine.prepare?.(payload, own);
     invariant(judgement !== undefined, () => `machine ${machine.name} takes part in commands of several parts`);
     judged.push({ ...judgement, machine, payload, context: own });
   }
@@ -40,6 +40,6 @@ export function applyJointly(parts: readonly Part[], context: CommandContext): r
   return judged.map((part) => {
     const { machine, payload, context: own } = part;
     if (decisive === undefined || decisive === part) return machine.apply(payload, own);
-    return decisive.verdict === "refuses" ? machine.forgo?.(payload, own, decisive.output) : undefined;
+    return decisive.verdict === "refuses" ? machine.abort?.(payload, own, decisive.output) : undefined;
   });
 }

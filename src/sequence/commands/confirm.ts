@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { NOWHERE } from "../definition/template/template.js";
+import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { invalid, type Refused } from "../rejection.js";
 import { documentHolder } from "../settlement/document-holder.js";
 import { type NumberNamed, settleNumber } from "../settlement/number.js";
@@ -43,7 +43,7 @@ const AUDIT_FIELDS = {
 export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
   result: "confirmed",
   level: 3,
-  toMessage: (confirm) => ({ ...confirm, counter: confirm.counter, ...normalForms(NOWHERE, confirm.documentRef) }),
+  toMessage: (confirm) => ({ ...confirm, counter: confirm.counter, ...normalForms(EMPTY_SCOPE, confirm.documentRef) }),
   fromMessage: ({ composed, decomposed, ...message }, provenance) => ({
     kind: "confirm",
     provenance,

@@ -2,8 +2,14 @@ import { invariant } from "../../lib/assert.js";
 import type { CommandContext, CommandPlace } from "../apply-context.js";
 import type { AuditDetails, CommandKind, History } from "../command-kind.js";
 import { formatCivilDate, isSameDay } from "../definition/civil-date.js";
-import { givenScope, isSameScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
-import { planTaking, takeNumbers } from "../draws/allocate.js";
+import {
+  EMPTY_SCOPE,
+  givenScope,
+  isSameScope,
+  presentScope,
+  type ScopeValues,
+} from "../definition/template/template.js";
+import { planAllocation, takeNumbers } from "../draws/allocate.js";
 import { fullKeysProblem } from "../draws/idempotency-keys.js";
 import { laneOf } from "../draws/lanes.js";
 import { fewLeft } from "../draws/remaining.js";
@@ -69,7 +75,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
       count: message.count,
       batch: message.batch,
       contiguous: message.contiguous,
-      scope: message.scope ?? NOWHERE,
+      scope: message.scope ?? EMPTY_SCOPE,
       documentDate: message.documentDate,
       documentRef: message.documentRef,
       idempotencyKey: message.idempotencyKey,
@@ -192,7 +198,7 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
   const attempt = { draw, given, lane };
   const repeated = repeatedDraw(state, attempt, context);
   if (repeated !== undefined) return repeated;
-  const plan = planTaking(state, draw, given, context);
+  const plan = planAllocation(state, draw, given, context);
   if ("kind" in plan) return plan;
   if (draw.documentRef === "" && plan.sequence.definition.documentRequired) {
     return invalid("documentRef", `${draw.prefix} numbers documents that are named only: give the document's id`);

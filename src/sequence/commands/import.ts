@@ -5,11 +5,11 @@ import { daysFromCivil } from "../definition/civil-date.js";
 import { closedProblem } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { periodStartDays } from "../definition/period.js";
-import { NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
+import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
-import { enterAudit, type Taking, takeNumbers } from "../draws/allocate.js";
+import { type Allocation, enterAudit, takeNumbers } from "../draws/allocate.js";
 import { hasDrawn, importParts, type OldNumbers, orderProblem } from "../draws/import-rules.js";
 import { dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/select-series.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
@@ -88,7 +88,7 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
     provenance,
     ...message,
     behind: message.behind,
-    scope: message.scope ?? NOWHERE,
+    scope: message.scope ?? EMPTY_SCOPE,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
   apply: applyTakeOver,
@@ -105,7 +105,7 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
     scope: presentScope(scope),
   }),
   fromRecord: (record, { prefix, documentDate }, place, history) => {
-    const { period, epoch, range, definitionVersion, repeated, skipped, scope = NOWHERE } = record;
+    const { period, epoch, range, definitionVersion, repeated, skipped, scope = EMPTY_SCOPE } = record;
     const definition = history.definitionVersion(prefix, definitionVersion);
     const date = dateOf(definition, documentDate, place.time);
     invariant(date !== undefined && range !== undefined, "numbers that were taken over have a date");
@@ -125,7 +125,7 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
   audit: {
     fields: AUDIT_FIELDS,
     detailsOf: (record, { prefix, documentRef, documentDate, reason }, place, history) => {
-      const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = NOWHERE } = record;
+      const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = EMPTY_SCOPE } = record;
       if (repeated) return undefined;
       const definition = history.definitionVersion(prefix, definitionVersion);
       const date = dateOf(definition, documentDate, place.time);
@@ -225,7 +225,7 @@ function enterNumbers(
   // After Folio's own draws all imports are fills, so `takenUntil` never covers a number that was drawn.
   const fresh = found !== undefined && hasDrawn(found) ? undefined : unreached;
   if (fresh !== undefined) {
-    const taking: Taking = { sequence, created: false, place, found, floor, reuse: undefined, fresh };
+    const taking: Allocation = { sequence, created: false, place, found, floor, reuse: undefined, fresh };
     takeNumbers(state, taking, { prefix, count: sizeOf(fresh), contiguous: true, scope, documentDate }, context);
   }
   const series = state.series(prefix, place.period, place.scopeKey);

@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { NOWHERE } from "../definition/template/template.js";
+import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/idempotency-keys.js";
 import { callUnderKey, type KeyedNumbers } from "../draws/idempotent-call.js";
 import type { Refused } from "../rejection.js";
@@ -78,7 +78,7 @@ function releaseOnce(
   context: CommandContext,
 ): Released | Refused {
   const { prefix, period, scopeKey, counter = 0, reason } = release;
-  const call: KeyedNumbers = { ...release, operation: "release", scope: NOWHERE, documentRef: "" };
+  const call: KeyedNumbers = { ...release, operation: "release", scope: EMPTY_SCOPE, documentRef: "" };
   const fingerprint = JSON.stringify([period, scopeKey, String(counter), "", reason]);
   const earlier = callUnderKey(state, call, context)?.memo;
   if (earlier !== undefined) {

@@ -2,9 +2,16 @@ import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { periodOf } from "../definition/period.js";
-import { givenScope, NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
+import { EMPTY_SCOPE, givenScope, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { profiledReserveProblem } from "../definition-checks/profiles.js";
-import { enterAudit, foundSequence, planTaking, type Taking, takeNumbers, type Wanted } from "../draws/allocate.js";
+import {
+  type Allocation,
+  createSequence,
+  enterAudit,
+  type NormalizedRequest,
+  planAllocation,
+  takeNumbers,
+} from "../draws/allocate.js";
 import { endedInPart } from "../draws/earlier-draw.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/idempotency-keys.js";
 import { callUnderKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/idempotent-call.js";
@@ -13,7 +20,7 @@ import { invalid, type Refused, refused } from "../rejection.js";
 import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
 import { reuseLimits } from "../slots/reuse-limits.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
-import { type DrawMemo, memoOf, messageIdOf } from "../state/idempotency-record.js";
+import { type IdempotencyRecord, memoOf, messageIdOf } from "../state/idempotency-record.js";
 import { equalScope, type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../state/reservation.js";
@@ -75,7 +82,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     kind: "reserve",
     provenance,
     ...message,
-    scope: message.scope ?? NOWHERE,
+    scope: message.scope ?? EMPTY_SCOPE,
     idempotencyKey: message.idempotencyKey || undefined,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
@@ -94,7 +101,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
   }),
   fromRecord: (record, { prefix, documentDate, count, late, limitMs }, place, history) => {
     const definition = history.definitionVersion(prefix, record.definitionVersion);
-    const { period, epoch, ranges, created, reused, scope = NOWHERE, replayOf } = record;
+    const { period, epoch, ranges, created, reused, scope = EMPTY_SCOPE, replayOf } = record;
     const replayed = replayOf !== "";
     const time = replayed ? record.replayTime : place.time;
     const date = dateOf(definition, documentDate, time);
@@ -132,7 +139,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
         period,
         epoch,
         scopeKey,
-        ...givenScope(scope ?? NOWHERE),
+        ...givenScope(scope ?? EMPTY_SCOPE),
         ranges,
         reused: reused.length === 0 ? undefined : reused,
         step: recordedStep(history.definitionVersion(prefix, definitionVersion)),
@@ -160,7 +167,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
     return ended ?? reservedBefore(state, { ...given, scope }, earlier.memo);
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
-  const taking = planTaking(state, wanted, given, context);
+  const taking = planAllocation(state, wanted, given, context);
   if ("kind" in taking) return taking;
   const unfit = late ? undefined : profiledReserveProblem(taking.sequence.definition);
   if (unfit !== undefined) return unfit;
@@ -194,7 +201,7 @@ function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): 
 }
 
 /** Callers with a key neither choose nor see the time limit: it is a setting, which may change between two attempts. */
-function isSameReserve(earlier: DrawMemo, fingerprint: string, level: number): boolean {
+function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, level: number): boolean {
   const compared = (text: string) => (level < HELD_KEYS_LEVEL ? text : text.replace(/ \d+/, ""));
   return earlier.call === "reserve" && compared(earlier.fingerprint) === compared(fingerprint);
 }
@@ -203,7 +210,7 @@ function isSameReserve(earlier: DrawMemo, fingerprint: string, level: number): b
 function reservedBefore(
   state: SequenceState,
   { prefix, count, late, limitMs, scope, documentDate }: Reserve,
-  { definitionVersion, place, epoch, ranges }: DrawMemo,
+  { definitionVersion, place, epoch, ranges }: IdempotencyRecord,
 ): Reserved {
   const definition = state.definitionVersion(prefix, definitionVersion);
   const { time } = place;
@@ -231,7 +238,7 @@ function reserveProblem({ count, documentDate, late, limitMs, ...rest }: Reserve
 /** Each reserved number may become a range of its own in the pool, which every draw may look at. */
 function noRoom(
   state: SequenceState,
-  { sequence, place, found }: Taking,
+  { sequence, place, found }: Allocation,
   count: number,
   { steadyTime, level }: CommandContext,
 ): Refused | undefined {
@@ -248,12 +255,12 @@ function noRoom(
 /** A late reservation: like a draw, but without numbers yet. */
 function ticketFor(
   state: SequenceState,
-  taking: Taking,
-  { prefix, count, scope }: Wanted,
+  taking: Allocation,
+  { prefix, count, scope }: NormalizedRequest,
   context: CommandContext,
 ): Drawn {
   const { sequence, created, place } = taking;
-  if (created) foundSequence(state, sequence, context.level);
+  if (created) createSequence(state, sequence, context.level);
   enterAudit(state, sequence, context.index);
   return {
     kind: "drawn",

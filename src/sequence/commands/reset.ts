@@ -4,7 +4,7 @@ import type { CivilDate } from "../definition/civil-date.js";
 import { dayText, isClosedForGood } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodOf, periodStartDays } from "../definition/period.js";
-import { NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
+import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { profiledResetProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
@@ -79,7 +79,7 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
     provenance,
     ...message,
     expectedVersion: message.expectedVersion,
-    scope: message.scope ?? NOWHERE,
+    scope: message.scope ?? EMPTY_SCOPE,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
     mayBeIssued: message.mayBeIssued || undefined,
   }),

@@ -2,7 +2,7 @@ import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
 import type { Definition, DefinitionChange, SettingName } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { PROFILE_LEVEL, PROFILE_NAMES, type ProfileName, profileNamed } from "../definition/profile-names.js";
-import { NOWHERE, type ScopeValues } from "../definition/template/template.js";
+import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { NumberRenderers } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
@@ -196,7 +196,7 @@ export function profileProblem(definition: Definition, change: DefinitionChange,
   // What the numbers of a site look like is known once it is named.
   if (templateOf(definition).scopeFields.size > 0) return undefined;
   const date = localDate(time, definition.zoneTransitions);
-  const look = lookProblem(definition, profile, date, NOWHERE, definition.start);
+  const look = lookProblem(definition, profile, date, EMPTY_SCOPE, definition.start);
   return look === undefined ? undefined : invalid(blamed("template"), look);
 }
 

@@ -21,12 +21,12 @@ import { backdatingProblem, type DrawPlace, drawPlace, farDateProblem, validityP
 import { reachedElsewhere } from "./series-spellings.js";
 
 /** What numbers are wanted for, with texts that look equal made equal. */
-export type Wanted = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
+export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
 /** The same with its texts as they came, and who asks. */
-export type Given = NormalForms & { readonly scope: ScopeValues; readonly provenance: Provenance };
+export type RawRequest = NormalForms & { readonly scope: ScopeValues; readonly provenance: Provenance };
 
 /** From where numbers will be taken: nothing about the request is wrong, and they are there. */
-export interface Taking {
+export interface Allocation {
   readonly sequence: Sequence;
   /** The draw creates the sequence. */
   readonly created: boolean;
@@ -50,12 +50,12 @@ export interface Standing {
 const ISSUED = { state: "issued", freeAt: 0 } as const;
 
 /** Where the numbers are, or why there are none. Changes nothing. */
-export function planTaking(
+export function planAllocation(
   state: SequenceState,
-  wanted: Wanted,
-  given: Given,
+  wanted: NormalizedRequest,
+  given: RawRequest,
   context: CommandContext,
-): Taking | Refused {
+): Allocation | Refused {
   const known = state.sequence(wanted.prefix);
   const sequence = known ?? newSequence(state, wanted.prefix, context);
   if ("kind" in sequence) return sequence;
@@ -64,7 +64,9 @@ export function planTaking(
   const place = drawPlace(definition, template, wanted, context.time);
   if ("kind" in place) return place;
   const isFar =
-    context.level >= CARE_LEVEL ? farDateProblem(definition, wanted.documentDate, place.day, context.time) : undefined;
+    context.level >= TYPO_CHECKS_LEVEL
+      ? farDateProblem(definition, wanted.documentDate, place.day, context.time)
+      : undefined;
   if (isFar !== undefined) return isFar;
   const isClosed = closedProblem(definition, sequence.closings, place.day, given.provenance.isAdministrator === true);
   if (isClosed !== undefined) return isClosed;
@@ -90,7 +92,7 @@ export function planTaking(
     reachedElsewhere(state, { definition, place, scope, found }, given, context.level),
   );
   // Filled in below: to spread it into another object would take as long as all of the above.
-  const taking: { -readonly [Name in keyof Taking]: Taking[Name] } = {
+  const taking: { -readonly [Name in keyof Allocation]: Allocation[Name] } = {
     sequence,
     created: known === undefined,
     place,
@@ -114,8 +116,8 @@ export function planTaking(
 /** @param standing absent: they are issued */
 export function takeNumbers(
   state: SequenceState,
-  taking: Taking,
-  wanted: Wanted,
+  taking: Allocation,
+  wanted: NormalizedRequest,
   context: CommandContext,
   standing?: Standing,
 ): Drawn {
@@ -123,7 +125,7 @@ export function takeNumbers(
   const { definition, ledger } = sequence;
   const { prefix, count, scope } = wanted;
   const { time, index } = context;
-  if (created) foundSequence(state, sequence, context.level);
+  if (created) createSequence(state, sequence, context.level);
   const series = found ?? state.newSeries(prefix, place.period, place.scopeKey);
   takeUpFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.level >= EQUAL_TEXT_LEVEL;
@@ -158,7 +160,7 @@ export function takeNumbers(
 
 function enterReuse(
   state: SequenceState,
-  taking: Taking,
+  taking: Allocation,
   series: Series,
   { reused, count }: Reuse,
   context: CommandContext,
@@ -176,7 +178,7 @@ function enterReuse(
 /** From this command on the slots belong to whom it gives them. */
 function beginLife(
   state: SequenceState,
-  { sequence: { definition }, place }: Taking,
+  { sequence: { definition }, place }: Allocation,
   series: Series,
   { first, last, step }: SlotRange,
   { index, ordinal, level }: CommandContext,
@@ -200,13 +202,13 @@ function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step
 }
 
 /** Creates a sequence on its first draw. */
-export function foundSequence(state: SequenceState, sequence: Sequence, level: number): void {
+export function createSequence(state: SequenceState, sequence: Sequence, level: number): void {
   state.putDefinition(sequence);
-  if (level >= CARE_LEVEL) state.indexLetterCase(sequence.definition.prefix);
+  if (level >= TYPO_CHECKS_LEVEL) state.indexLetterCase(sequence.definition.prefix);
 }
 
 /** From this level on typos are refused: dates years from today, and a sequence in another letter case. */
-const CARE_LEVEL = 2;
+const TYPO_CHECKS_LEVEL = 2;
 /** From this level on a series remembers the date of its last draw. */
 const DATE_ORDER_LEVEL = 3;
 
@@ -216,7 +218,7 @@ function newSequence(state: SequenceState, prefix: string, context: CommandConte
   if (problem !== undefined) return problem;
   const { autoCreate } = state.settings() ?? DEFAULT_SETTINGS;
   if (!autoCreate) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
-  const meant = context.level >= CARE_LEVEL ? state.sequenceInOtherCase(prefix) : undefined;
+  const meant = context.level >= TYPO_CHECKS_LEVEL ? state.sequenceInOtherCase(prefix) : undefined;
   if (meant !== undefined) {
     const detail = `there is no sequence ${prefix}, but there is ${meant}: letter case counts. Define ${prefix} if you mean another one`;
     return refused("NOT_FOUND", "prefix", detail);
@@ -253,7 +255,7 @@ export function enterAudit(state: SequenceState, sequence: Sequence, entry: numb
   state.putLedger(sequence);
 }
 
-function exhausted({ prefix, count }: Wanted, maximum: number, room: number): Refused {
+function exhausted({ prefix, count }: NormalizedRequest, maximum: number, room: number): Refused {
   const left = room === 0 ? "no number is left" : `${room} are left, which is fewer than the ${count} asked for`;
   return refused("EXHAUSTED", room === 0 ? "" : "count", `${prefix} ends at ${maximum}: ${left}`);
 }

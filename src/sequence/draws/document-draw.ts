@@ -1,6 +1,6 @@
 import { type Refused, refused } from "../rejection.js";
 import type { Draw } from "../state/draw-request.js";
-import { askedFor, type DrawMemo, documentFingerprint } from "../state/idempotency-record.js";
+import { askedFor, documentFingerprint, type IdempotencyRecord } from "../state/idempotency-record.js";
 import { EQUAL_TEXT_LEVEL, otherSpellings } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
 import {
@@ -30,7 +30,7 @@ function documentSpelledOtherwise(
   { prefix, documentRef }: Named,
   given: Named,
   level: number,
-): DrawMemo | undefined {
+): IdempotencyRecord | undefined {
   if (level < EQUAL_TEXT_LEVEL || state.sequence(prefix)?.ledger.hasEqualTexts === true) return undefined;
   for (const text of otherSpellings(documentRef, given.documentRef, given.decomposed?.documentRef)) {
     const memo = state.documentDraw(prefix, text);

@@ -5,7 +5,7 @@ import { numberRenderer } from "../format/render.js";
 import { type Refused, refused } from "../rejection.js";
 import { FIRST_DRAW, isSamePlace, type SlotMark, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
-import { type AskedFor, type DrawMemo, messageIdOf } from "../state/idempotency-record.js";
+import { type AskedFor, type IdempotencyRecord, messageIdOf } from "../state/idempotency-record.js";
 import { looksEqual, type NormalForms } from "../state/normalize.js";
 import type { NumberRange } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
@@ -25,7 +25,7 @@ export type Named = Pick<Draw, "prefix" | "documentRef" | "scope"> & NormalForms
 
 /** A draw that was made before, and what it was asked for then. */
 export interface Earlier {
-  readonly memo: DrawMemo;
+  readonly memo: IdempotencyRecord;
   readonly asked: Pick<AskedFor, "scope" | "documentDate">;
   /** Given for a reservation: numbers that have expired by this steady time no longer belong to it. */
   readonly heldAt?: number | undefined;

@@ -2,7 +2,7 @@ import type { CommandContext } from "../apply-context.js";
 import { type Refused, refused } from "../rejection.js";
 import { rememberedKey, spellingsOf } from "../state/idempotency-key-quoting.js";
 import { countKey, forgetExpired, lastExpiry } from "../state/idempotency-key-usage.js";
-import type { DrawMemo, KeyScope } from "../state/idempotency-record.js";
+import type { IdempotencyRecord, KeyScope } from "../state/idempotency-record.js";
 import type { Provenance } from "../state/provenance.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
@@ -31,7 +31,7 @@ export function* memosUnder(
   state: SequenceState,
   call: KeyedCall,
   { steadyTime, level }: CommandContext,
-): Generator<DrawMemo, void, undefined> {
+): Generator<IdempotencyRecord, void, undefined> {
   const own = call.operation === "batch" ? "batch" : "draw";
   if (level < ONE_CALL_LEVEL) return yield* memosOf(state, call, own, { steadyTime, level });
   const memo = state.keyedDraw(scopeOfCall(call, level));
@@ -48,19 +48,24 @@ function* memosOf(
   { prefix, provenance: { principal }, idempotencyKey }: KeyedCall,
   operation: "draw" | "batch",
   { steadyTime, level }: Pick<CommandContext, "steadyTime" | "level">,
-): Generator<DrawMemo, void, undefined> {
+): Generator<IdempotencyRecord, void, undefined> {
   for (const key of spellingsOf(idempotencyKey, level)) {
     const memo = state.keyedDraw({ principal, operation, prefix, key });
     if (isLive(memo, steadyTime)) yield memo;
   }
 }
 
-export function isLive(memo: DrawMemo | undefined, steadyTime: number): memo is DrawMemo {
+export function isLive(memo: IdempotencyRecord | undefined, steadyTime: number): memo is IdempotencyRecord {
   return (memo?.expiresAt ?? 0) > steadyTime;
 }
 
 /** @param memo is kept for as long as the settings say */
-export function rememberUnderKey(state: SequenceState, call: KeyedCall, memo: DrawMemo, context: CommandContext): void {
+export function rememberUnderKey(
+  state: SequenceState,
+  call: KeyedCall,
+  memo: IdempotencyRecord,
+  context: CommandContext,
+): void {
   const { steadyTime, level } = context;
   if (!hasRoom(state, steadyTime)) return;
   const expiresAt = keyExpiry(state, steadyTime);

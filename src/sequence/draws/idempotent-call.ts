@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import { earlierNames } from "../principal-aliases.js";
 import type { Draw } from "../state/draw-request.js";
-import { askedFor, type DrawMemo, keyFingerprint, messageIdOf } from "../state/idempotency-record.js";
+import { askedFor, type IdempotencyRecord, keyFingerprint, messageIdOf } from "../state/idempotency-record.js";
 import type { SequenceState } from "../state/state.js";
 import { DOCUMENTS_KEEP_LEVEL, type Earlier, isForgotten, type Named } from "./earlier-draw.js";
 import { type KeyedCall, memosUnder } from "./idempotency-keys.js";
@@ -54,7 +54,7 @@ export function drawUnderKey(
 }
 
 /** @param given the draw with its texts as they came, which is how keys from before level 2 remember them */
-export function isSameRequest({ call, fingerprint }: DrawMemo, draw: Draw, given: Draw): boolean {
+export function isSameRequest({ call, fingerprint }: IdempotencyRecord, draw: Draw, given: Draw): boolean {
   if (call !== undefined && call !== callOf(draw).operation) return false;
   return fingerprint === keyFingerprint(draw) || (given !== draw && fingerprint === keyFingerprint(given));
 }

@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import { periodStartDays } from "../definition/period.js";
-import { NOWHERE, type ScopeValues } from "../definition/template/template.js";
+import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { FILL_LEVEL, FILLS_MAX, hasRoomFor, isOfEpoch, PARTS_MAX, type Parts, partsOf } from "../slots/fills.js";
@@ -32,7 +32,7 @@ export interface OldNumbers {
 export function importParts(state: SequenceState, old: OldNumbers, context: CommandContext): Parts | Refused {
   const { given, sequence, place, documentRef, range, found } = old;
   const slots = { ...range, step: sequence.definition.step };
-  const document = documentRef === "" ? undefined : numbersOf(state, { ...given, scope: NOWHERE }, context.level);
+  const document = documentRef === "" ? undefined : numbersOf(state, { ...given, scope: EMPTY_SCOPE }, context.level);
   const isAgreed = hasNumbers(document, place, range);
   if (found === undefined || context.level < FILL_LEVEL) {
     if (found === undefined || !wereTaken(state, found, range)) {

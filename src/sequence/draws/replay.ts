@@ -1,5 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
-import { NOWHERE } from "../definition/template/template.js";
+import { EMPTY_SCOPE } from "../definition/template/template.js";
 import type { Refused } from "../rejection.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import { askedFor, documentFingerprint, keyFingerprint, memoOf } from "../state/idempotency-record.js";
@@ -96,7 +96,7 @@ export function numbersOfDocument(
   { prefix, documentRef }: Pick<Draw, "prefix" | "documentRef">,
   level: number,
 ): Drawn | undefined {
-  return numbersOf(state, { prefix, documentRef, scope: NOWHERE, ...normalForms(NOWHERE, documentRef) }, level);
+  return numbersOf(state, { prefix, documentRef, scope: EMPTY_SCOPE, ...normalForms(EMPTY_SCOPE, documentRef) }, level);
 }
 
 /** The same for apply, which composes no texts by itself. */

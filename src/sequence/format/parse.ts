@@ -6,7 +6,7 @@ import { type DateValues, periodShown } from "../definition/template/period-toke
 import { splitNumber } from "../definition/template/split.js";
 import {
   type DateToken,
-  NOWHERE,
+  EMPTY_SCOPE,
   type ScopeField,
   type ScopeValues,
   type TemplateItem,
@@ -75,7 +75,7 @@ export function numberReader(
     const counter = counterOf(values.counter, counterWidths);
     const period = periodShown(values.date, definition);
     if (counter === undefined || period === undefined) return undefined;
-    const scope = { ...NOWHERE, ...values.scope };
+    const scope = { ...EMPTY_SCOPE, ...values.scope };
     const place = items.findIndex(({ kind }) => kind === "counter");
     const counterFrom = pieces.slice(0, place).join("").length;
     return {

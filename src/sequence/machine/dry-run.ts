@@ -18,7 +18,7 @@ export const NO_ROWS: Pick<Rows, "get"> = { get: () => undefined };
  * @param state what is there already, flushed
  * @param nextNumbers what a sequence would hand out next, as it stands after a command
  */
-export function rehearse(
+export function dryRun(
   state: Pick<Rows, "get">,
   commands: readonly Configure[],
   context: Moment,

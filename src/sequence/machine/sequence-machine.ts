@@ -4,8 +4,8 @@ import type {
   Applied,
   CommandContext,
   CommandPlace,
-  Judgement,
   Machine,
+  PrepareResult,
   SenderCheck,
 } from "../../raft/state-machine/state-machine.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
@@ -118,7 +118,7 @@ export class SequenceMachine implements Machine {
   };
 
   /** Tries the command on scratch rows, which are discarded. */
-  judge(payload: Uint8Array, context: CommandContext): Judgement {
+  prepare(payload: Uint8Array, context: CommandContext): PrepareResult {
     this.tables.flush();
     const result = applyCommand(new SequenceTables(scratchOver(this.#state)), decodeCommand(payload), context);
     if (result.kind === "refused") return { verdict: "refuses", output: result.detail };

@@ -1,5 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
-import { NOWHERE } from "../definition/template/template.js";
+import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { numbersOf } from "../draws/replay.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
@@ -25,7 +25,7 @@ export function documentHolder(
 ): Holder {
   const documentRef = equalDocument(given, level);
   const found = (prefix: string) =>
-    documentRef === "" ? undefined : numbersOf(state, { ...given, prefix, scope: NOWHERE }, level);
+    documentRef === "" ? undefined : numbersOf(state, { ...given, prefix, scope: EMPTY_SCOPE }, level);
   return {
     documentRef,
     has: ({ prefix, place, ranges }) => {

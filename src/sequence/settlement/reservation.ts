@@ -2,7 +2,7 @@ import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import { type CivilDate, daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
-import { enterAudit, planTaking, takeNumbers } from "../draws/allocate.js";
+import { enterAudit, planAllocation, takeNumbers } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
@@ -154,7 +154,7 @@ function confirmLate(
   const problem = holder.problem(prefix);
   if (problem !== undefined) return problem;
   const wanted = { prefix, count, contiguous: true, scope, documentDate: "" };
-  const taking = planTaking(state, wanted, { scope, decomposed, provenance }, context);
+  const taking = planAllocation(state, wanted, { scope, decomposed, provenance }, context);
   if ("kind" in taking) return taking;
   const taken = takeNumbers(state, taking, wanted, context, { state: "confirmed", freeAt: 0 });
   const drawn = reservedNumbers(taken, context);

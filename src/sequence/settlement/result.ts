@@ -3,7 +3,7 @@ import { invariant } from "../../lib/assert.js";
 import type { History } from "../command-kind.js";
 import { type CivilDate, formatCivilDate, parseCivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
-import { NOWHERE, presentScope, type ScopeValues } from "../definition/template/template.js";
+import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import type { LastChange } from "../slots/slots.js";
 import type { NumberRange } from "../state/series.js";
 
@@ -44,7 +44,7 @@ export function settledRecord({ written, ranges, earlier, ...settlement }: Settl
 }
 
 export function settlementOf(record: SettledRecord, history: History): Settlement {
-  const { definitionVersion, date: day, scope = NOWHERE, isClosed, ...rest } = record;
+  const { definitionVersion, date: day, scope = EMPTY_SCOPE, isClosed, ...rest } = record;
   const settlement = isClosed ? { ...rest, isClosed } : rest;
   if (definitionVersion === 0) return { ...settlement, written: undefined };
   const date = parseCivilDate(day);

@@ -1,10 +1,10 @@
 import type { CommandPlace } from "../apply-context.js";
-import { NOWHERE, type ScopeValues } from "../definition/template/template.js";
+import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import type { Draw, Drawn } from "./draw-request.js";
 import type { NumberRange } from "./series.js";
 
 /** What a draw that may be repeated has to answer again: under an idempotency key, or for a document. */
-export interface DrawMemo {
+export interface IdempotencyRecord {
   /** The request's business fields. */
   readonly fingerprint: string;
   /** Steady time from which on the memo counts as absent, ms; undefined: never. */
@@ -23,7 +23,7 @@ export interface DrawMemo {
 }
 
 /** The memo of numbers that the command at this place drew. */
-export function memoOf(fingerprint: string, drawn: Drawn, { index, ordinal, time }: CommandPlace): DrawMemo {
+export function memoOf(fingerprint: string, drawn: Drawn, { index, ordinal, time }: CommandPlace): IdempotencyRecord {
   const { definition, epoch, ranges } = drawn;
   const place = { index, ordinal, time };
   return { fingerprint, expiresAt: undefined, place, definitionVersion: definition.version, epoch, ranges };
@@ -65,7 +65,7 @@ export interface AskedFor {
 /** Reads it from a fingerprint of either kind. */
 export function askedFor(fingerprint: string): AskedFor {
   const end = fingerprint.indexOf("[");
-  if (end === -1) return { scope: NOWHERE, documentDate: "", size: fingerprint };
+  if (end === -1) return { scope: EMPTY_SCOPE, documentDate: "", size: fingerprint };
   // Both kinds begin with these.
   const [site = "", partition = "", documentType = "", documentDate = ""] = JSON.parse(
     fingerprint.slice(end),

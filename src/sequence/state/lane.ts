@@ -1,4 +1,4 @@
-import type { DrawMemo } from "./idempotency-record.js";
+import type { IdempotencyRecord } from "./idempotency-record.js";
 
 /** Which draw of a lane a numbered key stands for (../draws/lanes.ts). */
 export interface LaneTurn {
@@ -13,7 +13,7 @@ export interface Lane {
   /** The lane's name, a space, and its caller's name. */
   readonly id: string;
   newest: LaneTurn;
-  memo: DrawMemo;
+  memo: IdempotencyRecord;
 }
 
 export interface Lanes {

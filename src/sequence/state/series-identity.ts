@@ -2,7 +2,7 @@ import type { Definition, NumberingScope } from "../definition/definition.js";
 import { type FiscalStart, isCalendarYear, type PeriodRule } from "../definition/period.js";
 import {
   type DateToken,
-  NOWHERE,
+  EMPTY_SCOPE,
   type ScopeField,
   type ScopeValues,
   type Template,
@@ -37,10 +37,10 @@ export function scopeKeyOf(scope: NumberingScope, values: ScopeValues): string {
 
 /** The values that choose that series under the numbering scope; undefined if they never do. */
 export function scopeValuesOf(scope: NumberingScope, scopeKey: string): ScopeValues | undefined {
-  if (scope === "global") return scopeKey === "" ? NOWHERE : undefined;
+  if (scope === "global") return scopeKey === "" ? EMPTY_SCOPE : undefined;
   const what = `${scope}=`;
   if (!scopeKey.startsWith(what)) return undefined;
-  return { ...NOWHERE, [SCOPE_FIELDS[scope]]: scopeKey.slice(what.length) };
+  return { ...EMPTY_SCOPE, [SCOPE_FIELDS[scope]]: scopeKey.slice(what.length) };
 }
 
 /** Two definitions with equal texts count in the same series. */

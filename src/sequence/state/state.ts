@@ -1,7 +1,7 @@
 import type { Definition } from "../definition/definition.js";
 import type { KeyRing } from "./api-keys.js";
 import type { KeyUsage } from "./idempotency-key-usage.js";
-import type { DrawMemo, KeyScope } from "./idempotency-record.js";
+import type { IdempotencyRecord, KeyScope } from "./idempotency-record.js";
 import type { Lanes } from "./lane.js";
 import type { LastBackup } from "./last-backup.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
@@ -60,13 +60,13 @@ export interface SequenceState {
   putReservation(id: string, reservation: Reservation): void;
 
   /** A memo that has expired may or may not be there any more: apply must not care. */
-  keyedDraw(scope: KeyScope): DrawMemo | undefined;
-  putKeyedDraw(scope: KeyScope, memo: DrawMemo): void;
+  keyedDraw(scope: KeyScope): IdempotencyRecord | undefined;
+  putKeyedDraw(scope: KeyScope, memo: IdempotencyRecord): void;
   readonly lanes: Lanes;
   keyUsage(): KeyUsage;
   putKeyUsage(usage: KeyUsage): void;
-  documentDraw(prefix: string, documentRef: string): DrawMemo | undefined;
-  putDocumentDraw(prefix: string, documentRef: string, memo: DrawMemo): void;
+  documentDraw(prefix: string, documentRef: string): IdempotencyRecord | undefined;
+  putDocumentDraw(prefix: string, documentRef: string, memo: IdempotencyRecord): void;
 
   /** The newest entry that set the cluster's time back: the times of later ones ascend. 0: none did. */
   clockSetBackAt(): number;

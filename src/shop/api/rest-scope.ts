@@ -1,4 +1,4 @@
-import type { GuestRoutes, RestApp } from "../../api/rest/types.js";
+import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import { Problem } from "../../api/schema/problem.js";
 import { auditRoutes } from "./orders/audit-routes.js";
 import type { OrdersAtRest } from "./orders/backend.js";
@@ -11,7 +11,7 @@ import { speakEnvelopes } from "./wire/envelope.js";
 import type { Reporting } from "./wire/errors.js";
 
 /** The calls of the ports for users and orders once more, for callers who have a key of the node's; stock is beside them. */
-export function shopRoutes(parts: OrdersAtRest): GuestRoutes {
+export function shopRoutes(parts: OrdersAtRest): PluginRoutes {
   return {
     tags: [
       { name: "users", description: "The customers who place orders" },
@@ -27,11 +27,11 @@ function register(app: RestApp, options: OrdersAtRest & Reporting): void {
   askForUsers(app, options);
   // Every node that takes orders has this port.
   releaseHeld(app, options);
-  app.addHook("preHandler", async ({ isHeld, method, routeOptions, principal, body }) => {
+  app.addHook("preHandler", async ({ isRestricted, method, routeOptions, principal, body }) => {
     const { hold_seconds: holdSeconds } = Object(body);
     // Whether it may draw the order's invoice is judged with the order, unless that only holds pieces.
     const isJudged = method === "POST" && routeOptions.url?.endsWith("/orders") === true && holdSeconds === undefined;
-    if (!isHeld || method === "GET" || isJudged) return;
+    if (!isRestricted || method === "GET" || isJudged) return;
     const why = `the key of ${principal} is held to sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;
     throw new Problem("FORBIDDEN", why);
   });

@@ -5,7 +5,7 @@ import type { Replica } from "../../raft/replica/replica.js";
 import type { CommandPart } from "../../raft/state-machine/state-machine.js";
 import type { Command, Draw, Void } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import { NOWHERE } from "../../sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import type { FoundNumber } from "../../sequence/query.js";
@@ -85,7 +85,7 @@ export class OrderParts {
     this.#options.prepareDraws();
     const draw: Draw = {
       ...{ kind: "draw", provenance: provenanceOf(author, purpose), prefix: this.#options.invoicePrefix, count: 1 },
-      ...{ batch: false, contiguous: false, scope: NOWHERE, documentDate: "", documentRef, idempotencyKey: "" },
+      ...{ batch: false, contiguous: false, scope: EMPTY_SCOPE, documentDate: "", documentRef, idempotencyKey: "" },
     };
     return sequencePart(draw);
   }

@@ -3,7 +3,7 @@ import type { Replica } from "../../raft/replica/replica.js";
 import type { ProposedCommand } from "../../raft/replica/requests/proposals.js";
 import type { JointResults } from "../../raft/state-machine/transaction.js";
 import type { Draw } from "../../sequence/command.js";
-import { NOWHERE } from "../../sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import { type EventPage, type ProductPage, type Share, type StockPort, undecided } from "../api/inventory/backend.js";
@@ -240,7 +240,7 @@ function drawFor({ author, body }: StockCommand, prefix: string, keyId: string |
     count: 1,
     batch: false,
     contiguous: false,
-    scope: NOWHERE,
+    scope: EMPTY_SCOPE,
     documentDate: "",
     documentRef: "",
     idempotencyKey: "",

@@ -2,7 +2,7 @@ import { plainName } from "../../admin/number-lists/column-names.js";
 import { sheetsOf } from "../../admin/number-lists/number-list.js";
 import { numberReading } from "../../admin/number-lists/number-text.js";
 import { encodingHint } from "../../admin/spreadsheet/encoding.js";
-import { ListFault, placeIn } from "../../admin/spreadsheet/errors.js";
+import { ListError, placeIn } from "../../admin/spreadsheet/errors.js";
 import { type Line, type Row, type Sheet, textsIn } from "../../admin/spreadsheet/rows.js";
 import { EXPECTED, PRODUCT_FIELDS, type ProductField, type ShownProduct } from "../domain/inventory/product-fields.js";
 
@@ -33,7 +33,7 @@ interface ListReading {
 
 /**
  * Products from CSV, xlsx or JSON, as people save them.
- * @throws ListFault for the first thing that is wrong or may mean two things: it names the line and what to do
+ * @throws ListError for the first thing that is wrong or may mean two things: it names the line and what to do
  */
 export async function readProductList(file: Buffer, options: ListReading = {}): Promise<readonly ListedProduct[]> {
   const { sheets, assumedEncoding } = await sheetsOf(file, options);
@@ -44,7 +44,7 @@ export async function readProductList(file: Buffer, options: ListReading = {}): 
   });
   if (lists.length === 0) {
     const fault = "no column is named product_id, sku or the like: the first row must name the columns";
-    throw new ListFault(hint === undefined ? fault : `${fault}. ${hint}`);
+    throw new ListError(hint === undefined ? fault : `${fault}. ${hint}`);
   }
   if (hint !== undefined) options.onHint?.(hint);
   const lines = new Map<string, Line>();
@@ -53,12 +53,12 @@ export async function readProductList(file: Buffer, options: ListReading = {}): 
       const place = lists.length > 1 ? placeIn(sheet.name, line) : line;
       const { product_id: id } = product;
       const other = lines.get(id);
-      if (other !== undefined) throw new ListFault(`${id} stands in line ${other}, too: keep one of them`, place);
+      if (other !== undefined) throw new ListError(`${id} stands in line ${other}, too: keep one of them`, place);
       lines.set(id, place);
       return product;
     }),
   );
-  if (products.length === 0) throw new ListFault("no product stands below the names of its columns");
+  if (products.length === 0) throw new ListError("no product stands below the names of its columns");
   return products;
 }
 
@@ -86,7 +86,7 @@ function columnsIn({ cells, line }: Row): Columns | undefined {
     const fitting = names.flatMap((name, place) => (known.test(name) ? [place] : []));
     const [place = 0, other] = fitting;
     if (other !== undefined) {
-      throw new ListFault(
+      throw new ListError(
         `both ${cells[place]} and ${cells[other]} may be the ${role}: rename one of them`,
         line || undefined,
       );
@@ -117,7 +117,7 @@ function productsIn(sheet: Sheet, { places, line: top }: Columns) {
       if (text === "") return [];
       const value = read(text);
       if (typeof value !== "object") return [[role, value] as const];
-      throw new ListFault(`product ${id}: ${role}: expected ${value.expected}, found ${text}`, line);
+      throw new ListError(`product ${id}: ${role}: expected ${value.expected}, found ${text}`, line);
     });
     return [{ line, product: Object.fromEntries(fields) as ListedProduct }];
   });

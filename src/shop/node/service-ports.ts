@@ -1,4 +1,4 @@
-import type { GuestPort, Host } from "../../node/plugins/plugin.js";
+import type { Host, PluginPort } from "../../node/plugins/plugin.js";
 import { systemClock } from "../../raft/system-clock.js";
 import { buildServiceApp } from "../api/orders/app.js";
 import type { OrdersPort } from "../api/orders/backend.js";
@@ -15,8 +15,8 @@ const SERVICES = [
 ] as const;
 
 /** The ports for users, orders and their audit logs that this node's settings ask for. */
-export async function servicePorts({ config, portOptions }: Host, orders: OrdersPort): Promise<readonly GuestPort[]> {
-  const ports: GuestPort[] = [];
+export async function servicePorts({ config, portOptions }: Host, orders: OrdersPort): Promise<readonly PluginPort[]> {
+  const ports: PluginPort[] = [];
   for (const [name, service] of SERVICES) {
     const settings = config.orders[name];
     if (settings === undefined) continue;

@@ -1,7 +1,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { directoriesOf } from "../../node/data-dir/stores.js";
-import type { GuestPort, Host, OpenGuest } from "../../node/plugins/plugin.js";
+import type { Host, OpenPlugin, PluginPort } from "../../node/plugins/plugin.js";
 import { systemClock } from "../../raft/system-clock.js";
 import { StockAccess } from "../api/inventory/access.js";
 import { buildStockApp } from "../api/inventory/app.js";
@@ -18,7 +18,7 @@ import { StoreBackend } from "../backend/store-backend.js";
 const SALES = "store-sales";
 
 /** The older inventory system's central port, and that for its metrics, if this node's settings ask for them. */
-export async function inventoryPorts(host: Host, stock: StockBackend): Promise<readonly GuestPort[]> {
+export async function inventoryPorts(host: Host, stock: StockBackend): Promise<readonly PluginPort[]> {
   const metrics = new StockMetrics(host.metrics);
   const { stock: settings, rateLimitEnabled } = host.config;
   if (settings === undefined) return [];
@@ -31,7 +31,7 @@ export async function inventoryPorts(host: Host, stock: StockBackend): Promise<r
 }
 
 /** Nothing, unless this node is a store. @throws StorageFailure when what the store sold cannot be read */
-export async function openStore(host: Host, stock: StockBackend): Promise<Pick<OpenGuest, "ports" | "work">> {
+export async function openStore(host: Host, stock: StockBackend): Promise<Pick<OpenPlugin, "ports" | "work">> {
   const { config, replica, stores, logger } = host;
   if (config.store === undefined) return { ports: [] };
   const { id: storeId, port, pagePort } = config.store;

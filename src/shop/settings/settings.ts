@@ -1,4 +1,4 @@
-import type { GuestSettings } from "../../node/config/variable-schemas.js";
+import type { PluginSettings } from "../../node/config/variable-schemas.js";
 import { type OrdersConfig, ordersConfig, orderVariables } from "./order-variables.js";
 import { type StockConfig, type StoreConfig, stockConfig, stockVariables, storeConfig } from "./stock-variables.js";
 
@@ -13,7 +13,7 @@ export interface ShopConfig {
 
 const variables = { ...stockVariables, ...orderVariables };
 
-export const shopSettings: GuestSettings<typeof variables, ShopConfig> = {
+export const shopSettings: PluginSettings<typeof variables, ShopConfig> = {
   variables,
   formerNames: {
     USER_SERVICE_PORT: "USERS_PORT",

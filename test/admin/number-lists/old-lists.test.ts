@@ -1,7 +1,7 @@
 import t from "tap";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../../api/harness/rest.js";
+import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { faultOf, INV, placed, told } from "./placed.js";
 import { workbook } from "./workbook.js";
 
@@ -115,7 +115,7 @@ t.test("numbers that a row names by the first and the last are all there", async
 });
 
 t.test("Folio's own exports tell all numbers, in batches, reserved and reused", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const post = (url: string, payload: object = {}) =>
     call(app, { method: "POST", url: `/api/v1${url}`, payload, headers: ADMIN });
   await post("/config/INV", { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly", gap_policy: "reuse" });

@@ -1,6 +1,6 @@
 import { type Misfit, type PlacedNumber, placeNumbers } from "../../../src/admin/import/match-numbers.js";
 import { type ListOptions, readNumberList } from "../../../src/admin/number-lists/number-list.js";
-import { ListFault } from "../../../src/admin/spreadsheet/errors.js";
+import { ListError } from "../../../src/admin/spreadsheet/errors.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import { placeReader } from "../../../src/sequence/draws/locate-number.js";
 import { numberRenderer } from "../../../src/sequence/format/render.js";
@@ -49,7 +49,7 @@ export async function faultOf(definition: Definition, file: string | Buffer, opt
   try {
     await placed(definition, file, options);
   } catch (error) {
-    if (error instanceof ListFault) return error.message;
+    if (error instanceof ListError) return error.message;
     throw error;
   }
   return "";

@@ -111,7 +111,7 @@ t.test("no change of an export goes unnoticed by a checkpoint", async (t) => {
 
 /** What a forger does with the lines of a file. */
 const edit = fc.record({
-  how: fc.constantFrom("alter", "remove", "copy", "swap", "cut", "copyToFront"),
+  how: fc.constantFrom("alter", "remove", "copy", "swap", "cut", "copyToWorker"),
   at: fc.nat(),
   to: fc.nat(),
 });
@@ -123,7 +123,7 @@ function edited(lines: readonly string[], { how, at, to }: { how: string; at: nu
   if (how === "copy") return lines.toSpliced(other, 0, line);
   if (how === "cut") return lines.slice(0, Math.max(place, 1));
   if (how === "swap") return lines.with(place, lines[other] ?? "").with(other, line);
-  if (how === "copyToFront") {
+  if (how === "copyToWorker") {
     return [withoutLinks(line).record.replace(/"record":\d+/, '"record":0'), ...lines];
   }
   return lines.with(place, line.replace(/(?<="time":"20)\d\d/, "19"));

@@ -2,12 +2,12 @@ import t from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { draw, NOBODY, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { call, startEdge } from "../harness/rest.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 t.test("an explanation stands among the records of the sequence and of its document", async (t) => {
   const backend = await domainBackend(t);
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   await call(app, { url: "/api/v1/next/INV?document_ref=invoice-1" });
   const explain = (prefix: string, payload: object) =>
     call(app, { method: "POST", url: `/api/v1/audit/${prefix}`, payload });
@@ -21,7 +21,7 @@ t.test("an explanation stands among the records of the sequence and of its docum
   t.match(await explain("INV", {}), { status: 400, body: { errors: [{ field: "reason" }] } });
   t.match(await explain("NONE", { reason: "x" }), { status: 404 }, "there is nothing to explain");
 
-  const { address } = await startGrpcEdge(t, { backend });
+  const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
   t.teardown(() => client.close());
   const { messageId } = await client.explain("INV", { reason: "the year was audited" });

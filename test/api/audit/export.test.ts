@@ -5,12 +5,12 @@ import type { ExportOptions } from "../../../src/client/index.js";
 import type { ExportRecordsResponse } from "../../../src/generated/sequentialid/sequential_id.js";
 import { configure, draw, NOBODY, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { startEdge } from "../harness/rest.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { startTestServer } from "../harness/rest.js";
 
 t.test("records are exported as lines and as a table, and only those of the sequence", async (t) => {
   const world = new World();
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const get = (url: string) => app.inject({ method: "GET", url: `/api/v1${url}` });
   world.level = 2;
   world.apply(draw("INV"));
@@ -65,8 +65,8 @@ t.test("records are exported as lines and as a table, and only those of the sequ
 t.test("a client exports the same records over gRPC, and goes on where a stream broke off", async (t) => {
   const world = new World();
   const backend = await domainBackend(t, world);
-  const { app } = await startEdge(t, { backend });
-  const { address, client: raw } = await startGrpcEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
+  const { address, client: raw } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address] });
   t.teardown(() => client.close());
   for (let count = 0; count < 150; count++) world.apply(draw("INV", { documentRef: `order-${count}` }));
@@ -98,7 +98,7 @@ t.test("a client exports the same records over gRPC, and goes on where a stream 
 t.test("checkpoints are signed, and come in pages", async (t) => {
   const world = new World();
   const backend = await domainBackend(t, world);
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   const get = async (url: string) => (await app.inject({ method: "GET", url: `/api/v1${url}` })).json();
   t.same(await get("/checkpoints"), { checkpoints: [], journal: null, next: null });
   world.entry([draw("A"), draw("B"), draw("A"), draw("C")]);
@@ -117,7 +117,7 @@ t.test("checkpoints are signed, and come in pages", async (t) => {
   const key = createPublicKey({ key: Buffer.from(public_key, "base64"), format: "der", type: "spki" });
   t.ok(verify(null, Buffer.from(JSON.stringify(signed)), key, Buffer.from(signature, "base64")));
 
-  const { address } = await startGrpcEdge(t, { backend });
+  const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address] });
   t.teardown(() => client.close());
   const { checkpoints, journal, next } = await client.checkpoints({ limit: 2 });

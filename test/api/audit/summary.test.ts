@@ -1,11 +1,11 @@
 import t from "tap";
 import { batch, configure, draw, release, reserve, voided, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
-async function invoices(t: Parameters<typeof startEdge>[0]) {
+async function invoices(t: Parameters<typeof startTestServer>[0]) {
   const world = new World();
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.apply(configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" }));
   world.apply(batch("INV", 3, { documentDate: "2026-10-30" }));
   world.time = Date.UTC(2026, 11, 2);

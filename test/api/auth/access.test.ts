@@ -2,7 +2,7 @@ import type { InjectOptions } from "fastify";
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
-import { call, definition, startEdge } from "../harness/rest.js";
+import { call, definition, startTestServer } from "../harness/rest.js";
 
 const CLIENT_CALLS: readonly InjectOptions[] = [
   { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } },
@@ -56,7 +56,7 @@ const CASES: readonly Case[] = [
 
 t.test("who may call what, for every call", async (t) => {
   for (const { keys, key, client, admin } of CASES) {
-    const { app, backend } = await startEdge(t, { access: new ApiKeys(keys) });
+    const { app, backend } = await startTestServer(t, { access: new ApiKeys(keys) });
     backend.result = async (command) =>
       command.kind === "configure"
         ? { kind: "configured", definition, created: false }
@@ -83,13 +83,13 @@ t.test("who may call what, for every call", async (t) => {
 });
 
 t.test("a refused call is refused before its body is read", async (t) => {
-  const { app } = await startEdge(t, { access: new ApiKeys({ clients: ["c"], admins: [] }) });
+  const { app } = await startTestServer(t, { access: new ApiKeys({ clients: ["c"], admins: [] }) });
   const headers = { "content-type": "application/json" };
   t.equal((await call(app, { method: "POST", url: "/api/v1/next", headers, payload: "{malformed" })).status, 401);
 });
 
 t.test("the journal knows a caller by the name of the key, never by the key", async (t) => {
-  const { app, backend } = await startEdge(t, { access: new ApiKeys({ clients: ["secret-key"], admins: [] }) });
+  const { app, backend } = await startTestServer(t, { access: new ApiKeys({ clients: ["secret-key"], admins: [] }) });
   await call(app, { url: "/api/v1/next/SG", headers: { "x-api-key": "secret-key" } });
   t.match(backend.commands[0]?.provenance.principal, /^key:[0-9a-f]{8}$/);
 });
@@ -102,7 +102,7 @@ function limiterOf(limit: number) {
 
 t.test("calls beyond the limit are 429 with the standard headers, and the next window is fresh", async (t) => {
   const { limiter, advance } = limiterOf(2);
-  const { app, backend } = await startEdge(t, { limiter });
+  const { app, backend } = await startTestServer(t, { limiter });
   const first = await call(app, { url: "/api/v1/next/SG" });
   t.match(first.headers, { "ratelimit-limit": "2", "ratelimit-remaining": "1", "ratelimit-reset": "1" });
   await call(app, { url: "/api/v1/status/SG" });
@@ -123,7 +123,7 @@ t.test("calls beyond the limit are 429 with the standard headers, and the next w
 
 t.test("every key has a budget of its own, and so has every address without a key", async (t) => {
   const { limiter } = limiterOf(1);
-  const { app } = await startEdge(t, { limiter, access: new ApiKeys({ clients: ["one", "two"], admins: [] }) });
+  const { app } = await startTestServer(t, { limiter, access: new ApiKeys({ clients: ["one", "two"], admins: [] }) });
   const status = async (key: string | undefined, remoteAddress = "192.0.2.1") =>
     (await call(app, { url: "/api/v1/next/SG", remoteAddress, headers: key === undefined ? {} : { "x-api-key": key } }))
       .status;
@@ -137,7 +137,7 @@ t.test("every key has a budget of its own, and so has every address without a ke
 
 t.test("the limiter is shared with whoever else spends from it", async (t) => {
   const { limiter } = limiterOf(2);
-  const { app } = await startEdge(t, { limiter });
+  const { app } = await startTestServer(t, { limiter });
   limiter.spend("address:127.0.0.1");
   limiter.spend("address:127.0.0.1");
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 429);

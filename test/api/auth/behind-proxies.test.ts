@@ -4,7 +4,7 @@ import t, { type Test } from "tap";
 import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
 import { TrustedProxies } from "../../../src/api/auth/trusted-proxies.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 const PROXY = "10.0.0.5";
 const URL = "/api/v1/next/SG";
@@ -15,7 +15,7 @@ function limiterOf(limit: number): FixedWindowLimiter {
 }
 
 t.test("callers behind a trusted proxy have budgets of their own, and the log knows them", async (t) => {
-  const { app, log } = await startEdge(t, { limiter: limiterOf(1), proxies });
+  const { app, log } = await startTestServer(t, { limiter: limiterOf(1), proxies });
   const status = async (forwardedFor: string, remoteAddress = PROXY) =>
     (await call(app, { url: URL, remoteAddress, headers: { "x-forwarded-for": forwardedFor } })).status;
   t.equal(await status("203.0.113.1"), 200);
@@ -28,14 +28,14 @@ t.test("callers behind a trusted proxy have budgets of their own, and the log kn
 });
 
 t.test("nobody is believed where no proxy is trusted", async (t) => {
-  const { app } = await startEdge(t, { limiter: limiterOf(1) });
+  const { app } = await startTestServer(t, { limiter: limiterOf(1) });
   const answer = (forwardedFor: string) => call(app, { url: URL, headers: { "x-forwarded-for": forwardedFor } });
   t.equal((await answer("203.0.113.1")).status, 200);
   t.equal((await answer("203.0.113.2")).status, 429);
 });
 
 t.test("a page that came through a trusted proxy under another name may draw", async (t) => {
-  const { app } = await startEdge(t, { proxies });
+  const { app } = await startTestServer(t, { proxies });
   const headers = { host: "10.0.0.7:8080", "x-forwarded-host": "folio.example", origin: "http://folio.example" };
   t.equal((await call(app, { url: URL, headers, remoteAddress: PROXY })).status, 200);
   t.equal((await call(app, { url: URL, headers, remoteAddress: "203.0.113.1" })).status, 403);
@@ -57,10 +57,10 @@ async function ask(socket: Socket): Promise<string> {
 }
 
 t.test("an idle connection is kept as long as the node was told, and says so", async (t) => {
-  const { app } = await startEdge(t, { keepAliveTimeoutMs: 620_000 });
+  const { app } = await startTestServer(t, { keepAliveTimeoutMs: 620_000 });
   await app.listenAt("127.0.0.1", 0);
   t.match(await ask(await connected(t, app)), /^keep-alive: timeout=620\r$/im);
-  const { app: impatient } = await startEdge(t, { keepAliveTimeoutMs: 1 });
+  const { app: impatient } = await startTestServer(t, { keepAliveTimeoutMs: 1 });
   await impatient.listenAt("127.0.0.1", 0);
   const socket = await connected(t, impatient);
   await ask(socket);
@@ -68,7 +68,7 @@ t.test("an idle connection is kept as long as the node was told, and says so", a
 });
 
 t.test("a connection that a balancer opened ahead outlasts the time in which a request must arrive", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   // Node looks at these when it begins to listen, and at every look.
   Object.assign(app.server, { connectionsCheckingInterval: 5, headersTimeout: 1, requestTimeout: 1 });
   const overdue = once(app.server, "clientError");

@@ -7,8 +7,8 @@ import t, { type Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { Tokens } from "../../../src/api/auth/jwt.js";
 import { GetNextRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { responseOf, startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { call, startEdge } from "../harness/rest.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 const ISSUER = "https://login.example";
 const AUDIENCE = "folio";
@@ -174,7 +174,7 @@ t.test("an answer without end is no set of keys", async (t) => {
 t.test("both edges take tokens, and say what is missing", async (t) => {
   const { tokens } = await provider(t);
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, tokens);
-  const { app, backend } = await startEdge(t, { access });
+  const { app, backend } = await startTestServer(t, { access });
   const next = (headers: Record<string, string>, url = "/api/v1/next/SG") => call(app, { url, headers });
   const authorization = `Bearer ${await token()}`;
   t.equal((await next({ authorization })).status, 200);
@@ -184,7 +184,7 @@ t.test("both edges take tokens, and say what is missing", async (t) => {
   t.match((await next({ authorization }, "/api/v1/cluster/backup")).body, {
     detail: /needs the role administrator, and token:shop has/,
   });
-  const grpc = await startGrpcEdge(t, { access });
+  const grpc = await startGrpcTestServer(t, { access });
   const metadata = new Metadata();
   metadata.set("authorization", authorization);
   const request = GetNextRequest.fromPartial({ prefix: "SG" });

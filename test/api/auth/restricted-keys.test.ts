@@ -42,7 +42,7 @@ function callsAbout(prefix: string, document: Answer["body"]): readonly InjectOp
 async function heldEdge(t: Test, prefixes = ["INV"]) {
   const { backend: orders, replica } = await startServices(t);
   const edge = await keyedEdge(t, {
-    guests: [shopRoutes({ orders, stock: stockOf(replica) })],
+    plugins: [shopRoutes({ orders, stock: stockOf(replica) })],
     demo: { kill: () => undefined },
     keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },
   });

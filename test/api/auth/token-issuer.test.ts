@@ -4,7 +4,7 @@ import { KeyTokens } from "../../../src/api/auth/token-issuer.js";
 import { HeldKeys } from "../../../src/node/cluster-keys.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 import { keyedEdge } from "../harness/rest-with-keys.js";
 
 const SECRET = "a secret that no other test knows";
@@ -18,7 +18,7 @@ t.test("a token stands for its key, for an hour and no longer than the key count
   let now = Date.now();
   const keyTokens = new KeyTokens(SECRET, () => now);
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, held, keyTokens);
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world), access, keyTokens });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world), access, keyTokens });
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "the secret alone closes no door");
   const made = await call(app, {
     method: "POST",

@@ -4,12 +4,12 @@ import t from "tap";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const url = "/api/v1/cluster/backup";
 
 t.test("a backup is streamed as it is, and is nobody's to keep", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const answer = await call(app, { url, headers: ADMIN });
   t.equal(answer.status, 200);
   t.equal(answer.text, "backup");
@@ -17,7 +17,7 @@ t.test("a backup is streamed as it is, and is nobody's to keep", async (t) => {
 });
 
 t.test("what cannot be begun is a problem, not half a file", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   administration.chunks = () => failing(new OperatingFailure("NOT_EXECUTED", "two backups are under way", 5000));
   t.match(await call(app, { url, headers: ADMIN }), { status: 503, body: { code: "NOT_EXECUTED" } });
   administration.chunks = () => (async function* () {})();
@@ -30,14 +30,14 @@ async function* failing(failure: Error): AsyncIterable<Uint8Array> {
 }
 
 t.test("a HEAD takes no copy", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   administration.chunks = () => t.fail("nothing is copied") as never;
   t.equal((await call(app, { method: "HEAD", url, headers: ADMIN })).status, 405);
 });
 
 t.test("the cluster keeps when a backup was last made, and of which entry", async (t) => {
   const world = new World();
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const tell = (payload: object, headers: Readonly<Record<string, string>> = ADMIN) =>
     call(app, { method: "POST", url: "/api/v1/cluster/backups", headers, payload });
   await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } });
@@ -51,7 +51,7 @@ t.test("the cluster keeps when a backup was last made, and of which entry", asyn
 });
 
 t.test("GET /cluster tells of it, and says null where there is none", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   t.match((await call(app, { url: "/api/v1/cluster" })).body, { last_backup: null });
   backend.view = { ...backend.view, lastBackup: { time: 0, index: 4, bytes: 5 } };
   const expected = { last_backup: { time: "1970-01-01T00:00:00.000Z", index: 4, bytes: 5 } };
@@ -59,7 +59,7 @@ t.test("GET /cluster tells of it, and says null where there is none", async (t) 
 });
 
 t.test("a parameter that it does not know is refused, as elsewhere", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const answer = await call(app, { url: `${url}?from=2`, headers: ADMIN });
   t.match(answer, { status: 400, body: { code: "VALIDATION_ERROR" } });
 });
@@ -90,7 +90,7 @@ function endless() {
 }
 
 t.test("nothing is read ahead of a slow client, and one that hangs up lets go of the copy", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   const { seen, released, chunks } = endless();
   administration.chunks = chunks;
   const origin = await app.listen({ host: "127.0.0.1", port: 0 });
@@ -110,7 +110,7 @@ t.test("nothing is read ahead of a slow client, and one that hangs up lets go of
 });
 
 t.test("a copy that fails half-way ends the connection without a proper end", async (t) => {
-  const { app, administration, log } = await startEdge(t);
+  const { app, administration, log } = await startTestServer(t);
   administration.chunks = async function* () {
     yield Buffer.from("half");
     throw new Error("a row of the state is damaged");

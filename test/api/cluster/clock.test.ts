@@ -2,13 +2,13 @@ import t from "tap";
 import { folio } from "../../cli/harness/command-line.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const YEAR_MS = 365 * 86_400_000;
 
 t.test("an administrator sets the cluster's clock back, and numbers are of the present again", async (t) => {
   const world = new World();
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const post = (url: string, payload: object) =>
     call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload });
   await post("/config/INV", { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly" });

@@ -2,10 +2,10 @@ import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { createMetrics } from "../../../src/node/telemetry/metrics/registry.js";
 import { buildMetricsApp } from "../../../src/shop/api/inventory/metrics-app.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 t.test("a node that serves is live, ready and healthy", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   t.same((await call(app, { url: "/livez" })).body, { status: "live" });
   t.same((await call(app, { url: "/health/live" })).body, { status: "alive" });
   for (const url of ["/ready", "/readyz", "/health/ready"]) {
@@ -19,7 +19,7 @@ t.test("a node that serves is live, ready and healthy", async (t) => {
 });
 
 t.test("a node that does not serve is live and says why it is not ready", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.view = { ...backend.view, ready: false, healthy: false, leaderId: undefined, reason: "no leader is known" };
   t.equal((await call(app, { url: "/livez" })).status, 200);
   t.match((await call(app, { url: "/health/ready" })).body, { status: "not ready" });
@@ -34,7 +34,7 @@ t.test("a node that does not serve is live and says why it is not ready", async 
 });
 
 t.test("a node that serves says what to see to all the same", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.view = { ...backend.view, warning: "the clock is ahead" };
   for (const url of ["/ready", "/health"]) {
     const { status, body } = await call(app, { url });
@@ -45,7 +45,7 @@ t.test("a node that serves says what to see to all the same", async (t) => {
 
 t.test("metrics are Prometheus text", async (t) => {
   const metrics = createMetrics();
-  const { app } = await startEdge(t, { metrics: metrics.registry });
+  const { app } = await startTestServer(t, { metrics: metrics.registry });
   const { status, text, headers } = await call(app, { url: "/metrics" });
   t.equal(status, 200);
   t.match(headers["content-type"], /^text\/plain; version=0\.0\.4/);
@@ -55,7 +55,7 @@ t.test("metrics are Prometheus text", async (t) => {
 
 t.test("where there are keys for monitoring, metrics and details need one, and probes none", async (t) => {
   const monitors = new ApiKeys({ clients: ["watch-key"], admins: [] });
-  const { app } = await startEdge(t, { monitors });
+  const { app } = await startTestServer(t, { monitors });
   const beside = buildMetricsApp(createMetrics().registry, undefined, monitors);
   t.teardown(() => beside.close());
   for (const [asked, url] of [

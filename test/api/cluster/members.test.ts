@@ -1,11 +1,11 @@
 import t from "tap";
 import { OperatingFailure } from "../../../src/lib/errors.js";
-import { ADMIN, type Answer, call, startEdge } from "../harness/rest.js";
+import { ADMIN, type Answer, call, startTestServer } from "../harness/rest.js";
 
 const members = "/api/v1/cluster/members";
 
 t.test("a node is let in by id and address, as a learner unless a voter is wanted", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   const payload = { id: 4, address: "10.0.0.4:7070" };
   const answer = await call(app, { method: "POST", url: members, headers: ADMIN, payload });
   t.equal(answer.status, 200);
@@ -26,7 +26,7 @@ t.test("a node is let in by id and address, as a learner unless a voter is wante
 });
 
 t.test("promotion, removal and hand-over name the node, the last one may leave it open", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   const promoted = await call(app, { method: "POST", url: `${members}/4/promote`, headers: ADMIN });
   t.match(promoted, { status: 200, body: { message: "node 4 is a learner" } });
   const removed = await call(app, { method: "DELETE", url: `${members}/4`, headers: ADMIN });
@@ -46,7 +46,7 @@ t.test("promotion, removal and hand-over name the node, the last one may leave i
 });
 
 t.test("what the cluster refuses is a 409 with its reason; without a leader it is a 503, in doubt a 504", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   const remove = () => call(app, { method: "DELETE", url: `${members}/4`, headers: ADMIN });
   administration.outcome = async () => ({ kind: "refused", detail: "another change is under way" });
   t.match(await remove(), { status: 409, body: { code: "CONFLICT", detail: "another change is under way" } });
@@ -63,7 +63,7 @@ t.test("what the cluster refuses is a 409 with its reason; without a leader it i
 });
 
 t.test("a change may take as long as the caller waits", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   const headers = { ...ADMIN, prefer: "wait=1.5" };
   const id = { id: 4, address: "10.0.0.4:7070" };
   await call(app, { method: "POST", url: members, headers, payload: id });
@@ -75,7 +75,7 @@ t.test("a change may take as long as the caller waits", async (t) => {
 });
 
 t.test("an id that is no member's is a 404 that names those that are", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   administration.outcome = async () => ({ kind: "absent", detail: "node 99 is no member; members are 1, 2, 3" });
   for (const [method, url] of [
     ["DELETE", `${members}/99`],
@@ -90,7 +90,7 @@ t.test("an id that is no member's is a 404 that names those that are", async (t)
 });
 
 t.test("a wrong field is named, and nobody is asked", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   const fieldOf = ({ status, body }: Answer) => [status, body.errors?.[0]?.field];
   const post = (payload: object) => call(app, { method: "POST", url: members, headers: ADMIN, payload });
   for (const id of [0, 65_536, 1.5, "4"]) t.same(fieldOf(await post({ id, address: "a:1" })), [400, "id"]);
@@ -115,7 +115,7 @@ t.test("a wrong field is named, and nobody is asked", async (t) => {
 });
 
 t.test("a node that is gone by the time it was let in is said to be", async (t) => {
-  const { app, administration } = await startEdge(t);
+  const { app, administration } = await startTestServer(t);
   administration.outcome = async () => ({ kind: "done", leaderId: undefined, members: [] });
   const payload = { id: 4, address: "[::1]:7070" };
   const added = await call(app, { method: "POST", url: members, headers: ADMIN, payload });

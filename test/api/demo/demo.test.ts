@@ -1,11 +1,11 @@
 import t from "tap";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const demo = { kill: () => undefined };
 
 t.test("demonstrations tell what was drawn", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t), demo });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t), demo });
   const show = async (path: string) => (await call(app, { method: "POST", url: `/api/v1/demo/${path}` })).body;
   t.match(await show("basic"), {
     name: "Basic Sequence Generation Demo",
@@ -27,13 +27,13 @@ t.test("demonstrations tell what was drawn", async (t) => {
 });
 
 t.test("the leader is not killed where nobody could follow it", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t), demo });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t), demo });
   const { body } = await call(app, { method: "POST", url: "/api/v1/demo/failover", headers: ADMIN });
   t.match(body, { success: false, summary: /^It takes three nodes that run/ });
 });
 
 t.test("without DEMO_ENABLED there is nothing", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   t.equal((await call(app, { method: "POST", url: "/api/v1/demo/basic" })).status, 404);
   t.equal((await call(app, { method: "POST", url: "/api/v1/demo/kill", headers: ADMIN })).status, 404);
 });

@@ -6,7 +6,7 @@ import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { AuditRecord, EventsAnswer, EventsQuery } from "../../../src/sequence/query.js";
 import { until } from "../../cluster/harness/wait.js";
 import { garbageCollector } from "../../support/garbage-collector.js";
-import { call, ScriptedBackend, startEdge } from "../harness/rest.js";
+import { call, ScriptedBackend, startTestServer } from "../harness/rest.js";
 
 const query: EventsQuery = { kind: "events", after: "", limit: 100, filter: {} };
 const nothing: EventsAnswer = { kind: "events", records: [], next: "7-0", isMore: false, appliedIndex: 49 };
@@ -55,7 +55,7 @@ t.test("a page is held by nobody while its reader stands still", async (t) => {
 });
 
 t.test("nothing is read ahead of a reader that takes nothing", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
   const clientId = "x".repeat(10_000);
   const large: AuditRecord = { messageId: "1-0", kind: "drawn", prefix: "SG", time: 0, ...who, clientId };

@@ -4,7 +4,7 @@ import { EventTickets } from "../../../src/api/auth/event-tickets.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 import { keyedEdge } from "../harness/rest-with-keys.js";
 
 interface Event {
@@ -22,7 +22,7 @@ function messageIdOf(cursor: unknown): string {
 async function eventEdge(t: Test) {
   const world = new World();
   const backend = await domainBackend(t, world);
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   const draw = async (prefix: string, more: object = {}) => {
     const { status, body } = await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix, ...more } });
     t.equal(status, 200, JSON.stringify(body));
@@ -156,7 +156,7 @@ t.test("a cluster that was restored takes places from before the backup, and non
 });
 
 t.test("a browser's page is told when to come again, where programs get the 503", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => {
     throw new OperatingFailure("NOT_EXECUTED", "no leader is known", 3000);
   };

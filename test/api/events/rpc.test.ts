@@ -13,13 +13,13 @@ import type { AuditRecord } from "../../../src/sequence/query.js";
 import { until } from "../../cluster/harness/wait.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { detailsOf, responseOf, startEdge } from "../harness/grpc.js";
+import { detailsOf, responseOf, startTestServer } from "../harness/grpc.js";
 
 /** Two nodes of one state, as their clients see them. */
 async function nodesOf(t: Test) {
   const world = new World();
   const backend = await domainBackend(t, world);
-  const [one, other] = [await startEdge(t, { backend }), await startEdge(t, { backend })];
+  const [one, other] = [await startTestServer(t, { backend }), await startTestServer(t, { backend })];
   const folio = new FolioClient({ addresses: [one.address, other.address], deadlineMs: 5000 });
   t.teardown(() => folio.close());
   return { one, folio, world };
@@ -54,7 +54,7 @@ t.test("a stream ends with the key that it began with", async (t) => {
     { clients: [], admins: [] },
     { roles: new Set(["reader"]), isClosed: true, find, findById: find },
   );
-  const { address } = await startEdge(t, { backend: await domainBackend(t, world), access });
+  const { address } = await startTestServer(t, { backend: await domainBackend(t, world), access });
   const folio = new FolioClient({ addresses: [address], apiKey: "erp-key" });
   t.teardown(() => folio.close());
   world.number("A");
@@ -75,7 +75,7 @@ t.test("who is held to sequences reads and follows no other", async (t) => {
     { clients: [], admins: [] },
     { roles: new Set(["reader"]), isClosed: true, find, findById: find },
   );
-  const { address } = await startEdge(t, { backend: await domainBackend(t, world), access });
+  const { address } = await startTestServer(t, { backend: await domainBackend(t, world), access });
   const folio = new FolioClient({ addresses: [address], apiKey: "erp-key" });
   t.teardown(() => folio.close());
   for (const prefix of ["A", "B"]) world.number(prefix);
@@ -89,7 +89,7 @@ t.test("who is held to sequences reads and follows no other", async (t) => {
 
 t.test("records of the cluster itself are for administrators", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
-  const { address } = await startEdge(t, { backend: await domainBackend(t, new World()), access });
+  const { address } = await startTestServer(t, { backend: await domainBackend(t, new World()), access });
   const as = (apiKey: string) => new FolioClient({ addresses: [address], apiKey });
   const [reader, administrator] = [as("client-key"), as("admin-key")] as const;
   t.teardown(() => [reader, administrator].map((folio) => folio.close()));
@@ -156,7 +156,7 @@ t.test("a node that shuts down tells its callers to go on elsewhere", async (t) 
 });
 
 t.test("nothing is read ahead of a caller that takes nothing", async (t) => {
-  const { backend, client, address } = await startEdge(t);
+  const { backend, client, address } = await startTestServer(t);
   const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
   const event: AuditRecord = {
     messageId: "1-0",
@@ -182,7 +182,7 @@ t.test("nothing is read ahead of a caller that takes nothing", async (t) => {
 });
 
 t.test("who leaves while a page is read gives up the place at once", async (t) => {
-  const { backend, client } = await startEdge(t);
+  const { backend, client } = await startTestServer(t);
   backend.answer = async () => ({ kind: "export", lines: ["{}"], next: 5, until: 9 });
   const request = ExportRecordsRequest.create({ prefix: "SG" });
   const read = backend.query.bind(backend);
@@ -191,7 +191,7 @@ t.test("who leaves while a page is read gives up the place at once", async (t) =
     const hasLeft = new Promise<void>((resolve) => {
       backend.query = async (query, consistency, options?: ProposeOptions) => {
         call.cancel();
-        await until(() => options?.hasLeft?.() === true);
+        await until(() => options?.isAborted?.() === true);
         resolve();
         return read(query, consistency);
       };

@@ -9,7 +9,15 @@ import {
   ResetCounterRequest,
   UpdateConfigRequest,
 } from "../../../src/generated/sequentialid/sequential_id.js";
-import { type Callback, detailsOf, type Edge, errorOf, responseOf, sendBytes, startEdge } from "../harness/grpc.js";
+import {
+  type Callback,
+  detailsOf,
+  type Edge,
+  errorOf,
+  responseOf,
+  sendBytes,
+  startTestServer,
+} from "../harness/grpc.js";
 
 const admin = new Metadata();
 admin.set("x-api-key", "admin-key");
@@ -35,7 +43,7 @@ async function refused(
 }
 
 t.test("a prefix must keep to its rule", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const prefixes = ["", ".a", "a b", "a/b", "a\tb", "a\n", "ä", "A".repeat(51), "a\u0000", "../x", "__proto__\u0007"];
   for (const prefix of prefixes) {
     await refused(t, edge, (done) => edge.client.getNext(GetNextRequest.fromPartial({ prefix }), done), "prefix");
@@ -47,7 +55,7 @@ t.test("a prefix must keep to its rule", async (t) => {
 });
 
 t.test("every text of a draw has its limit", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const cases: readonly [keyof GetNextRequest, string, string][] = [
     ["clientId", "client_id", "x".repeat(201)],
     ["correlationId", "correlation_id", "line\nbreak"],
@@ -68,7 +76,7 @@ t.test("every text of a draw has its limit", async (t) => {
 });
 
 t.test("a count lies between 1 and 1 000 000", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   for (const count of [0, -1, 1_000_001, 2 ** 31 - 1, -(2 ** 31)]) {
     const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count });
     await refused(t, edge, (done) => edge.client.getNextBatch(request, done), "count");
@@ -76,7 +84,7 @@ t.test("a count lies between 1 and 1 000 000", async (t) => {
 });
 
 t.test("an int64 outside 0 to 2^53-1 is named before it could lose digits", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   for (const newValue of [-1n, 2n ** 53n, 2n ** 63n - 1n, -(2n ** 63n)]) {
     const request = ResetCounterRequest.fromPartial({ prefix: "SG", newValue, reason: "r" });
     await refused(t, edge, (done) => edge.client.resetCounter(request, admin, done), "new_value");
@@ -118,7 +126,7 @@ t.test("an int64 outside 0 to 2^53-1 is named before it could lose digits", asyn
 });
 
 t.test("a reset needs a reason, and its scope keeps to the rules", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const base = ResetCounterRequest.fromPartial({ prefix: "SG", newValue: 1n, reason: "r" });
   const scope = { site: "", partition: "", documentType: "", period: "" };
   const cases: readonly [ResetCounterRequest, string][] = [
@@ -134,7 +142,7 @@ t.test("a reset needs a reason, and its scope keeps to the rules", async (t) => 
 });
 
 t.test("a status query keeps to the rules", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const request = GetStatusRequest.fromPartial({ prefix: "SG", consistency: "eventual" });
   await refused(t, edge, (done) => edge.client.getStatus(request, done), "consistency");
   await refused(t, edge, (done) => edge.client.getConfig({ prefix: "a b" }, done), "prefix");
@@ -142,7 +150,7 @@ t.test("a status query keeps to the rules", async (t) => {
 });
 
 t.test("a request id must be visible ASCII", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const metadata = new Metadata();
   metadata.set("x-request-id", "two words");
   const request = GetNextRequest.fromPartial({ prefix: "SG" });
@@ -150,7 +158,7 @@ t.test("a request id must be visible ASCII", async (t) => {
 });
 
 t.test("bytes that are no message are the caller's error, and the server goes on", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const bad: readonly [string, readonly number[]][] = [
     ["a length beyond the end", [0x0a, 0x7f, 0x41]],
     ["a truncated tag", [0xff, 0xff, 0xff]],
@@ -173,7 +181,7 @@ t.test("bytes that are no message are the caller's error, and the server goes on
 });
 
 t.test("random bytes never get past the decoder unchecked nor end the server", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   // A fixed linear congruential generator: the same bytes in every run.
   let seed = 12_345;
   const byte = (): number => {
@@ -189,7 +197,7 @@ t.test("random bytes never get past the decoder unchecked nor end the server", a
 });
 
 t.test("unknown fields are skipped, as protobuf wants it", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const known = GetNextRequest.encode(GetNextRequest.fromPartial({ prefix: "SG" })).finish();
   // Field 1000, length-delimited, three bytes.
   const bytes = Buffer.concat([known, Buffer.from([0xc2, 0x3e, 0x03, 1, 2, 3])]);
@@ -198,7 +206,7 @@ t.test("unknown fields are skipped, as protobuf wants it", async (t) => {
 });
 
 t.test("an RPC that does not exist is UNIMPLEMENTED", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   for (const path of ["/sequentialid.SequentialIDService/Nothing", "/no.Such/Service", "/"]) {
     const error = await errorOf(sendBytes(edge.raw, path, new Uint8Array()));
     t.equal(error.code, status.UNIMPLEMENTED, error.details);
@@ -206,7 +214,7 @@ t.test("an RPC that does not exist is UNIMPLEMENTED", async (t) => {
 });
 
 t.test("a request beyond 1 MiB is refused by its size", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const error = await errorOf(sendBytes(edge.raw, GET_NEXT, new Uint8Array(1024 * 1024 + 1)));
   t.equal(error.code, status.RESOURCE_EXHAUSTED, error.details);
   t.equal(edge.backend.commands.length, 0);
@@ -243,7 +251,7 @@ function rawCall(edge: Edge, headers: Record<string, string>, body: Buffer): Pro
 }
 
 t.test("what is not gRPC gets an answer and harms nobody", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const grpc = { "content-type": "application/grpc" };
   const message = Buffer.from([0, 0, 0, 0, 4, 0x0a, 0x02, 0x53, 0x47]);
   t.match(await rawCall(edge, { "content-type": "application/json" }, message), { httpStatus: 415 });

@@ -8,7 +8,7 @@ import { Listener } from "../../../src/api/grpc/listener.js";
 import { HealthRequest, SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
 import { until } from "../../cluster/harness/wait.js";
 import { silentConnection, stayingConnections, takesTwoConnections } from "../../support/silent-connection.js";
-import { responseOf, startEdge } from "../harness/grpc.js";
+import { responseOf, startTestServer } from "../harness/grpc.js";
 
 /** With empty settings: all that a client says before its first call. */
 const HTTP2_PREFACE = Buffer.concat([
@@ -26,7 +26,7 @@ function isHealthy(t: Test, address: string): Promise<boolean> {
 }
 
 t.test("the connection that was idle for longest makes room, and one line says so", async (t) => {
-  const { address, port, log } = await startEdge(t, { connectionsMax: 2 });
+  const { address, port, log } = await startTestServer(t, { connectionsMax: 2 });
   await takesTwoConnections(t, port);
   t.match(
     log.filter(({ connections_max }) => connections_max !== undefined),
@@ -36,7 +36,7 @@ t.test("the connection that was idle for longest makes room, and one line says s
 });
 
 t.test("a connection stays while it has a call, and makes room afterwards", async (t) => {
-  const { address, port } = await startEdge(t, { connectionsMax: 1 });
+  const { address, port } = await startTestServer(t, { connectionsMax: 1 });
   const session = connect(`http://${address}`).on("error", () => undefined);
   t.teardown(() => session.destroy());
   const path = "/grpc.health.v1.Health/Watch";
@@ -51,7 +51,7 @@ t.test("a connection stays while it has a call, and makes room afterwards", asyn
 });
 
 t.test("connections that say nothing do not hold up draining", async (t) => {
-  const { port, server } = await startEdge(t, { drainMs: 1 });
+  const { port, server } = await startTestServer(t, { drainMs: 1 });
   const silent = await silentConnection(t, port);
   const closed = once(silent, "close");
   await server.drain();
@@ -64,7 +64,7 @@ for (const [what, callerOf] of [
   ["stands still", async (t: Test, port: number) => (await silentConnection(t, port)).pause()],
 ] as const) {
   t.test(`a caller that ${what} when it is told to go does not hold up draining`, { timeout: 20_000 }, async (t) => {
-    const { port, server, client } = await startEdge(t, { drainMs: 1 });
+    const { port, server, client } = await startTestServer(t, { drainMs: 1 });
     (await callerOf(t, port)).write(HTTP2_PREFACE);
     // It came later than what the other has sent, so that has been read as well.
     await responseOf((done) => client.health(HealthRequest.fromPartial({}), done));
@@ -74,7 +74,7 @@ for (const [what, callerOf] of [
 }
 
 t.test("closing breaks every connection at once", { timeout: 20_000 }, async (t) => {
-  const { port, server, client } = await startEdge(t);
+  const { port, server, client } = await startTestServer(t);
   const caller = await silentConnection(t, port, { allowHalfOpen: true });
   caller.write(HTTP2_PREFACE);
   await responseOf((done) => client.health(HealthRequest.fromPartial({}), done));
@@ -115,7 +115,7 @@ t.test("a connection that says nothing for long gives its place up; one that spe
 });
 
 t.test("a name is listened on at all its addresses that this machine has", async (t) => {
-  const { server, log } = await startEdge(t, { connectionsMax: 2 });
+  const { server, log } = await startTestServer(t, { connectionsMax: 2 });
   const port = await server.listen("localhost", 0);
   const reached: string[] = [];
   for (const { address, family } of await lookup("localhost", { all: true })) {
@@ -131,7 +131,7 @@ t.test(
   { timeout: 20_000 },
   async (t) => {
     const addresses = ["192.0.2.1", "127.0.0.1", "127.0.0.2"];
-    const { server } = await startEdge(t, {
+    const { server } = await startTestServer(t, {
       connectionsMax: 2,
       lookup: async (host) => (host === "several.test" ? addresses : [host]),
     });
@@ -143,12 +143,14 @@ t.test(
 t.test("an address of a name that nobody can listen at is left out, whatever the reason", async (t) => {
   // A link-local address without its link, one of the documentation's, and one of this machine's.
   const addresses = ["fe80::1", "192.0.2.1", "127.0.0.1"];
-  const { server } = await startEdge(t, { lookup: async (host) => (host === "several.test" ? addresses : [host]) });
+  const { server } = await startTestServer(t, {
+    lookup: async (host) => (host === "several.test" ? addresses : [host]),
+  });
   const port = await server.listen("several.test", 0);
   t.ok(await isHealthy(t, `127.0.0.1:${port}`));
 });
 
 t.test("a name that stands for no address is an error that names it", async (t) => {
-  const { server } = await startEdge(t);
+  const { server } = await startTestServer(t);
   await t.rejects(server.listen("nowhere.invalid", 7), { message: /^gRPC cannot listen on nowhere\.invalid:7: / });
 });

@@ -10,7 +10,7 @@ import {
 import { InvariantViolation } from "../../../src/lib/assert.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { RefusalCode } from "../../../src/sequence/result.js";
-import { type Callback, detailsOf, type Edge, errorOf, responseOf, startEdge } from "../harness/grpc.js";
+import { type Callback, detailsOf, type Edge, errorOf, responseOf, startTestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
 const draw = GetNextRequest.fromPartial({ prefix: "SG" });
@@ -26,7 +26,7 @@ function keyed(key: string): Metadata {
 }
 
 t.test("what the domain refuses has its status, code, sentence and field", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const cases: readonly [RefusalCode, status][] = [
     ["VALIDATION_ERROR", status.INVALID_ARGUMENT],
     ["NOT_FOUND", status.NOT_FOUND],
@@ -51,7 +51,7 @@ t.test("what the domain refuses has its status, code, sentence and field", async
 });
 
 t.test("a refusal's field has the name that the RPC's message gives it", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const cases: readonly [string, string, string][] = [
     ["template", "config.format", "newValue"],
     ["maximum", "config.max_value", "expectedVersion"],
@@ -74,7 +74,7 @@ t.test("a refusal's field has the name that the RPC's message gives it", async (
 });
 
 t.test("what could not be executed, and what nobody knows of, are told apart", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   edge.backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 2500));
   const refused = await errorOf(next(edge));
   t.equal(refused.code, status.UNAVAILABLE);
@@ -88,7 +88,7 @@ t.test("what could not be executed, and what nobody knows of, are told apart", a
 });
 
 t.test("an error that nobody planned is logged in full and answered without details", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   edge.backend.result = () => Promise.reject(new Error("secret path /var/lib"));
   const error = await errorOf(next(edge));
   t.equal(error.code, status.INTERNAL);
@@ -103,14 +103,14 @@ t.test("an error that nobody planned is logged in full and answered without deta
 });
 
 t.test("a broken invariant ends the process", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   edge.backend.result = () => Promise.reject(new InvariantViolation("two leaders in one term"));
   t.equal((await errorOf(next(edge))).code, status.INTERNAL);
   t.match(edge.violations, [{ message: "two leaders in one term" }]);
 });
 
 t.test("a sentence that quotes half a surrogate pair is still answered", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   edge.backend.result = async () => ({ kind: "refused", code: "CONFLICT", detail: "bad \ud800 text", field: "" });
   const error = await errorOf(next(edge));
   t.equal(error.details, "bad \ufffd text");
@@ -119,7 +119,7 @@ t.test("a sentence that quotes half a surrogate pair is still answered", async (
 });
 
 t.test("a prefix that was never used has no status", async (t) => {
-  const { client } = await startEdge(t);
+  const { client } = await startTestServer(t);
   const error = await errorOf((done) => client.getStatus(GetStatusRequest.fromPartial({ prefix: "NEW" }), done));
   t.equal(error.code, status.NOT_FOUND);
   t.equal(detailsOf(error).reason, "NOT_FOUND");
@@ -128,7 +128,7 @@ t.test("a prefix that was never used has no status", async (t) => {
 });
 
 t.test("a refusal's sentence calls the field what the RPC's message calls it", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const cases = [
     ["start", "config.initial_value"],
     ["maximum", "config.max_value"],
@@ -150,7 +150,7 @@ t.test("a refusal's sentence calls the field what the RPC's message calls it", a
 
 t.test("with client keys, calls need one, but health does not", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
-  const edge = await startEdge(t, { access });
+  const edge = await startTestServer(t, { access });
   const missing = await errorOf(next(edge));
   t.equal(missing.code, status.UNAUTHENTICATED);
   t.equal(detailsOf(missing).reason, "UNAUTHENTICATED");
@@ -166,7 +166,7 @@ t.test("with client keys, calls need one, but health does not", async (t) => {
 
 t.test("administrators' calls need an administrator's key", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
-  const edge = await startEdge(t, { access });
+  const edge = await startTestServer(t, { access });
   const update = { config: { prefix: "SG" }, clientId: "", correlationId: "", allowOverlap: false };
   const reset = ResetCounterRequest.fromPartial({ prefix: "SG", reason: "r" });
   for (const [key, code] of [
@@ -180,7 +180,7 @@ t.test("administrators' calls need an administrator's key", async (t) => {
 });
 
 t.test("without administrators' keys their calls are refused to all", async (t) => {
-  const edge = await startEdge(t, { access: new ApiKeys({ clients: [], admins: [] }) });
+  const edge = await startTestServer(t, { access: new ApiKeys({ clients: [], admins: [] }) });
   const reset = ResetCounterRequest.fromPartial({ prefix: "SG", reason: "r" });
   const error = await errorOf((done) => edge.client.resetCounter(reset, keyed("anything"), done));
   t.equal(error.code, status.PERMISSION_DENIED);
@@ -189,7 +189,7 @@ t.test("without administrators' keys their calls are refused to all", async (t) 
 
 t.test("a budget that is used up is answered with when to come back; health spends none", async (t) => {
   const limiter = new FixedWindowLimiter({ limit: 2, windowMs: 60_000, now: () => 5000 });
-  const edge = await startEdge(t, { limiter });
+  const edge = await startTestServer(t, { limiter });
   for (let count = 0; count < 5; count += 1) await responseOf((done) => edge.client.health({}, done));
   await responseOf((done) => edge.client.getNext(draw, done));
   await responseOf((done) => edge.client.getNext(draw, done));
@@ -201,13 +201,13 @@ t.test("a budget that is used up is answered with when to come back; health spen
 });
 
 async function deadlineOf(t: Test, remainingMs: number): Promise<number | undefined> {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   await responseOf((done) => client.getNext(draw, new Metadata(), { deadline: Date.now() + remainingMs }, done));
   return backend.proposeOptions[0]?.deadlineMs;
 }
 
 t.test("the client's deadline shortens the proposal's, with time for the way back", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   await responseOf((done) => client.getNext(draw, done));
   t.same(backend.proposeOptions, [undefined], "no deadline, no opinion");
   const long = await deadlineOf(t, 60_000);
@@ -215,7 +215,7 @@ t.test("the client's deadline shortens the proposal's, with time for the way bac
 });
 
 t.test("a client that went away leaves no error in the log", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const { promise, resolve } = gate();
   const asked = gate();
   edge.backend.result = async () => {
@@ -248,7 +248,7 @@ function gate(): { readonly promise: Promise<void>; readonly resolve: () => void
 }
 
 t.test("many calls at once are all answered", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   let counter = 0;
   backend.result = async () => {
     counter += 1;

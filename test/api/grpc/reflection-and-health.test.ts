@@ -4,7 +4,7 @@ import { type Client, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import { fileDescriptor } from "../../../src/generated/sequentialid/sequential_id.descriptor.js";
 import { GetNextRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { errorOf, responseOf, sendBytes, startEdge } from "../harness/grpc.js";
+import { errorOf, responseOf, sendBytes, startTestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
 const SERVICE = "sequentialid.SequentialIDService";
@@ -40,7 +40,7 @@ function reflect(raw: Client, version: "v1" | "v1alpha", request: Buffer): Promi
 }
 
 t.test("reflection lists the public services and gives their files, in both versions", async (t) => {
-  const { raw } = await startEdge(t);
+  const { raw } = await startTestServer(t);
   for (const version of ["v1", "v1alpha"] as const) {
     const listed = await reflect(raw, version, text(7, "*"));
     const [list] = valuesOf(listed, 6);
@@ -83,7 +83,7 @@ async function watchFor(t: Test, raw: Client, wanted: number): Promise<void> {
 }
 
 t.test("the standard health service follows the node's readiness, for both of its names", async (t) => {
-  const { raw, backend } = await startEdge(t);
+  const { raw, backend } = await startTestServer(t);
   t.equal(await healthOf(raw, ""), SERVING);
   t.equal(await healthOf(raw, SERVICE), SERVING);
   const unknown = await errorOf(sendBytes(raw, "/grpc.health.v1.Health/Check", text(1, "no.Such")));
@@ -97,7 +97,7 @@ t.test("the standard health service follows the node's readiness, for both of it
 });
 
 t.test("draining lets calls under way finish, takes no new ones, and is not held up by watchers", async (t) => {
-  const { client, raw, backend, server } = await startEdge(t, { drainMs: 60_000 });
+  const { client, raw, backend, server } = await startTestServer(t, { drainMs: 60_000 });
   let finish = (): void => {};
   const asked = new Promise<void>((resolve) => {
     backend.result = () => {
@@ -129,7 +129,7 @@ t.test("draining lets calls under way finish, takes no new ones, and is not held
 });
 
 t.test("draining ends at its limit where a call does not", async (t) => {
-  const { client, backend, server } = await startEdge(t, { drainMs: 1 });
+  const { client, backend, server } = await startTestServer(t, { drainMs: 1 });
   const asked = new Promise<void>((resolve) => {
     backend.result = () => {
       resolve();
@@ -146,13 +146,13 @@ t.test("draining ends at its limit where a call does not", async (t) => {
 });
 
 t.test("a port in use is an error that names the address", async (t) => {
-  const { port } = await startEdge(t);
-  const other = startEdge(t).then(({ server }) => server.listen("127.0.0.1", port));
+  const { port } = await startTestServer(t);
+  const other = startTestServer(t).then(({ server }) => server.listen("127.0.0.1", port));
   await t.rejects(other, { message: new RegExp(`^gRPC cannot listen on 127\\.0\\.0\\.1:${port}: .*EADDRINUSE`) });
 });
 
 t.test("an IPv6 host is written as one", async (t) => {
-  const { server } = await startEdge(t);
+  const { server } = await startTestServer(t);
   const listening = await server.listen("::1", 0).then(
     () => true,
     (error: Error) => /^gRPC cannot listen on \[::1\]:0: /.test(error.message),

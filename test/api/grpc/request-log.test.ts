@@ -2,11 +2,11 @@ import { Registry } from "prom-client";
 import t from "tap";
 import { RequestMetrics } from "../../../src/api/observability/request-metrics.js";
 import { GetNextRequest, ResetCounterRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { errorOf, responseOf, startEdge } from "../harness/grpc.js";
+import { errorOf, responseOf, startTestServer } from "../harness/grpc.js";
 
 t.test("RPCs are counted by their outcome, and written down where it is asked for", async (t) => {
   const registry = new Registry();
-  const { client, log } = await startEdge(t, { requestMetrics: new RequestMetrics(registry), logRequests: true });
+  const { client, log } = await startTestServer(t, { requestMetrics: new RequestMetrics(registry), logRequests: true });
   const next = GetNextRequest.fromPartial({ prefix: "INV" });
   await responseOf((done) => client.getNext(next, done));
   await errorOf((done) => client.getNext({ ...next, prefix: "not one" }, done));
@@ -25,7 +25,7 @@ t.test("RPCs are counted by their outcome, and written down where it is asked fo
 });
 
 t.test("who may not make a change has a line that says what and why", async (t) => {
-  const { client, log } = await startEdge(t);
+  const { client, log } = await startTestServer(t);
   await errorOf((done) => client.resetCounter(ResetCounterRequest.fromPartial({ prefix: "INV" }), done));
   const line = { level: 40, msg: "change refused", role: "operator", caller: "127.0.0.1", method: "ResetCounter" };
   t.match(log, [{ ...line, code: "UNAUTHENTICATED", detail: /needs a key/ }]);

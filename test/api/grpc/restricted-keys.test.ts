@@ -4,7 +4,7 @@ import { EventFeed } from "../../../src/api/events/feed.js";
 import { services } from "../../../src/api/grpc-server.js";
 import { stockService } from "../../../src/shop/api/grpc/stock-rpcs.js";
 import { LoneReplica, stockOf } from "../../shop/api/inventory/stock-edge.js";
-import { startEdge } from "../harness/grpc.js";
+import { startTestServer } from "../harness/grpc.js";
 import { keyedEdge } from "../harness/rest-with-keys.js";
 import { ownSigner } from "../harness/signer.js";
 
@@ -40,12 +40,12 @@ async function heldCaller(t: Test) {
   const products = [{ productId: "MUG", name: "Mug", available: 5, price: 1, version: 0 }];
   const author = { principal: "boss", requestId: "", storeId: "" };
   await stock.change({ author, body: { $case: "create", value: { products } } });
-  const guests = [stockService(stock)];
-  const { raw } = await startEdge(t, { backend, access, guests });
+  const plugins = [stockService(stock)];
+  const { raw } = await startTestServer(t, { backend, access, plugins });
   const metadata = new Metadata();
   metadata.set("x-api-key", await make("shop", "operator", { prefixes: ["INV"] }));
   const { signal } = new AbortController();
-  const parts = { backend, feed: new EventFeed(backend), guests, signer: ownSigner() };
+  const parts = { backend, feed: new EventFeed(backend), plugins, signer: ownSigner() };
   const methods = services({ ...parts, version: "1", leaving: signal }, signal).flatMap(([definition]) =>
     Object.values(definition),
   ) as readonly MethodDefinition<unknown, unknown>[];

@@ -10,7 +10,7 @@ import {
   ResetCounterRequest,
 } from "../../../src/generated/sequentialid/sequential_id.js";
 import type { Command } from "../../../src/sequence/command.js";
-import { responseOf, startEdge } from "../harness/grpc.js";
+import { responseOf, startTestServer } from "../harness/grpc.js";
 import { definition, drawn, resetDone, statusAnswer } from "../harness/scripted-backend.js";
 
 function adminMetadata(): Metadata {
@@ -20,7 +20,7 @@ function adminMetadata(): Metadata {
 }
 
 t.test("GetNext draws one number and says all about it", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, ranges: [{ first: 42, last: 42 }], period: "2026", replayed: true });
   const request = GetNextRequest.fromPartial({
     prefix: "SG",
@@ -61,7 +61,7 @@ t.test("GetNext draws one number and says all about it", async (t) => {
 });
 
 t.test("GetNextBatch draws one range unless told otherwise", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async (command) => ({
     ...drawn,
     count: (command as Command & { kind: "draw" }).count,
@@ -83,7 +83,7 @@ t.test("GetNextBatch draws one range unless told otherwise", async (t) => {
 });
 
 t.test("a batch of several ranges starts at the first and ends at the last", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => ({
     ...drawn,
     count: 3,
@@ -101,7 +101,7 @@ t.test("a batch of several ranges starts at the first and ends at the last", asy
 });
 
 t.test("above 10 000 numbers the answer holds ranges only", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, count: 1_000_000, ranges: [{ first: 1, last: 1_000_000 }] });
   const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count: 1_000_000 });
   const response = await responseOf<wire.GetNextBatchResponse>((done) => client.getNextBatch(request, done));
@@ -111,7 +111,7 @@ t.test("above 10 000 numbers the answer holds ranges only", async (t) => {
 });
 
 t.test("10 000 numbers come in full", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, count: 10_000, ranges: [{ first: 1, last: 10_000 }] });
   const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count: 10_000 });
   const response = await responseOf<wire.GetNextBatchResponse>((done) => client.getNextBatch(request, done));
@@ -120,7 +120,7 @@ t.test("10 000 numbers come in full", async (t) => {
 });
 
 t.test("counters up to 2^53-1 arrive exactly", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   const last = Number.MAX_SAFE_INTEGER;
   backend.result = async () => ({ ...drawn, ranges: [{ first: last, last }] });
   const response = await responseOf<wire.GetNextResponse>((done) =>
@@ -131,7 +131,7 @@ t.test("counters up to 2^53-1 arrive exactly", async (t) => {
 });
 
 t.test("ResetCounter moves a counter and says from where to where", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => ({
     ...resetDone,
     period: "2026",
@@ -166,7 +166,7 @@ t.test("ResetCounter moves a counter and says from where to where", async (t) =>
 });
 
 t.test("ResetCounter without expected_version has none", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => resetDone;
   const request = ResetCounterRequest.fromPartial({ prefix: "SG", newValue: 0n, reason: "r" });
   await responseOf<wire.ResetCounterResponse>((done) => client.resetCounter(request, adminMetadata(), done));
@@ -174,7 +174,7 @@ t.test("ResetCounter without expected_version has none", async (t) => {
 });
 
 t.test("GetStatus is linearizable unless told otherwise", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.answer = async () => statusAnswer;
   const request = GetStatusRequest.fromPartial({ prefix: "SG" });
   const response = await responseOf<wire.GetStatusResponse>((done) => client.getStatus(request, done));
@@ -203,7 +203,7 @@ t.test("GetStatus is linearizable unless told otherwise", async (t) => {
 });
 
 t.test("GetConfig says whether it found a definition", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   t.same(await responseOf<wire.GetConfigResponse>((done) => client.getConfig({ prefix: "NEW" }, done)), {
     found: false,
     config: undefined,
@@ -217,7 +217,7 @@ t.test("GetConfig says whether it found a definition", async (t) => {
 });
 
 t.test("UpdateConfig changes what is there and leaves the rest as it is", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ kind: "configured", definition: { ...definition, version: 5 }, created: false });
   const config = ConfigInfo.fromPartial({ prefix: "SG", padding: 8, isActive: false, version: 4n });
   const response = await responseOf<wire.UpdateConfigResponse>((done) =>
@@ -230,7 +230,7 @@ t.test("UpdateConfig changes what is there and leaves the rest as it is", async 
 });
 
 t.test("UpdateConfig knows every setting, zero and empty values included", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ kind: "configured", definition, created: true });
   const config = ConfigInfo.fromPartial({
     prefix: "SG",
@@ -271,7 +271,7 @@ t.test("UpdateConfig knows every setting, zero and empty values included", async
 });
 
 t.test("Health and HealthCheck are one call under two names, open to all and true to the node", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   const details = { node_id: "2", leader_id: "3", term: "4", version: "1.2.3", cluster_healthy: "true" };
   for (const name of ["health", "healthCheck"] as const) {
     const response = await responseOf<object>((done) => client[name]({}, done));
@@ -283,7 +283,7 @@ t.test("Health and HealthCheck are one call under two names, open to all and tru
 });
 
 t.test("a request id that the client gives is journalled and comes back", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   const metadata = new Metadata();
   metadata.set("x-request-id", "req-1");
   const initial = new Promise<Metadata>((resolve) => {
@@ -295,7 +295,7 @@ t.test("a request id that the client gives is journalled and comes back", async 
 });
 
 t.test("calls without a request id get one each", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   for (let count = 0; count < 2; count += 1) {
     await responseOf<wire.GetNextResponse>((done) =>
       client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done),
@@ -307,7 +307,7 @@ t.test("calls without a request id get one each", async (t) => {
 });
 
 t.test("GetNext says when it created the sequence", async (t) => {
-  const { client, backend } = await startEdge(t);
+  const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, created: true });
   const request = GetNextRequest.fromPartial({ prefix: "SG" });
   t.has(await responseOf<wire.GetNextResponse>((done) => client.getNext(request, done)), { created: true });

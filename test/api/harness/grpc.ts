@@ -28,7 +28,7 @@ export interface Edge {
 }
 
 /** The real server on a free port over a scripted backend, and clients of it; all stopped with the test. */
-export async function startEdge(t: Test, options: Partial<GrpcServerOptions> = {}): Promise<Edge> {
+export async function startTestServer(t: Test, options: Partial<GrpcServerOptions> = {}): Promise<Edge> {
   const backend = new ScriptedBackend();
   const log: Record<string, unknown>[] = [];
   const violations: InvariantViolation[] = [];
@@ -40,7 +40,7 @@ export async function startEdge(t: Test, options: Partial<GrpcServerOptions> = {
   });
   const server = buildGrpcServer({
     backend,
-    guests: [stockService(stockOf(new LoneReplica(NEWEST_LEVEL)))],
+    plugins: [stockService(stockOf(new LoneReplica(NEWEST_LEVEL)))],
     signer: ownSigner(),
     access: new ApiKeys({ clients: [], admins: ["admin-key"] }),
     limiter: undefined,

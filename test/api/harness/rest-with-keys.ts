@@ -4,7 +4,7 @@ import type { RestOptions } from "../../../src/api/rest/types.js";
 import { HeldKeys } from "../../../src/node/cluster-keys.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "./domain-backend.js";
-import { ADMIN, call, startEdge } from "./rest.js";
+import { ADMIN, call, startTestServer } from "./rest.js";
 
 /** A node whose callers have the keys that the cluster holds, and one administrator whom its settings name. */
 export async function keyedEdge(t: Test, options: Partial<RestOptions> = {}) {
@@ -15,7 +15,7 @@ export async function keyedEdge(t: Test, options: Partial<RestOptions> = {}) {
     () => world.time,
   );
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, held);
-  const { app } = await startEdge(t, { backend, access, ...options });
+  const { app } = await startTestServer(t, { backend, access, ...options });
   const asked = async (method: "GET" | "POST" | "DELETE", url: string, payload?: object, key?: string) => {
     const headers = key === undefined ? ADMIN : { "x-api-key": key };
     return call(app, { method, url: `/api/v1${url}`, headers, ...(payload === undefined ? {} : { payload }) });

@@ -4,7 +4,7 @@ import { pino } from "pino";
 import { Registry } from "prom-client";
 import type { Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import type { Backend, ClusterView, Consistency, ProposeOptions, Reading } from "../../../src/api/backend.js";
+import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
 import type { RestApp, RestOptions } from "../../../src/api/rest/types.js";
 import { buildRestApp } from "../../../src/api/rest-app.js";
 import type { FieldError } from "../../../src/api/schema/problem.js";
@@ -78,7 +78,7 @@ export class ScriptedBackend implements Backend {
     return this.result(command);
   }
 
-  async query(query: Query, consistency: Consistency): Promise<Reading> {
+  async query(query: Query, consistency: Consistency): Promise<QueryResult> {
     this.queries.push({ query, consistency });
     // A definition is held against the others beside what a test is about.
     const answer: QueryAnswer =
@@ -115,7 +115,7 @@ export interface RestEdge {
 }
 
 /** The real app over a scripted backend; closed with the test. */
-export async function startEdge(t: Test, options: Partial<RestOptions> = {}): Promise<RestEdge> {
+export async function startTestServer(t: Test, options: Partial<RestOptions> = {}): Promise<RestEdge> {
   const backend = new ScriptedBackend();
   const administration = new ScriptedAdministration();
   const log: Record<string, unknown>[] = [];

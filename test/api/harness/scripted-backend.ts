@@ -1,4 +1,4 @@
-import type { Backend, ClusterView, Consistency, ProposeOptions, Reading } from "../../../src/api/backend.js";
+import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import type { Query, QueryAnswer, StatusAnswer } from "../../../src/sequence/query.js";
@@ -84,7 +84,7 @@ export class ScriptedBackend implements Backend {
     return this.result(command);
   }
 
-  async query(query: Query, consistency: Consistency): Promise<Reading> {
+  async query(query: Query, consistency: Consistency): Promise<QueryResult> {
     this.queries.push({ query, consistency });
     // A definition is held against the others beside what a test is about.
     const answer: QueryAnswer =

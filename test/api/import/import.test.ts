@@ -5,14 +5,14 @@ import { FolioClient } from "../../../src/client/folio-client.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { configure, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const yearly = configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
 
 t.test("old numbers are taken over by REST, and a dry run tells the same and writes nothing", async (t) => {
   const world = new World();
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.apply(yearly);
   const send = async (payload: object) =>
     await call(app, { method: "POST", url: "/api/v1/import/INV", headers: ADMIN, payload });
@@ -62,7 +62,7 @@ t.test(
         return domain.propose(command, options);
       },
     };
-    const { app } = await startEdge(t, { backend });
+    const { app } = await startTestServer(t, { backend });
     world.apply(yearly);
     const take = (year: number) => {
       const numbers = Array.from({ length: 1000 }, (_, place) => ({
@@ -84,7 +84,7 @@ t.test("documents follow the dates of the old ones, and not the day of the impor
   for (const level of [3, 4]) {
     const world = new World();
     world.level = level;
-    const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+    const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
     world.apply(configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", chronological: true }));
     world.apply(configure("PLAIN", { template: "{PREFIX}{SEQ:4}", chronological: true }));
     const take = async (number: string, day?: string) => {
@@ -113,7 +113,7 @@ t.test("documents follow the dates of the old ones, and not the day of the impor
 
 t.test("a client takes a list of any length over, and names what is wrong by its place there", async (t) => {
   const world = new World();
-  const { address } = await startGrpcEdge(t, { backend: await domainBackend(t, world) });
+  const { address } = await startGrpcTestServer(t, { backend: await domainBackend(t, world) });
   world.apply(yearly);
   // On a busy machine, the default deadline makes the client retry, and those numbers count as repeated.
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key", deadlineMs: 300_000 });
@@ -146,7 +146,7 @@ t.test("a client takes a list of any length over, and names what is wrong by its
 
 t.test("a dry run in several calls doesn't judge an earlier call's last number without its date", async (t) => {
   const world = new World();
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.configured("OLD", { template: "{PREFIX}{SEQ}", validUntil: "2025-12-31" });
   const payload = {
     numbers: [{ full_number: "OLD2", document_date: "2025-03-01" }],

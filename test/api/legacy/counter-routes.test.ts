@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
 import type { Command } from "../../../src/sequence/command.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 /** What programs written for the counter service before Folio send, and what they read. */
 
@@ -13,7 +13,7 @@ async function journallingEdge(t: Test) {
     commands.push(command);
     return backend.propose(command);
   };
-  const { app } = await startEdge(t, { backend: { ...backend, propose } });
+  const { app } = await startTestServer(t, { backend: { ...backend, propose } });
   return { app, commands };
 }
 
@@ -51,7 +51,7 @@ t.test("a reset is journalled in the name of admin_user", async (t) => {
 });
 
 t.test("a status tells the health of what the older service was made of", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { url: "/api/v1/next/SG" });
   const { body } = await call(app, { url: "/api/v1/status/SG" });
   const healthy = { redis_healthy: true, queue_healthy: true, database_healthy: true };

@@ -3,7 +3,7 @@ import t, { type Test } from "tap";
 import * as wire from "../../../src/generated/sequential_id/sequential_id.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { type Callback, errorOf, responseOf, startEdge } from "../harness/grpc.js";
+import { type Callback, errorOf, responseOf, startTestServer } from "../harness/grpc.js";
 
 /** Callers of sequential_id.SequentialIDService, over the real domain. */
 async function olderEdge(t: Test) {
@@ -13,7 +13,7 @@ async function olderEdge(t: Test) {
     commands.push(command);
     return backend.propose(command);
   };
-  const { address } = await startEdge(t, { backend: { ...backend, propose } });
+  const { address } = await startTestServer(t, { backend: { ...backend, propose } });
   const client = new wire.SequentialIDServiceClient(address, credentials.createInsecure());
   t.teardown(() => client.close());
   return { client, commands };

@@ -1,14 +1,14 @@
 import t, { type Test } from "tap";
 import { DAY_MS, seed, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const A = "siteId=site-1&partitionId=partition-a&invoiceType=on-cycle";
 
-async function edgeOf(t: Test, options: Parameters<typeof startEdge>[1] = {}) {
+async function edgeOf(t: Test, options: Parameters<typeof startTestServer>[1] = {}) {
   const world = new World();
   const backend = await domainBackend(t, world);
-  const { app, log } = await startEdge(t, { backend, ...options });
+  const { app, log } = await startTestServer(t, { backend, ...options });
   const get = async (path: string) => await call(app, { url: `/api/v1/sequence${path}` });
   const post = async (path: string, payload?: object, headers = {}) =>
     await call(app, { method: "POST", url: `/api/v1/sequence${path}`, headers, ...(payload && { payload }) });

@@ -11,7 +11,7 @@ import {
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { Command } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
-import { detailsOf, type Edge, startEdge } from "../harness/grpc.js";
+import { detailsOf, type Edge, startTestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
 type Stream = ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
@@ -54,7 +54,7 @@ const until = async (holds: () => boolean): Promise<void> => {
 };
 
 t.test("each draw is answered as a GetNext, under the name that its caller gave it", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const { answers, code } = await answersOf(edge, [drawOf("a"), drawOf("b", "SG", { timeoutMs: 5000n })]);
   t.equal(code, status.OK);
   t.match(answers, [
@@ -68,7 +68,7 @@ t.test("each draw is answered as a GetNext, under the name that its caller gave 
 });
 
 t.test("a draw that waits holds up no other", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   let answerSlow: (result: CommandResult) => void = () => undefined;
   const slow = new Promise<CommandResult>((resolve) => {
     answerSlow = resolve;
@@ -89,7 +89,7 @@ async function drawnNow(): Promise<CommandResult> {
 }
 
 t.test("what is wrong with one draw is told to its caller only", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   edge.backend.result = async (command) => {
     if ("prefix" in command && command.prefix === "LATE") throw new OperatingFailure("NOT_EXECUTED", "no leader", 2000);
     return drawn;
@@ -115,7 +115,7 @@ t.test("what is wrong with one draw is told to its caller only", async (t) => {
 });
 
 t.test("a node that shuts down answers what it took, and takes no more", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const waiting = held(edge);
   const stream = edge.client.streamNext();
   const outcome = outcomeOf(stream);
@@ -130,7 +130,7 @@ t.test("a node that shuts down answers what it took, and takes no more", async (
 });
 
 t.test("a node that sends its callers away answers what it took, and ends the stream in good order", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const waiting = held(edge);
   const stream = edge.client.streamNext();
   const outcome = outcomeOf(stream);
@@ -144,7 +144,7 @@ t.test("a node that sends its callers away answers what it took, and ends the st
 });
 
 t.test("only so many draws are under way on a stream", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const waiting = held(edge);
   const stream = edge.client.streamNext();
   const outcome = outcomeOf(stream);
@@ -165,7 +165,7 @@ t.test("only so many draws are under way on a stream", async (t) => {
 t.test("a key is needed where a GetNext needs one, and each draw spends from its budget", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: [] });
   const limiter = new FixedWindowLimiter({ limit: 2, windowMs: 60_000, now: () => 0 });
-  const edge = await startEdge(t, { access, limiter });
+  const edge = await startTestServer(t, { access, limiter });
   t.match(await answersOf(edge, [drawOf("a")]), { code: status.UNAUTHENTICATED, answers: [] });
   const metadata = new Metadata();
   metadata.set("x-api-key", "client-key");
@@ -179,7 +179,7 @@ t.test("a key is needed where a GetNext needs one, and each draw spends from its
 });
 
 t.test("a message that is none, or holds too much, ends the stream", async (t) => {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   const many = Array.from({ length: 1001 }, (_, place) => drawOf(String(place)));
   t.match(await answersOf(edge, many), { code: status.INVALID_ARGUMENT, answers: [] });
   // A draw of five bytes whose request has a zero tag before another request's prefix.

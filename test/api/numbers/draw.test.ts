@@ -1,9 +1,9 @@
 import t from "tap";
 import type { Draw } from "../../../src/sequence/command.js";
-import { call, definition, drawn, startEdge } from "../harness/rest.js";
+import { call, definition, drawn, startTestServer } from "../harness/rest.js";
 
 t.test("POST /next draws one number and answers all that the contract says", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const answer = await call(app, {
     method: "POST",
     url: "/api/v1/next",
@@ -53,7 +53,7 @@ t.test("POST /next draws one number and answers all that the contract says", asy
 });
 
 t.test("GET /next/:prefix is the same draw, with its fields in the query", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const url = "/api/v1/next/SG.a_b-1?client_id=till%2017&document_date=2026-11-20&site=";
   const { status, body, headers } = await call(app, { url });
   t.equal(status, 200);
@@ -71,14 +71,14 @@ t.test("GET /next/:prefix is the same draw, with its fields in the query", async
 });
 
 t.test("a repeated draw is marked", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, replayed: true });
   const { headers } = await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } });
   t.equal(headers["idempotency-replayed"], "true");
 });
 
 t.test("POST /batch and /batch/:prefix draw many numbers as one command", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const one = await call(app, { method: "POST", url: "/api/v1/batch", payload: { prefix: "SG", count: 3 } });
   const two = await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 2, contiguous: true } });
   t.same(one.body, {
@@ -101,7 +101,7 @@ t.test("POST /batch and /batch/:prefix draw many numbers as one command", async 
 });
 
 t.test("a batch expands up to 10 000 numbers and answers ranges above that", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const full = await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 10_000 } });
   t.equal(full.status, 200);
   t.equal((full.body["full_numbers"] as string[]).length, 10_000);
@@ -117,7 +117,7 @@ t.test("a batch expands up to 10 000 numbers and answers ranges above that", asy
 });
 
 t.test("a batch of several ranges is expanded in steps of the definition, in the order drawn", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const ranges = [
     { first: 10, last: 30 },
     { first: 100, last: 100 },
@@ -129,7 +129,7 @@ t.test("a batch of several ranges is expanded in steps of the definition, in the
 });
 
 t.test("numbers are written as the definition of the draw says, on its day", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const yearly = { ...definition, prefix: "INV", template: "%s%d-%04d", padding: 4, resetRule: "yearly" } as const;
   backend.result = async () => ({ ...drawn, prefix: "INV", definition: yearly, period: "2026" });
   const { body } = await call(app, { url: "/api/v1/next/INV" });
@@ -137,7 +137,7 @@ t.test("numbers are written as the definition of the draw says, on its day", asy
 });
 
 t.test("counters up to 2^53-1 leave as they are", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const last = Number.MAX_SAFE_INTEGER;
   backend.result = async () => ({ ...drawn, ranges: [{ first: last, last }] });
   const { text } = await call(app, { url: "/api/v1/next/SG" });
@@ -145,7 +145,7 @@ t.test("counters up to 2^53-1 leave as they are", async (t) => {
 });
 
 t.test("Prefer: wait says how long the caller waits; what is not understood is ignored", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const prefer of ["wait=4", "respond-async, wait=10", "wait=0", "wait=-1", "return=minimal", undefined]) {
     const headers = prefer === undefined ? {} : { prefer };
     await call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "SG" } });

@@ -1,9 +1,9 @@
 import t from "tap";
 import { domainBackend } from "../harness/domain-backend.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 t.test("the numbers of a document are found, and finding draws nothing", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
   await get("/next/INV?document_ref=order-7&document_date=2026-11-10");
   await call(app, {
@@ -26,7 +26,7 @@ t.test("the numbers of a document are found, and finding draws nothing", async (
 });
 
 t.test("a full number tells who drew it, when and for which document", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
   const drawn = await get("/next/INV?document_ref=order-7&generated_by=maria");
   const found = await get("/numbers?full_number=INV000001");

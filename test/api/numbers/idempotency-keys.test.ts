@@ -8,8 +8,8 @@ import {
 } from "../../../src/generated/sequentialid/sequential_id.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { responseOf, startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { type Answer, call, startEdge } from "../harness/rest.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { type Answer, call, startTestServer } from "../harness/rest.js";
 
 interface Asked {
   readonly prefix: string;
@@ -40,8 +40,11 @@ async function surfaces(t: Test): Promise<Readonly<Record<string, Surface>>> {
   const world = new World();
   const backend = await domainBackend(t, world);
   for (const prefix of ["P", "Q"]) world.configured(prefix, { gapPolicy: "reuse" });
-  const apps = [(await startEdge(t, { backend })).app, (await startEdge(t, { backend })).app] as const;
-  const clients = [(await startGrpcEdge(t, { backend })).client, (await startGrpcEdge(t, { backend })).client] as const;
+  const apps = [(await startTestServer(t, { backend })).app, (await startTestServer(t, { backend })).app] as const;
+  const clients = [
+    (await startGrpcTestServer(t, { backend })).client,
+    (await startGrpcTestServer(t, { backend })).client,
+  ] as const;
   const rest = async ({ node }: Asked, key: string, method: "GET" | "POST", url: string, payload?: object) => {
     const options = { method, url: `/api/v1${url}`, headers: { "idempotency-key": key } };
     return outcomeOf(await call(apps[node], payload === undefined ? options : { ...options, payload }));

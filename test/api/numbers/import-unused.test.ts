@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 async function imported(t: Test, profile: string) {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const post = (url: string, payload: object) =>
     call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload });
   const gaps = async (query = "") => {

@@ -9,8 +9,8 @@ import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
 import { rangeUse } from "../../../src/sequence/draws/remaining.js";
 import { draw, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { call, startEdge } from "../harness/rest.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 t.test("whoever draws, the audit trail, the log and a metric tell that a range ends", async (t) => {
   const world = new World();
@@ -20,8 +20,8 @@ t.test("whoever draws, the audit trail, the log and a metric tell that a range e
   const watch = watchRanges(new RangeMetrics(registry), logger);
   const inner = await domainBackend(t, world);
   const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, watch);
-  const { app } = await startEdge(t, { backend });
-  const { address } = await startGrpcEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
+  const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address] });
   t.teardown(() => client.close());
   world.configured("CL", { start: 501, maximum: 1500 });

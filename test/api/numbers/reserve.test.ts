@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
 import { confirm, release, reserve, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 const HELD_MS = 600_000;
 const prefix = "BILL";
@@ -9,7 +9,7 @@ const prefix = "BILL";
 async function billing(t: Test, level = 6) {
   const world = new World();
   world.level = level;
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.configured(prefix, { suppressedSeconds: HELD_MS / 1000, gapPolicy: "reuse" });
   const url = `/api/v1/sequence/next?prefix=${prefix}&siteId=s&partitionId=p&invoiceType=suppressed`;
   const hold = async (key: string, count = 1) =>

@@ -3,13 +3,13 @@ import { FolioClient } from "../../../src/client/folio-client.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { DAY_MS, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 async function edgeOf(t: Test) {
   const world = new World();
   const backend = await domainBackend(t, world);
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
   const post = async (url: string, payload?: object) =>
     await call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, ...(payload && { payload }) });
@@ -212,7 +212,7 @@ t.test("what is wrong with a call is said by the field", async (t) => {
 
 t.test("gRPC, its client and the command line do as REST does", async (t) => {
   const { backend, app } = await edgeOf(t);
-  const { address } = await startGrpcEdge(t, { backend });
+  const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
   t.teardown(() => client.close());
   const { reservationId, fullNumbers } = await client.reserve("INV", { ttlSeconds: 60, count: 2 });

@@ -4,10 +4,10 @@ import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { AuditRecord } from "../../../src/sequence/query.js";
 import { until } from "../../cluster/harness/wait.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, definition, startEdge } from "../harness/rest.js";
+import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
 
 t.test("status is linearizable unless asked otherwise, and says who answered", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({
     kind: "status",
     definition,
@@ -54,7 +54,7 @@ t.test("status is linearizable unless asked otherwise, and says who answered", a
 });
 
 t.test("an exhausted, never drawn sequence has null where there is nothing", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({
     kind: "status",
     definition,
@@ -73,7 +73,7 @@ t.test("an exhausted, never drawn sequence has null where there is nothing", asy
 });
 
 t.test("a prefix that was never used is a 404 everywhere", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   for (const path of ["status", "config", "preview", "audit"]) {
     const { status, body } = await call(app, { url: `/api/v1/${path}/NEVER` });
     t.equal(status, 404, path);
@@ -83,7 +83,7 @@ t.test("a prefix that was never used is a 404 everywhere", async (t) => {
 });
 
 t.test("a preview draws nothing", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "preview", fullNumbers: ["SG000001", "SG000002"], period: "" });
   const { body } = await call(app, { url: "/api/v1/preview/SG?count=2&document_type=credit" });
   t.same(body, { prefix: "SG", period: "", count: 2, full_numbers: ["SG000001", "SG000002"] });
@@ -92,7 +92,7 @@ t.test("a preview draws nothing", async (t) => {
 });
 
 t.test("sequences come in pages", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "definitions", definitions: [definition], next: "SG" });
   const first = await call(app, { url: "/api/v1/sequences" });
   t.equal(first.body["next"], "SG");
@@ -142,7 +142,7 @@ const records: readonly AuditRecord[] = [
 ];
 
 t.test("audit records carry what their kind has, by the contract's names", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "audit", records, next: "7-0" });
   const { status, body } = await call(app, { url: "/api/v1/audit/SG" });
   t.equal(status, 200);
@@ -193,7 +193,7 @@ t.test("audit records carry what their kind has, by the contract's names", async
 });
 
 t.test("audit filters reach the query", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "audit", records: [], next: undefined });
   const filters = "after=5-0&limit=10&kind=reset&from=2026-01-01T00:00:00Z&to=2026-01-02T01:00:00%2B01:00&client_id=c";
   const { body } = await call(app, { url: `/api/v1/audit/SG?${filters}` });
@@ -208,7 +208,7 @@ t.test("audit filters reach the query", async (t) => {
 });
 
 t.test("the audit trail of all sequences, newest first, and of one document", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "audit", records, next: "5-0" });
   const { status, body } = await call(app, { url: "/api/v1/audit?order=desc&document_ref=order%207&after=9-0" });
   t.match({ status, next: body["next"] }, { status: 200, next: "5-0" });
@@ -224,7 +224,7 @@ t.test("the audit trail of all sequences, newest first, and of one document", as
 });
 
 t.test("the cluster is shown as the asked node sees it", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const member = {
     id: 3,
     kind: "voter",
@@ -268,7 +268,7 @@ t.test("the cluster is shown as the asked node sees it", async (t) => {
 });
 
 t.test("sequences are found by how their prefix begins", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   for (const prefix of ["IN", "INV", "INV-B", "INVOICE", "IO", "ORDER"]) {
     const answer = await call(app, { method: "POST", headers: ADMIN, url: `/api/v1/config/${prefix}`, payload: {} });
     t.equal(answer.status, 200);
@@ -286,7 +286,7 @@ t.test("sequences are found by how their prefix begins", async (t) => {
 });
 
 t.test("whatever reads much of the journal hears that its caller has left", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const origin = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   let leave = () => {};
   let ended = Promise.resolve();
@@ -294,7 +294,7 @@ t.test("whatever reads much of the journal hears that its caller has left", asyn
     const asked = { servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 0, clusterHealthy: true };
     if (query.kind === "definition") return { ...asked, answer: { kind: "definition", definition } };
     leave();
-    ended = until(() => options?.hasLeft?.() === true);
+    ended = until(() => options?.isAborted?.() === true);
     await ended;
     throw new OperatingFailure("NOT_EXECUTED", "The caller has left.");
   };

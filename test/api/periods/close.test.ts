@@ -2,12 +2,12 @@ import t from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 t.test("periods are closed and opened over REST, by the client and on the command line", async (t) => {
   const backend = await domainBackend(t);
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   const next = (headers: Record<string, string> = {}) =>
     call(app, {
       method: "POST",
@@ -35,7 +35,7 @@ t.test("periods are closed and opened over REST, by the client and on the comman
     { kind: "drawn" },
   ]);
 
-  const { address } = await startGrpcEdge(t, { backend });
+  const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
   const anybody = new FolioClient({ addresses: [address] });
   t.teardown(() => client.close());

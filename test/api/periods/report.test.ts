@@ -15,7 +15,7 @@ import {
   World,
 } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 t.test("the report of a period", async (t) => {
   const world = new World();
@@ -25,7 +25,7 @@ t.test("the report of a period", async (t) => {
     if (asked.kind === "export") beforeExport();
     return domain.query(asked, consistency);
   };
-  const { app } = await startEdge(t, { backend: { ...domain, query } });
+  const { app } = await startTestServer(t, { backend: { ...domain, query } });
   const ask = (prefix: string, period: string) =>
     call(app, { url: `/api/v1/periods/${prefix}/report?period=${period}` });
   const report = async (prefix: string, period = "2020-11") => (await ask(prefix, period)).body as PeriodReport;

@@ -1,6 +1,6 @@
 import type { InjectOptions } from "fastify";
 import t from "tap";
-import { ADMIN, call, postText, startEdge } from "../harness/rest.js";
+import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 interface Bad {
   readonly name: string;
@@ -184,7 +184,7 @@ const bad: readonly Bad[] = [
 ];
 
 t.test("every bad input is refused by naming the field, and the backend sees nothing of it", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const { name, request, field } of bad) {
     const { status, body, headers } = await call(app, request);
     t.equal(status, 400, name);
@@ -202,7 +202,7 @@ t.test("every bad input is refused by naming the field, and the backend sees not
 });
 
 t.test("an error says what would have been right", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const { body } = await call(app, post(NEXT, { prefix: "S G" }));
   t.equal(body["detail"], "prefix must be 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot");
   t.same(body.errors, [
@@ -215,7 +215,7 @@ t.test("an error says what would have been right", async (t) => {
 });
 
 t.test("all wrong fields are named at once, but no more than ten", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const two = await call(app, post(NEXT, { prefix: "S G", client_id: 5 }));
   t.same(two.body.errors?.map((error) => error.field).sort(), ["client_id", "prefix"]);
   const many = Object.fromEntries(Array.from({ length: 50 }, (_, place) => [`field_${place}`, 1]));
@@ -228,7 +228,7 @@ t.test("all wrong fields are named at once, but no more than ten", async (t) => 
 });
 
 t.test("an oversize body is a 413", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const { status, body } = await call(app, postText(NEXT, `{"prefix":"${"A".repeat(70_000)}"}`));
   t.equal(status, 413);
   t.match(body, { code: "PAYLOAD_TOO_LARGE", detail: "the body must have at most 65536 bytes" });
@@ -236,7 +236,7 @@ t.test("an oversize body is a 413", async (t) => {
 });
 
 t.test("a body of another media type is a 415", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const type of ["text/plain", "application/x-www-form-urlencoded", "application/xml", "nonsense"]) {
     const request: InjectOptions = {
       method: "POST",
@@ -252,7 +252,7 @@ t.test("a body of another media type is a 415", async (t) => {
 });
 
 t.test("a URL that cannot be decoded or is too long is a 400 that does not repeat it", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   for (const url of [`${NEXT}/%zz`, `${NEXT}/${"A".repeat(3000)}`]) {
     const { status, body, headers } = await call(app, { url });
     t.equal(status, 400);
@@ -264,7 +264,7 @@ t.test("a URL that cannot be decoded or is too long is a 400 that does not repea
 });
 
 t.test("what belongs in a header is told so where it is sent as a field", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const cases = [
     [post(NEXT, { prefix: "SG", idempotency_key: "k-1" }), /header Idempotency-Key/],
     [post(BATCH, { prefix: "SG", count: 1, idempotencyKey: "k-1" }), /header Idempotency-Key/],

@@ -1,6 +1,6 @@
 import t from "tap";
 import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const HOST = "folio.example:8080";
 const ALLOWED = "https://erp.example";
@@ -27,7 +27,7 @@ const OWN: readonly Readonly<Record<string, string>>[] = [
 ];
 
 t.test("a page of another site draws nothing and changes nothing, by whichever call", async (t) => {
-  const { app, backend, administration } = await startEdge(t);
+  const { app, backend, administration } = await startTestServer(t);
   const calls = [
     { url: "/api/v1/next/SG" },
     { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } },
@@ -48,7 +48,7 @@ t.test("a page of another site draws nothing and changes nothing, by whichever c
 });
 
 t.test("pages of this node, the address bar and programs draw as before", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const page of OWN) {
     const headers = { host: HOST, ...page };
     t.equal((await call(app, { url: "/api/v1/next/SG", headers })).status, 200, JSON.stringify(page));
@@ -59,7 +59,7 @@ t.test("pages of this node, the address bar and programs draw as before", async 
 });
 
 t.test("a link of another site may lead to what only reads", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const headers = { host: HOST, "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate" };
   for (const url of ["/swagger/", "/health", "/api/v1/cluster"])
     t.equal((await call(app, { url, headers })).status, 200);
@@ -67,7 +67,7 @@ t.test("a link of another site may lead to what only reads", async (t) => {
 
 t.test("a refused page uses up nobody's budget", async (t) => {
   const limiter = new FixedWindowLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
-  const { app } = await startEdge(t, { limiter });
+  const { app } = await startTestServer(t, { limiter });
   const foreign = { "sec-fetch-site": "cross-site" };
   for (let round = 0; round < 3; round++) {
     t.equal((await call(app, { url: "/api/v1/next/SG", headers: foreign })).status, 403);
@@ -76,7 +76,7 @@ t.test("a refused page uses up nobody's budget", async (t) => {
 });
 
 t.test("pages of allowed origins draw, and may read every answer", async (t) => {
-  const { app } = await startEdge(t, { allowedOrigins: [ALLOWED] });
+  const { app } = await startTestServer(t, { allowedOrigins: [ALLOWED] });
   const asked = await call(app, {
     method: "OPTIONS",
     url: "/api/v1/next",
@@ -108,7 +108,7 @@ t.test("pages of allowed origins draw, and may read every answer", async (t) => 
 });
 
 t.test("origins beside the allowed ones stay shut out, and what has no route stays without", async (t) => {
-  const { app, backend } = await startEdge(t, { allowedOrigins: [ALLOWED] });
+  const { app, backend } = await startTestServer(t, { allowedOrigins: [ALLOWED] });
   for (const origin of ["http://erp.example", "https://erp.example:444", "https://erp.example.evil.example", "null"]) {
     const drawn = await call(app, { url: "/api/v1/next/SG", headers: { origin } });
     t.equal(drawn.status, 403, origin);
@@ -125,6 +125,6 @@ t.test("origins beside the allowed ones stay shut out, and what has no route sta
 });
 
 t.test("* allows pages of every origin", async (t) => {
-  const { app } = await startEdge(t, { allowedOrigins: ["*"] });
+  const { app } = await startTestServer(t, { allowedOrigins: ["*"] });
   for (const page of FOREIGN) t.equal((await call(app, { url: "/api/v1/next/SG", headers: page })).status, 200);
 });

@@ -4,12 +4,12 @@ import { PROBLEM_CODES, Problem, problemOf } from "../../../src/api/schema/probl
 import { InvariantViolation } from "../../../src/lib/assert.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { RefusalCode } from "../../../src/sequence/result.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 const NEXT = { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } } as const;
 
 t.test("every refusal of the domain has its status", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const statuses: Readonly<Record<RefusalCode, number>> = {
     VALIDATION_ERROR: 400,
     NOT_FOUND: 404,
@@ -33,7 +33,7 @@ t.test("every refusal of the domain has its status", async (t) => {
 });
 
 t.test("NOT_EXECUTED is a 503 with Retry-After, OUTCOME_UNKNOWN a 504 without", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "no leader is known", 2500));
   const refused = await call(app, NEXT);
   t.equal(refused.status, 503);
@@ -47,7 +47,7 @@ t.test("NOT_EXECUTED is a 503 with Retry-After, OUTCOME_UNKNOWN a 504 without", 
 });
 
 t.test("what nobody planned is a 500 that tells the caller nothing and the log everything", async (t) => {
-  const { app, backend, log, violations } = await startEdge(t);
+  const { app, backend, log, violations } = await startTestServer(t);
   backend.result = () => Promise.reject(new Error("secret detail"));
   const { status, body, text, headers } = await call(app, NEXT);
   t.equal(status, 500);
@@ -60,21 +60,21 @@ t.test("what nobody planned is a 500 that tells the caller nothing and the log e
 });
 
 t.test("a broken invariant ends the process", async (t) => {
-  const { app, backend, violations } = await startEdge(t);
+  const { app, backend, violations } = await startTestServer(t);
   backend.result = () => Promise.reject(new InvariantViolation("impossible"));
   t.equal((await call(app, NEXT)).status, 500);
   t.equal(violations.length, 1);
 });
 
 t.test("an answer of another kind than asked for is a broken invariant", async (t) => {
-  const { app, backend, violations } = await startEdge(t);
+  const { app, backend, violations } = await startTestServer(t);
   backend.result = async () => ({ kind: "seeded" });
   t.equal((await call(app, NEXT)).status, 500);
   t.equal(violations.length, 1);
 });
 
 t.test("an unknown route is a 404 problem", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   for (const url of ["/api/v1/nothing", "/api/v1/next/a/b", `/${"x".repeat(5000)}`]) {
     const { status, body, headers } = await call(app, { url });
     t.equal(status, 404);
@@ -85,7 +85,7 @@ t.test("an unknown route is a 404 problem", async (t) => {
 });
 
 t.test("what is not HTTP is answered by a problem, too, and the connection closed", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   await app.listen({ host: "127.0.0.1", port: 0 });
   const socket = connect({ host: "127.0.0.1", port: portOf(app) });
   socket.write("this is not HTTP\r\n\r\n");
@@ -97,7 +97,7 @@ t.test("what is not HTTP is answered by a problem, too, and the connection close
 });
 
 t.test("a call in flight is answered before a closing app ends", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   let arrived = (): void => {};
   const proposed = new Promise<void>((resolve) => {
     arrived = resolve;

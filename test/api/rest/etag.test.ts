@@ -1,11 +1,11 @@
 import t from "tap";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const URL = "/api/v1/config/INV";
 
 t.test("If-None-Match: * makes a definition only where there is none", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const make = (payload: object, condition: Record<string, string>) =>
     call(app, { method: "POST", url: URL, payload, headers: { ...ADMIN, ...condition } });
   const made = await make({ description: "first" }, { "if-none-match": "*" });
@@ -18,14 +18,14 @@ t.test("If-None-Match: * makes a definition only where there is none", async (t)
 });
 
 t.test("a sequence that came to life by a draw is a definition, too", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { url: "/api/v1/next/INV" });
   const headers = { ...ADMIN, "if-none-match": "*" };
   t.equal((await call(app, { method: "POST", url: URL, headers, payload: { step: 5 } })).status, 412);
 });
 
 t.test("conditions that make no sense are refused by name", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const wrong: readonly (readonly [Record<string, string>, string])[] = [
     [{ "if-none-match": '"3"' }, "If-None-Match"],
     [{ "if-none-match": "" }, "If-None-Match"],
@@ -47,7 +47,7 @@ t.test("conditions that make no sense are refused by name", async (t) => {
 });
 
 t.test("a mismatch names the header that asked for another version", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const headers = { ...ADMIN, "if-match": '"7"' };
   const { status, body } = await call(app, { method: "POST", url: URL, headers, payload: { step: 2 } });
   t.equal(status, 412);
@@ -55,7 +55,7 @@ t.test("a mismatch names the header that asked for another version", async (t) =
 });
 
 t.test("a reader that holds the version in force is told so without a body", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { method: "POST", url: URL, headers: ADMIN, payload: {} });
   const get = (held: string) => call(app, { url: URL, headers: { "if-none-match": held } });
   for (const held of ['"1"', 'W/"1"', '"7", "1"', "*"]) {
@@ -68,7 +68,7 @@ t.test("a reader that holds the version in force is told so without a body", asy
 });
 
 t.test("a reader that goes on from a version learns that another one is in force", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { method: "POST", url: URL, headers: ADMIN, payload: {} });
   const get = (headers: Record<string, string>) => call(app, { url: URL, headers });
   for (const wanted of ['"1"', '"7", "1"', "1", "*"]) t.equal((await get({ "if-match": wanted })).status, 200, wanted);
@@ -82,7 +82,7 @@ t.test("a reader that goes on from a version learns that another one is in force
 });
 
 t.test("If-Match takes a list, one of which must be in force, and * for whatever is (RFC 9110 §13.1.1)", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const change = (ifMatch: string) =>
     call(app, { method: "POST", url: URL, headers: { ...ADMIN, "if-match": ifMatch }, payload: { step: 1 } });
   const failed = async (ifMatch: string) => {

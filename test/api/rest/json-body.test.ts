@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import t from "tap";
 import { repeatedMember } from "../../../src/api/rest/duplicate-json-keys.js";
-import { ADMIN, call, postText, startEdge } from "../harness/rest.js";
+import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 const NEXT = "/api/v1/next";
 
 t.test("a field that stands twice is refused and named, however it is written", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const bodies: readonly (readonly [string, string])[] = [
     ['{"prefix":"SG","prefix":"INV"}', "prefix"],
     ['{"prefix":"SG","prefix":"SG"}', "prefix"],
@@ -42,7 +42,7 @@ t.test("the first name that repeats is found in any object, and none in one with
 });
 
 t.test("a body that is not UTF-8 is refused instead of being stored with replacement characters", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const broken = [
     [0xff],
     [0xc3, 0x28],
@@ -65,7 +65,7 @@ t.test("a body that is not UTF-8 is refused instead of being stored with replace
 });
 
 t.test("deep nesting and thousands of unknown fields cost an error and nothing else", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const deep = `${"[".repeat(30_000)}${"]".repeat(30_000)}`;
   const many = Array.from({ length: 5000 }, (_, place) => `"k${place}":1`).join(",");
   for (const text of [deep, `{"prefix":"SG","client_id":${deep}}`, `{"prefix":"SG",${many}}`]) {
@@ -77,7 +77,7 @@ t.test("deep nesting and thousands of unknown fields cost an error and nothing e
 });
 
 t.test("a query that cannot be decoded is refused instead of being taken as it stands", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const query of ["client_id=%ff", "client_id=a%", "client_id=%zz", "%c3%28=1", "client_id=ok&site=%e2%82"]) {
     const { status, body, headers } = await call(app, { url: `${NEXT}/SG?${query}` });
     t.equal(status, 400, query);
@@ -89,7 +89,7 @@ t.test("a query that cannot be decoded is refused instead of being taken as it s
 });
 
 t.test("dates that do not exist, or that the domain does not know, name their field", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const day of ["2026-02-30", "9999-12-31", "2100-02-29"]) {
     const draw = await call(app, { url: `${NEXT}/SG?document_date=${day}` });
     t.match(draw.body, { status: 400, errors: [{ field: "document_date", expected: /9998-12-31/ }] }, day);
@@ -100,7 +100,7 @@ t.test("dates that do not exist, or that the domain does not know, name their fi
 });
 
 t.test("a reset needs a reason that says something", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const reason of ["", " ", "   \u00a0 "]) {
     const payload = { new_value: 5, reason };
     const { status, body } = await call(app, { method: "POST", url: "/api/v1/reset/SG", headers: ADMIN, payload });

@@ -1,8 +1,8 @@
 import t from "tap";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 t.test("HEAD on a route that draws is a 405 and never a draw", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const url of ["/api/v1/next/SG", "/api/v1/next", "/api/v1/batch/SG"]) {
     const { status, headers } = await call(app, { method: "HEAD", url });
     t.equal(status, 405, url);
@@ -12,14 +12,14 @@ t.test("HEAD on a route that draws is a 405 and never a draw", async (t) => {
 });
 
 t.test("HEAD on a route that reads is its GET without a body", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   t.equal((await call(app, { method: "HEAD", url: "/livez" })).status, 200);
   t.equal((await call(app, { method: "HEAD", url: "/api/v1/status/SG" })).status, 404);
   t.equal(backend.queries.length, 1);
 });
 
 t.test("a call to a wrong place names the one that was meant", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const wrong = [
     ["POST", "/api/v1/next/INV", 405, "POST /api/v1/next with the prefix in its body"],
     ["GET", "/api/v1/next", 405, "GET /api/v1/next/:prefix"],
@@ -46,7 +46,7 @@ t.test("a call to a wrong place names the one that was meant", async (t) => {
 });
 
 t.test("a method that a route does not have is a 405 with Allow, whatever the body", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const wrong = [
     ["PUT", "/api/v1/next", "POST"],
     ["DELETE", "/api/v1/next/SG", "GET"],

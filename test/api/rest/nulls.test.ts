@@ -2,7 +2,7 @@ import t from "tap";
 import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import type { FoundNumber } from "../../../src/sequence/query.js";
 import { NOBODY } from "../../sequence/world.js";
-import { ADMIN, call, postText, startEdge } from "../harness/rest.js";
+import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 interface BodySchema {
   readonly properties?: Readonly<Record<string, unknown>>;
@@ -43,7 +43,7 @@ const FOUND: FoundNumber = {
 };
 
 t.test("null means absent, for every field that a body may leave out", async (t) => {
-  const { app, backend, administration } = await startEdge(t);
+  const { app, backend, administration } = await startTestServer(t);
   backend.result = async () => ({ kind: "refused", code: "CONFLICT", field: "", detail: "enough was seen" });
   backend.answer = async ({ kind }) => {
     if (kind === "definition") return { kind, definition: defaultDefinition("SG", 0) };
@@ -80,7 +80,7 @@ t.test("null means absent, for every field that a body may leave out", async (t)
 });
 
 t.test("null does not stand for what must be there, and hides no misspelt field", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const missing = await call(app, postText("/api/v1/next", '{"prefix":null,"document_ref":null}'));
   t.match(missing.body, { detail: /^prefix is missing; it must be / });
   const misspelt = await call(app, postText("/api/v1/next", '{"prefix":"SG","document_rf":null}'));
@@ -89,7 +89,7 @@ t.test("null does not stand for what must be there, and hides no misspelt field"
 });
 
 t.test("a value of another type is told which type belongs there", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const wrong: readonly (readonly [string, string, string])[] = [
     ["next", '{"prefix":"SG","document_ref":4711}', "document_ref must be text: at most 200 printable characters"],
     ["next", '{"prefix":5}', "prefix must be text: 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot"],

@@ -4,7 +4,7 @@ import type { Backend } from "../../../src/api/backend.js";
 import { FIELD_PURPOSES, OWN_PURPOSES } from "../../../src/api/openapi/field-descriptions.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, postText, startEdge } from "../harness/rest.js";
+import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -45,7 +45,7 @@ function fieldsOf({ properties = {}, items }: Schema): readonly string[] {
 }
 
 t.test("the documentation says of every field of a request what it is for", async (t) => {
-  const { app } = await startEdge(t, { demo: DEMO });
+  const { app } = await startTestServer(t, { demo: DEMO });
   const named = new Set<string>();
   const owned = new Set<string>();
   for (const { operationId, parameters = [], requestBody } of await callsOf(app)) {
@@ -72,7 +72,7 @@ t.test("the documentation says of every field of a request what it is for", asyn
 
 t.test("locks show which calls need which key", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
-  const { app } = await startEdge(t, { access, demo: DEMO });
+  const { app } = await startTestServer(t, { access, demo: DEMO });
   for (const { method, path, security } of await callsOf(app)) {
     const url = path.replace("{prefix}", "SG").replace(/\{\w+\}/, "1");
     const [lock] = security;
@@ -86,7 +86,7 @@ t.test("locks show which calls need which key", async (t) => {
       `${method} ${path}`,
     );
   }
-  const open = await callsOf((await startEdge(t)).app);
+  const open = await callsOf((await startTestServer(t)).app);
   t.same(open.find(({ operationId }) => operationId === "drawNumber")?.security, [], "where nobody needs one");
 });
 
@@ -111,7 +111,7 @@ t.test("what Swagger UI sends at a click on Try it out is answered", async (t) =
     query: (query, consistency) => world.query(query, consistency),
     cluster: () => world.cluster(),
   };
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   const calls = await callsOf(app);
   t.ok(calls.length > 50);
   for (const { method, path, operationId, parameters = [], requestBody } of calls) {

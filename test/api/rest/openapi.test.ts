@@ -2,7 +2,7 @@ import { createConfig, lintFromString } from "@redocly/openapi-core";
 import type { HTTPMethods } from "fastify";
 import t, { type Test } from "tap";
 import { answerWriter } from "../../../src/api/rest/serializer.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 interface Body {
   readonly content?: Readonly<Record<string, { readonly example?: unknown; readonly schema?: object }>>;
@@ -21,7 +21,7 @@ interface Document {
 }
 
 async function documentAt(t: Test, host: string): Promise<Document> {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const { body } = await call(app, { url: "/openapi.json", headers: { host } });
   return body as unknown as Document;
 }
@@ -76,7 +76,7 @@ t.test("the document names the node that it was asked of, so that a saved copy s
 });
 
 t.test("the OpenAPI document holds every route, and nothing that is not one", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const { status, body } = await call(app, { url: "/openapi.json" });
   t.equal(status, 200);
   t.equal(body["openapi"], "3.1.0");
@@ -110,7 +110,7 @@ t.test("the OpenAPI document holds every route, and nothing that is not one", as
 });
 
 t.test("limits of the contract stand in the document", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const { text } = await call(app, { url: "/openapi.json" });
   t.match(text, /"maximum":1000000,/);
   t.match(text, /\^\[A-Za-z0-9_-\]\[A-Za-z0-9\._-\]\{0,49\}\$/);
@@ -118,14 +118,14 @@ t.test("limits of the contract stand in the document", async (t) => {
 });
 
 t.test("whoever opens the node in a browser is led to the documentation, below a proxy's path, too", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const { status, headers } = await call(app, { url: "/" });
   t.equal(status, 302);
   t.equal(headers["location"], "swagger/");
 });
 
 t.test("Swagger UI is served with the headers of a page, and draws stay free of them", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   for (const url of ["/swagger", "/swagger/", "/swagger/static/swagger-ui-bundle.js"]) {
     const { status, headers } = await call(app, { url });
     t.equal(status, 200, url);

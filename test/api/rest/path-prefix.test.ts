@@ -1,6 +1,6 @@
 import t from "tap";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const POSTS: readonly (readonly [string, object])[] = [
   ["/api/v1/batch/SG", { count: 2 }],
@@ -9,7 +9,7 @@ const POSTS: readonly (readonly [string, object])[] = [
 ];
 
 t.test("a prefix in the path may stand in the body, or in a query that draws, as well", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   for (const [url, fields] of POSTS) {
     const payload = { prefix: "SG", ...fields };
     const { status, text } = await call(app, { method: "POST", url, headers: ADMIN, payload });
@@ -19,7 +19,7 @@ t.test("a prefix in the path may stand in the body, or in a query that draws, as
 });
 
 t.test("two prefixes in one request are refused, and nothing happens to either", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const wrong = (answer: { readonly status: number; readonly body: unknown }, what: string) =>
     t.match(
       answer,

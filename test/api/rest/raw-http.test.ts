@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import t, { type Test } from "tap";
-import { startEdge } from "../harness/rest.js";
+import { startTestServer } from "../harness/rest.js";
 
 interface RawAnswer {
   readonly status: number;
@@ -9,7 +9,7 @@ interface RawAnswer {
 }
 
 async function listening(t: Test) {
-  const edge = await startEdge(t);
+  const edge = await startTestServer(t);
   await edge.app.listen({ host: "127.0.0.1", port: 0 });
   const address = edge.app.server.address();
   if (address === null || typeof address === "string") throw new Error("the app listens on a port");
@@ -87,7 +87,7 @@ t.test("an Idempotency-Key that is sent twice is no key", async (t) => {
 });
 
 t.test("headers and bodies that never end are ended: no limit of Node's swaps with another", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const { headersTimeout, requestTimeout, timeout } = app.server;
   t.ok(headersTimeout > 0 && headersTimeout < requestTimeout, "Node swaps the two where headers may take longer");
   t.ok(requestTimeout <= 30_000);

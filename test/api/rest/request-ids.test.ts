@@ -1,8 +1,8 @@
 import t from "tap";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 t.test("a valid X-Request-ID is echoed and journalled", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const id of ["a", "0b5ff0a1-6c3f-4f7e-9b0e-2f1c7d2f9f10", "x".repeat(128), "a/b:c~!"]) {
     const { headers } = await call(app, { url: "/api/v1/next/SG", headers: { "x-request-id": id } });
     t.equal(headers["x-request-id"], id);
@@ -11,7 +11,7 @@ t.test("a valid X-Request-ID is echoed and journalled", async (t) => {
 });
 
 t.test("without one, every request gets its own, which is journalled, too", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const ids = new Set<unknown>();
   for (let count = 0; count < 50; count++) {
     const { headers } = await call(app, { url: "/api/v1/next/SG" });
@@ -22,7 +22,7 @@ t.test("without one, every request gets its own, which is journalled, too", asyn
 });
 
 t.test("a bad X-Request-ID is refused before anything happens", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   for (const id of ["", "a b", "x".repeat(129), "a\tb", "é"]) {
     const { status, body, headers } = await call(app, { url: "/api/v1/next/SG", headers: { "x-request-id": id } });
     t.equal(status, 400);
@@ -34,7 +34,7 @@ t.test("a bad X-Request-ID is refused before anything happens", async (t) => {
 });
 
 t.test("answers of errors and of unknown routes carry an id", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const { headers } = await call(app, { url: "/nothing", headers: { "x-request-id": "mine" } });
   t.equal(headers["x-request-id"], "mine");
 });

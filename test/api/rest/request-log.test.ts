@@ -7,9 +7,9 @@ import { RefusalLog } from "../../../src/api/observability/denial-log.js";
 import { RequestLog } from "../../../src/api/observability/request-log.js";
 import { RequestMetrics } from "../../../src/api/observability/request-metrics.js";
 import { TokenBuckets } from "../../../src/shop/api/orders/token-buckets.js";
-import { startStockEdge } from "../../shop/api/inventory/stock-edge.js";
+import { startStockServer } from "../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../shop/api/orders/services.js";
-import { call, definition, startEdge } from "../harness/rest.js";
+import { call, definition, startTestServer } from "../harness/rest.js";
 
 /** Lines without comments, of metrics that are about requests. */
 async function requestMetrics(registry: Registry): Promise<string[]> {
@@ -19,7 +19,7 @@ async function requestMetrics(registry: Registry): Promise<string[]> {
 
 t.test("each call is counted by its route, and each refusal by its reason", async (t) => {
   const registry = new Registry();
-  const { app, backend } = await startEdge(t, { requestMetrics: new RequestMetrics(registry) });
+  const { app, backend } = await startTestServer(t, { requestMetrics: new RequestMetrics(registry) });
   backend.answer = async () => ({ kind: "definition", definition });
   await call(app, { url: "/api/v1/config/INV" });
   await call(app, { url: "/api/v1/config/SG" });
@@ -41,7 +41,7 @@ t.test("each call is counted by its route, and each refusal by its reason", asyn
 t.test("one line a call, where it is asked for, however quiet the log is", async (t) => {
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
-  const { app, backend } = await startEdge(t, { logger, logRequests: true });
+  const { app, backend } = await startTestServer(t, { logger, logRequests: true });
   backend.answer = async () => ({ kind: "definition", definition });
   await call(app, { url: "/api/v1/config/INV", headers: { "x-request-id": "order-1" } });
   await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "" } });
@@ -57,7 +57,7 @@ t.test("one line a call, where it is asked for, however quiet the log is", async
     },
     { ...both, method: "POST", route: "/api/v1/next", status: 400, code: "VALIDATION_ERROR" },
   ]);
-  const { app: silent } = await startEdge(t, { logger });
+  const { app: silent } = await startTestServer(t, { logger });
   await call(silent, { url: "/api/v1/config/INV" });
   t.equal(lines.length, 2);
 });
@@ -66,7 +66,7 @@ t.test("ports for callers of older systems write a line a call, too", async (t) 
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
   const requests = { log: new RequestLog({ logger, logRequests: true }), edge: "stock" };
-  const { call: ask } = await startStockEdge(t, { requests });
+  const { call: ask } = await startStockServer(t, { requests });
   await ask("GET", "/v1/inventory/SKU-1?a=b");
   await ask("GET", "/v1/inventory", undefined, "a-wrong-key");
   await ask("DELETE", "/v1/inventory");
@@ -100,7 +100,7 @@ t.test("who may not make a change has a line that says who, what and why; who ma
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "info" }, { write: (line) => lines.push(JSON.parse(line)) });
   const access = new ApiKeys({ clients: [{ name: "erp", key: "client-key" }], admins: ["admin-key"] });
-  const { app } = await startEdge(t, { logger, access });
+  const { app } = await startTestServer(t, { logger, access });
   const erp = { "x-api-key": "client-key", "x-request-id": "r-1" };
   const reset = { prefix: "INV", new_value: 0, reason: "why not" };
   await call(app, { method: "POST", url: "/api/v1/reset?secret=1", headers: erp, payload: reset });

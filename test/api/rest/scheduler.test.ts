@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
 import t from "tap";
-import { ownTurn } from "../../../src/api/rest/scheduler.js";
+import { yieldToEventLoop } from "../../../src/api/rest/scheduler.js";
 
 t.test("pieces of long work are done one at a time, in their order, and other work in between", async (t) => {
   const done: string[] = [];
@@ -8,10 +8,10 @@ t.test("pieces of long work are done one at a time, in their order, and other wo
   const others = (async () => {
     for (; !isOver; await turn()) if (done.at(-1) !== "other") done.push("other");
   })();
-  await Promise.all(["a", "b", "c"].map((name) => ownTurn().then(() => done.push(name))));
+  await Promise.all(["a", "b", "c"].map((name) => yieldToEventLoop().then(() => done.push(name))));
   isOver = true;
   await others;
   t.equal(done.join(" "), "other a other b other c");
-  await ownTurn();
+  await yieldToEventLoop();
   t.pass("and whoever comes later has its turn");
 });

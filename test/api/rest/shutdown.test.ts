@@ -3,13 +3,13 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 import t, { type Test } from "tap";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { until } from "../../cluster/harness/wait.js";
-import { ADMIN, drawn, startEdge } from "../harness/rest.js";
+import { ADMIN, drawn, startTestServer } from "../harness/rest.js";
 
 t.test(
   "closing ends when the last call is answered, however long its connection would be kept",
   { timeout: 20_000 },
   async (t) => {
-    const { app, backend } = await startEdge(t);
+    const { app, backend } = await startTestServer(t);
     const url = await app.listen({ host: "127.0.0.1", port: 0 });
     let arrived = () => {};
     const underWay = new Promise<void>((resolve) => {
@@ -37,7 +37,7 @@ t.test(
 );
 
 t.test("what comes behind the answer that ends its connection is not carried out", { timeout: 20_000 }, async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   let release = () => {};
   backend.result = () =>
     new Promise((resolve) => {
@@ -63,7 +63,7 @@ t.test("what comes behind the answer that ends its connection is not carried out
 });
 
 t.test("who is in the middle of calls is waited for, and told by the next answer", { timeout: 20_000 }, async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const socket = await connected(t, app);
   socket.write(WHOLE);
   await once(socket, "data");
@@ -80,7 +80,7 @@ t.test("who is in the middle of calls is waited for, and told by the next answer
 });
 
 t.test("closing ends connections that never said anything", { timeout: 20_000 }, async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
   const socket = connect({ host: "127.0.0.1", port: Number(new URL(url).port) });
   t.teardown(() => socket.destroy());
@@ -104,7 +104,7 @@ const PARTS = {
 
 for (const [what, text] of Object.entries(PARTS)) {
   t.test(`closing ends a connection on which ${what} has come`, { timeout: 20_000 }, async (t) => {
-    const { app, backend } = await startEdge(t);
+    const { app, backend } = await startTestServer(t);
     let read = () => 0;
     app.server.once("connection", (accepted) => {
       read = () => accepted.bytesRead;
@@ -123,7 +123,7 @@ t.test(
   "what has arrived whole is answered, what came behind it in part is not waited for",
   { timeout: 20_000 },
   async (t) => {
-    const { app, backend } = await startEdge(t);
+    const { app, backend } = await startTestServer(t);
     let release = () => {};
     backend.result = () =>
       new Promise((resolve) => {
@@ -150,7 +150,7 @@ t.test(
   "who does not take its answer holds closing up no longer than draining may take",
   { timeout: 20_000 },
   async (t) => {
-    const { app, administration } = await startEdge(t, { drainMs: 1 });
+    const { app, administration } = await startTestServer(t, { drainMs: 1 });
     let given = 0;
     let letGo = false;
     administration.chunks = async function* () {
@@ -183,7 +183,7 @@ t.test(
   "closing answers and ends what came to a further address of the host's name, too",
   { timeout: 20_000 },
   async (t) => {
-    const { app, backend } = await startEdge(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
+    const { app, backend } = await startTestServer(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
     const port = await app.listenAt("several.test", 0);
     let release = () => {};
     backend.result = () =>

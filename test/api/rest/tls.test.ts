@@ -9,8 +9,8 @@ import t, { type Test } from "tap";
 import { FolioRestClient } from "../../../src/client/rest/client.js";
 import { GetNextRequest, SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
 import { certifyNode, testAuthority, watched } from "../../lib/certificates.js";
-import { responseOf, startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { startEdge } from "../harness/rest.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { startTestServer } from "../harness/rest.js";
 
 const { authority, cert: ca } = await testAuthority();
 
@@ -20,7 +20,7 @@ async function secured(t: Test, isPlainTaken: boolean) {
 }
 
 async function listening(t: Test, isPlainTaken = false) {
-  const edge = await startEdge(t, { tls: await secured(t, isPlainTaken) });
+  const edge = await startTestServer(t, { tls: await secured(t, isPlainTaken) });
   return { ...edge, port: await edge.app.listenAt("127.0.0.1", 0) };
 }
 
@@ -64,7 +64,7 @@ t.test("probes pass, which trust nobody: those of Kubernetes, and the image's ow
   const dockerfile = readFileSync(new URL("../../../../Dockerfile", import.meta.url), "utf8");
   const [, command = ""] = /^HEALTHCHECK .*\\\n +CMD (.+)$/m.exec(dockerfile) ?? [];
   const [, ...parameters] = JSON.parse(command) as readonly string[];
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const plain = await app.listenAt("127.0.0.1", 0);
   for (const env of [{ PORT: String(port), TLS_DIR: "/tls" }, { PORT: String(plain) }]) {
     t.same(await once(spawn(process.execPath, parameters, { env, stdio: "inherit" }), "exit"), [0, null], "", env);
@@ -116,7 +116,7 @@ t.test(
 );
 
 t.test("gRPC is spoken over TLS with those who agree on HTTP/2", async (t) => {
-  const edge = await startGrpcEdge(t, { tls: await secured(t, false) });
+  const edge = await startGrpcTestServer(t, { tls: await secured(t, false) });
   const client = new SequentialIDServiceClient(edge.address, credentials.createSsl(Buffer.from(ca)));
   t.teardown(() => client.close());
   const request = GetNextRequest.fromPartial({ prefix: "SG" });

@@ -1,15 +1,18 @@
 import t from "tap";
 import { Type } from "typebox";
-import { lostChanges, strayCheck, strayLog, withStrays } from "../../../src/api/schema/unknown-fields.js";
+import { lostChanges, strayCheck, strayLog, withUnknownFields } from "../../../src/api/schema/unknown-fields.js";
 
 const item = () =>
-  withStrays(Type.Object({ productId: Type.String(), delta: Type.Integer() }), {
+  withUnknownFields(Type.Object({ productId: Type.String(), delta: Type.Integer() }), {
     older: { synonyms: ["quantity delta"] },
   });
-const schema = withStrays(Type.Object({ storeId: Type.String(), age: Type.Integer(), updates: Type.Array(item()) }), {
-  older: { instead: { email: "the e-mail address of a user cannot be changed" } },
-  sentBack: ["id"],
-});
+const schema = withUnknownFields(
+  Type.Object({ storeId: Type.String(), age: Type.Integer(), updates: Type.Array(item()) }),
+  {
+    older: { instead: { email: "the e-mail address of a user cannot be changed" } },
+    sentBack: ["id"],
+  },
+);
 
 function refusals(value: unknown): { readonly messages: readonly string[]; readonly passed: readonly string[] } {
   const passed: string[] = [];

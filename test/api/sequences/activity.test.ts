@@ -1,7 +1,7 @@
 import t from "tap";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { call, startEdge } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 interface Activity {
   readonly since: string;
@@ -17,7 +17,7 @@ t.test("what was drawn before the first question and after it is counted once", 
   const world = new World();
   const backend = await domainBackend(t, world);
   world.time = Date.now();
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   const draw = async (prefix: string, count: number) => {
     const answer = await call(app, { method: "POST", url: "/api/v1/batch", payload: { prefix, count } });
     t.equal(answer.status, 200);
@@ -33,14 +33,14 @@ t.test("what was drawn before the first question and after it is counted once", 
   for (let time = 0; time < 30; time++) await draw("A", 2);
   t.same(sums(await activity(app, "?starts_with=A&limit=1")), { A: 63 });
 
-  const restarted = await startEdge(t, { backend });
+  const restarted = await startTestServer(t, { backend });
   const fresh = await activity(restarted.app);
   t.same(sums(fresh), { A: 63, B: 1 });
   t.ok(Date.parse(fresh.since) < Date.now() - 24 * 3_600_000, "all of the day");
 });
 
 t.test("a list of sequences has their next numbers, where it is asked for", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   for (const prefix of ["A", "B"]) {
     await call(app, { method: "POST", url: "/api/v1/batch", payload: { prefix, count: 3 } });
   }

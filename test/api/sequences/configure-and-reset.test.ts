@@ -1,8 +1,8 @@
 import t from "tap";
-import { ADMIN, call, definition, startEdge } from "../harness/rest.js";
+import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
 
 t.test("a reset takes new_value or set_to, in the body or with the prefix in the path", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.result = async () => ({
     kind: "reset",
     prefix: "SG",
@@ -40,7 +40,7 @@ t.test("a reset takes new_value or set_to, in the body or with the prefix in the
 });
 
 t.test("only draws take a key: a change under one would happen twice where its caller relies on once", async (t) => {
-  const { app, backend, administration } = await startEdge(t);
+  const { app, backend, administration } = await startTestServer(t);
   const headers = { ...ADMIN, "idempotency-key": "k-1" };
   const calls = [
     { method: "POST", url: "/api/v1/reset", payload: { prefix: "SG", new_value: 0, reason: "x", force: true } },
@@ -59,7 +59,7 @@ t.test("only draws take a key: a change under one would happen twice where its c
 });
 
 t.test("a definition is answered by the contract's names, with its version as ETag", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "definition", definition });
   const { status, body, headers } = await call(app, { url: "/api/v1/config/SG" });
   t.equal(status, 200);
@@ -97,7 +97,7 @@ t.test("a definition is answered by the contract's names, with its version as ET
 });
 
 t.test("a change carries only what was given, and the time zone's table with its name", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.result = async () => ({ kind: "configured", definition, created: false });
   const payload = {
     format_template: "{PREFIX}/{SEQ:4}",
@@ -118,7 +118,7 @@ t.test("a change carries only what was given, and the time zone's table with its
 });
 
 t.test("If-Match becomes the expected version, and a mismatch is a 412", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   backend.result = async () => ({
     kind: "refused",
     code: "PRECONDITION_FAILED",
@@ -140,7 +140,7 @@ t.test("If-Match becomes the expected version, and a mismatch is a 412", async (
 });
 
 t.test("what the domain refuses is named by the names of this edge", async (t) => {
-  const { app, backend } = await startEdge(t);
+  const { app, backend } = await startTestServer(t);
   const names = {
     template: "format_template",
     padding: "padding_length",

@@ -5,8 +5,8 @@ import type { Delete } from "../../../src/sequence/commands/delete.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { configure, draw, fullNumbers, NOBODY, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 function deletion(prefix: string, more: Partial<Delete> = {}): Delete {
   return { kind: "delete", provenance: NOBODY, prefix, reason: "a typing error", force: false, ...more };
@@ -14,7 +14,7 @@ function deletion(prefix: string, more: Partial<Delete> = {}): Delete {
 
 async function edgeOf(t: Test) {
   const backend = await domainBackend(t);
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
   const remove = async (url: string) => await call(app, { method: "DELETE", url: `/api/v1${url}`, headers: ADMIN });
   return { backend, app, get, remove };
@@ -44,7 +44,7 @@ t.test("a sequence that a slip founded goes, and what it did stays readable", as
 
 t.test("gRPC, its client and the command line delete as REST does", async (t) => {
   const { backend, app } = await edgeOf(t);
-  const { address } = await startGrpcEdge(t, { backend });
+  const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
   t.teardown(() => client.close());
   await client.updateConfig("A", {});

@@ -1,14 +1,14 @@
 import t, { type Test } from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { call, startEdge } from "../harness/rest.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 const ADMIN = { "x-api-key": "admin-key" };
 
 async function edgeOf(t: Test) {
   const backend = await domainBackend(t);
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   const define = async (prefix: string, payload: object) =>
     await call(app, { method: "POST", url: `/api/v1/config/${prefix}`, headers: ADMIN, payload });
   const draw = async (prefix: string) => (await call(app, { url: `/api/v1/next/${prefix}` })).body["full_number"];
@@ -48,7 +48,7 @@ t.test("only counters within their written width count, and a draw is never refu
 
 t.test("gRPC asks, too", async (t) => {
   const { backend, define } = await edgeOf(t);
-  const { address } = await startGrpcEdge(t, { backend });
+  const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
   t.teardown(() => client.close());
   await define("C1", { format_template: "1{SEQ:8}" });

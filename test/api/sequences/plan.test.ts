@@ -1,11 +1,11 @@
 import t from "tap";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const PLAN = { method: "POST", url: "/api/v1/sequences/plan", headers: ADMIN } as const;
 
 t.test("a plan judges its definitions one after the other, and leaves no trace", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const sequences = [{ prefix: "A", time_zone: "Europe/Berlin" }, { prefix: "A", start: 5 }, { prefix: "A" }];
   for (const _ of ["first", "again"]) {
     const { status, body } = await call(app, { ...PLAN, payload: { sequences } });
@@ -24,7 +24,7 @@ t.test("a plan judges its definitions one after the other, and leaves no trace",
 t.test(
   "a plan tells which definition could write the numbers of another, there or before it in the plan",
   async (t) => {
-    const { app } = await startEdge(t, { backend: await domainBackend(t) });
+    const { app } = await startTestServer(t, { backend: await domainBackend(t) });
     const configure = { method: "POST", headers: ADMIN, url: "/api/v1/config/C1" } as const;
     t.equal((await call(app, { ...configure, payload: { format_template: "1{SEQ:8}" } })).status, 200);
     const sequences = [
@@ -47,7 +47,7 @@ t.test(
 );
 
 t.test("a plan has room for a file of sequences, and names what is wrong in it", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const description = "d".repeat(900);
   const many = Array.from({ length: 1000 }, (_, place) => ({ prefix: `P${place}`, description }));
   t.equal((await call(app, { ...PLAN, payload: { sequences: many } })).status, 200);
@@ -71,7 +71,7 @@ t.test("a plan has room for a file of sequences, and names what is wrong in it",
 });
 
 t.test("a plan shows the first numbers that would be drawn", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const sequences = [
     { prefix: "A", format_template: "{PREFIX}-{YYYY}-{SEQ:3}", start: 7, step: 2 },
     { prefix: "A", format_template: "{PREFIX}/{SITE}/{SEQ:2}", scope: "site" },
@@ -83,7 +83,7 @@ t.test("a plan shows the first numbers that would be drawn", async (t) => {
 });
 
 t.test("a preview needs no operator's key, a plan that promises something does", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const payload = { sequences: [{ prefix: "A" }] };
   const { headers: _, ...plan } = PLAN;
   t.match(await call(app, { ...plan, payload }), { status: 401 });

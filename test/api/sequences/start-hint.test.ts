@@ -3,13 +3,13 @@ import t from "tap";
 import { UpdateConfigRequest } from "../../../src/generated/sequentialid/sequential_id.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { responseOf, startEdge as startGrpcEdge } from "../harness/grpc.js";
-import { ADMIN, call, startEdge } from "../harness/rest.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 t.test("whoever sets the start of a sequence in use hears what comes next, and how to begin there now", async (t) => {
   const backend = await domainBackend(t, new World());
-  const { app } = await startEdge(t, { backend });
-  const { client } = await startGrpcEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
+  const { client } = await startGrpcTestServer(t, { backend });
   const post = async (url: string, payload: object) =>
     (await call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload })).body;
   const start = (prefix: string, value: number) => post(`/config/${prefix}`, { start: value });

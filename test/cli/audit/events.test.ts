@@ -4,13 +4,13 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startEdge } from "../../api/harness/rest.js";
+import { startTestServer } from "../../api/harness/rest.js";
 import { World } from "../../sequence/world.js";
 import { folio } from "../harness/command-line.js";
 
 async function journalNode(t: Test) {
   const world = new World();
-  const { app } = await startEdge(t, { backend: await domainBackend(t, world) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   return { app, world, url: await app.listen({ host: "127.0.0.1", port: 0 }) };
 }
 

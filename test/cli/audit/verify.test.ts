@@ -2,11 +2,11 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startEdge } from "../../api/harness/rest.js";
+import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
 t.test("an export is verified offline, and each way to tamper with it is found", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   const folder = t.testdir();
   const [file, kept, changed] = ["INV.ndjson", "kept.json", "changed.ndjson"].map((name) => join(folder, name)) as [

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { strFromU8, unzipSync } from "fflate";
 import t from "tap";
 import { diagnose } from "../../../src/admin/doctor/diagnose.js";
-import type { NodeLook } from "../../../src/admin/doctor/node-report.js";
+import type { NodeReport } from "../../../src/admin/doctor/node-report.js";
 import { samplesOf } from "../../../src/admin/doctor/parse-metrics.js";
 import { safetyLines, safetyText } from "../../../src/admin/doctor/security-report.js";
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
@@ -36,11 +36,11 @@ const well = {
   nodes: [member(1), member(2), member(3)],
 };
 
-function look(cluster: object | undefined, rest: Partial<NodeLook> = {}): NodeLook {
+function look(cluster: object | undefined, rest: Partial<NodeReport> = {}): NodeReport {
   return { address: "10.0.0.1:8080", cluster, health: {}, metrics: "", failure: "", isFound: false, ...rest };
 }
 
-const problems = (looks: readonly NodeLook[]) =>
+const problems = (looks: readonly NodeReport[]) =>
   diagnose(looks, NOW).map(({ about, problem }) => `${about}: ${problem}`);
 
 t.test("nothing is wrong with a cluster that is well", async (t) => {
@@ -48,7 +48,7 @@ t.test("nothing is wrong with a cluster that is well", async (t) => {
 });
 
 t.test("each fault is named once, with what to do", async (t) => {
-  const faults: readonly (readonly [NodeLook | readonly NodeLook[], RegExp])[] = [
+  const faults: readonly (readonly [NodeReport | readonly NodeReport[], RegExp])[] = [
     [look({ ...well, healthy: false, nodes: [member(1), member(2)] }), /^the cluster: no majority is in touch/],
     [
       look({ ...well, ready: false, reason: "No leader is known." }),

@@ -2,11 +2,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../../api/harness/rest.js";
+import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
 async function oldSystem(t: Test) {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const env = { FOLIO_SERVER: server, FOLIO_API_KEY: "admin-key" };
   const payload = { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly" };

@@ -3,11 +3,11 @@ import { dirname, join } from "node:path";
 import t from "tap";
 import { workbook } from "../../admin/number-lists/workbook.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startEdge } from "../../api/harness/rest.js";
+import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
 t.test("a list that has what was handed out agrees, and each difference is told", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   for (const document of ["order-1", "order-2", "order-3"]) {
     t.equal((await folio(`next INV --document-ref ${document}`, env)).code, 0);
@@ -54,7 +54,7 @@ t.test("a list that has what was handed out agrees, and each difference is told"
 t.test(
   "numbers that were reserved count once they are confirmed, and what was given up need not be there",
   async (t) => {
-    const { app } = await startEdge(t, { backend: await domainBackend(t) });
+    const { app } = await startTestServer(t, { backend: await domainBackend(t) });
     const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
     const done = async (line: string) => {
       const { code, stdout, stderr } = await folio(line, env);
@@ -82,7 +82,7 @@ t.test(
 );
 
 t.test("a list that tells more or less than the sequence's numbers gives no false alarm", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   for (const [place, day] of ["2026-01-30", "2026-02-02", "2026-02-27", "2026-03-01"].entries()) {
     const { code } = await folio(`next INV --document-ref order-${place + 1} --document-date ${day}`, env);
@@ -130,7 +130,7 @@ t.test("a list that tells more or less than the sequence's numbers gives no fals
 });
 
 t.test("a list with a finding for each of its many rows becomes a table", async (t) => {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   t.equal((await folio("next INV", env)).code, 0);
   const file = join(t.testdir(), "erp.csv");

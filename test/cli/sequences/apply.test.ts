@@ -2,12 +2,12 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { ADMIN, call, startEdge } from "../../api/harness/rest.js";
+import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
 /** The real edge over the real domain, and a way to apply what a file says. */
 async function cluster(t: Test) {
-  const { app } = await startEdge(t, { backend: await domainBackend(t) });
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
   const file = join(t.testdir(), "sequences.yaml");
   const apply = async (content: string, options = "", key: string = ADMIN["x-api-key"]) => {

@@ -3,14 +3,14 @@ import { join } from "node:path";
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { KeyFiles } from "../../../src/cli/serve/key-files.js";
-import { call, startEdge } from "../../api/harness/rest.js";
+import { call, startTestServer } from "../../api/harness/rest.js";
 
 t.test("keys that are replaced in their file are in force after the next look, without a restart", async (t) => {
   const file = join(t.testdir(), "keys");
   const write = (text: string) => writeFileSync(file, text);
   write("erp: first-key\n");
   const access = new ApiKeys({ clients: [{ name: "erp", key: "first-key" }], admins: [] });
-  const { app } = await startEdge(t, { access });
+  const { app } = await startTestServer(t, { access });
   const statuses = async () => {
     const asked = ["first-key", "second-key"].map((key) =>
       call(app, { url: "/api/v1/next/SG", headers: { "x-api-key": key } }),

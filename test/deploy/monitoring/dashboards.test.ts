@@ -10,7 +10,7 @@ import { buildMetricsApp } from "../../../src/shop/api/inventory/metrics-app.js"
 import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
 import { ADMIN_KEY, agreedLeader, clusterHere } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
-import { create, startStockEdge } from "../../shop/api/inventory/stock-edge.js";
+import { create, startStockServer } from "../../shop/api/inventory/stock-edge.js";
 import { MONITORING, noPrometheus, type Prometheus, promtool, startPrometheus, temporaryFolder } from "./prometheus.js";
 
 interface Dashboard {
@@ -54,7 +54,7 @@ async function measuredStock(t: Test): Promise<{ readonly target: string; use():
   const registry = new Registry();
   // The nodes here speak without TLS.
   registerCertificateGauge(registry, () => [{ to: "peers", expiresAt: Date.now() + 365 * 86_400_000 }]);
-  const edge = await startStockEdge(t, { metrics: new StockMetrics(registry) });
+  const edge = await startStockServer(t, { metrics: new StockMetrics(registry) });
   const app = buildMetricsApp(registry, undefined, undefined);
   t.teardown(() => app.close());
   const target = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;

@@ -1,19 +1,19 @@
 import t from "tap";
-import { frontCount, frontCountFor, processorsIn } from "../../../src/node/config/worker-count.js";
+import { processorsIn, workerCount, workerCountFor } from "../../../src/node/config/worker-count.js";
 
 const GIBIBYTE = 2 ** 30;
 
 t.test("front processes come with processors that the node does not need itself", async (t) => {
   t.strictSame(
-    [1, 2, 3.9].map((processors) => frontCountFor(processors)),
+    [1, 2, 3.9].map((processors) => workerCountFor(processors)),
     [0, 0, 0],
   );
   t.strictSame(
-    [4, 7, 8, 128].map((processors) => frontCountFor(processors)),
+    [4, 7, 8, 128].map((processors) => workerCountFor(processors)),
     [2, 2, 3, 3],
   );
-  t.equal(frontCountFor(16, GIBIBYTE / 2), 0, "a small container has no room for them");
-  t.equal(frontCountFor(16, GIBIBYTE), 3);
+  t.equal(workerCountFor(16, GIBIBYTE / 2), 0, "a small container has no room for them");
+  t.equal(workerCountFor(16, GIBIBYTE), 3);
 });
 
 t.test("a container's share of processor time counts", async (t) => {
@@ -24,8 +24,8 @@ t.test("a container's share of processor time counts", async (t) => {
 
 t.test("a number that somebody gave counts, but budgets and traces are kept by the node itself", async (t) => {
   const settings = { frontProcesses: 5, rateLimitEnabled: false, tracesEndpoint: "" };
-  t.equal(frontCount(settings, "linux"), 5);
-  t.equal(frontCount(settings, "win32"), 0);
-  t.equal(frontCount({ ...settings, rateLimitEnabled: true }, "linux"), 0);
-  t.equal(frontCount({ ...settings, tracesEndpoint: "http://collector:4318" }, "linux"), 0);
+  t.equal(workerCount(settings, "linux"), 5);
+  t.equal(workerCount(settings, "win32"), 0);
+  t.equal(workerCount({ ...settings, rateLimitEnabled: true }, "linux"), 0);
+  t.equal(workerCount({ ...settings, tracesEndpoint: "http://collector:4318" }, "linux"), 0);
 });

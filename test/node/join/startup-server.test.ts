@@ -1,14 +1,14 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import t from "tap";
-import { WaitingRoom } from "../../../src/node/join/startup-server.js";
+import { StartupServer } from "../../../src/node/join/startup-server.js";
 import { certify, testAuthority, watched } from "../../lib/certificates.js";
 
 t.test("the port is free again though somebody is about to shake hands", async (t) => {
   const { authority, cert } = await testAuthority();
   const { watch } = await watched(t, "certs", await certify(authority, "127.0.0.1"), cert);
   const at = { host: "127.0.0.1", port: await freePort() };
-  const room = await WaitingRoom.open(at, { certificates: watch, isPlainTaken: false });
+  const room = await StartupServer.open(at, { certificates: watch, isPlainTaken: false });
   const caller = connect(at);
   const ended = once(caller, "close");
   await once(caller, "connect");
@@ -19,7 +19,7 @@ t.test("the port is free again though somebody is about to shake hands", async (
   t.match(answer.toString(), "HTTP/1.1 400");
   await room.close();
   await ended;
-  const next = await WaitingRoom.open(at, undefined);
+  const next = await StartupServer.open(at, undefined);
   t.equal((await fetch(`http://${at.host}:${at.port}/livez`)).status, 200);
   await next.close();
 });

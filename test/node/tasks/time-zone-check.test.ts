@@ -4,7 +4,7 @@ import type { Backend } from "../../../src/api/backend.js";
 import { expandZone } from "../../../src/api/sequences/zone-transitions.js";
 import { compareZones } from "../../../src/node/tasks/time-zone-check.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startEdge } from "../../api/harness/rest.js";
+import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { configure, World } from "../../sequence/world.js";
 
@@ -23,7 +23,7 @@ async function compared(backend: Backend) {
 async function clusterWith(t: Test): Promise<{ world: World; backend: Backend; server: string }> {
   const world = new World();
   const backend = await domainBackend(t, world);
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   for (let place = 100; place < 250; place++) world.apply(configure(`P${place}`, {}));
   world.apply(configure("NEW", BERLIN));
   world.apply(configure("OLD", { ...OUTDATED, template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" }));

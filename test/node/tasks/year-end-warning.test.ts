@@ -5,7 +5,7 @@ import { warnOfYearEnd } from "../../../src/node/tasks/year-end-warning.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { zoneDoubt } from "../../../src/sequence/definition/zone-warning.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { call, startEdge } from "../../api/harness/rest.js";
+import { call, startTestServer } from "../../api/harness/rest.js";
 import { World } from "../../sequence/world.js";
 
 const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
@@ -51,7 +51,7 @@ t.test("the last day of a range is told in the month before", async (t) => {
   t.same(await warnOfYearEnd(backend, logger, Date.UTC(2026, 7, 30)), []);
   t.same(await warnOfYearEnd(backend, logger, Date.UTC(2026, 7, 31)), ["GRANTED"]);
   t.match(JSON.parse(lines[0] ?? ""), { level: 40, sequences: ["GRANTED"], msg: /valid_until/ });
-  const { app } = await startEdge(t, { backend });
+  const { app } = await startTestServer(t, { backend });
   world.configured("PAST", { validUntil: "2020-12-31" });
   const { body } = await call(app, { url: "/api/v1/config/PAST" });
   t.match(body, { warning: /^PAST took documents until 2020-12-31 only/ });

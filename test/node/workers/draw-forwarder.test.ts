@@ -6,7 +6,7 @@ import type { DrawBackend } from "../../../src/api/backend.js";
 import { drawCommand } from "../../../src/api/numbers/draw.js";
 import { Admission } from "../../../src/node/workers/admission.js";
 import { CarriedCredentials } from "../../../src/node/workers/credentials.js";
-import { CarriedDraws } from "../../../src/node/workers/draw-forwarder.js";
+import { DrawForwarder } from "../../../src/node/workers/draw-forwarder.js";
 import type { ToNode } from "../../../src/node/workers/messages.js";
 import type { Draw } from "../../../src/sequence/command.js";
 import { holds } from "../../sequence/holds.js";
@@ -34,7 +34,7 @@ function joined() {
   const admission = new Admission({ access, backend, logger: pino({ level: "silent" }), crash });
   const messages: ToNode[] = [];
   const credentials = new CarriedCredentials(true);
-  const draws: CarriedDraws = new CarriedDraws(credentials, (message) => {
+  const draws: DrawForwarder = new DrawForwarder(credentials, (message) => {
     messages.push(message);
     const told = structuredClone(message);
     if (told.kind !== "calls") return;

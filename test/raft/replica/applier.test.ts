@@ -27,7 +27,7 @@ function slowApplier(t: Pick<typeof import("tap").t, "fail">, list: readonly Ent
       now += COMMAND_MS;
       return { result: now, record: new Uint8Array(1) };
     },
-    judge: () => ({ verdict: "acts", output: "" }),
+    prepare: () => ({ verdict: "acts", output: "" }),
     flush: () => undefined,
     reload: () => undefined,
     outcomeOf: () => undefined,

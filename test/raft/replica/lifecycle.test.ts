@@ -1,9 +1,9 @@
 import t from "tap";
-import { Life } from "../../../src/raft/replica/lifecycle.js";
+import { Lifecycle } from "../../../src/raft/replica/lifecycle.js";
 
 t.test("a node whose waiters throw as it falls silent is told to end all the same, with the first failure", (t) => {
   const failures: string[] = [];
-  const life = new Life({
+  const life = new Lifecycle({
     silence: () => {
       throw new Error("who waits is broken");
     },
@@ -17,7 +17,7 @@ t.test("a node whose waiters throw as it falls silent is told to end all the sam
 });
 
 t.test("nobody waits for ever for a stop during which a waiter throws", async (t) => {
-  const life = new Life({
+  const life = new Lifecycle({
     silence: () => {
       throw new Error("who waits is broken");
     },

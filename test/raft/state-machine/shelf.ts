@@ -1,4 +1,4 @@
-import type { Applied, CommandContext, Judgement, Machine } from "../../../src/raft/state-machine/state-machine.js";
+import type { Applied, CommandContext, Machine, PrepareResult } from "../../../src/raft/state-machine/state-machine.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 
 /** Pieces that are put on a shelf (positive) or taken from it; "" is no key. */
@@ -46,14 +46,14 @@ export class ShelfMachine implements Machine {
     return this.#keep(key, { left: this.#left, earlierOutputs, why: "" });
   }
 
-  judge(payload: Uint8Array): Judgement {
+  prepare(payload: Uint8Array): PrepareResult {
     const { pieces, key } = read<ShelfMove>(payload);
     if (this.#kept(key) !== undefined) return { verdict: "repeats", output: "" };
     if (this.#left + pieces < 0) return { verdict: "refuses", output: EMPTY_SHELF };
     return { verdict: "acts", output: `${this.#left + pieces} left` };
   }
 
-  forgo(payload: Uint8Array, _context: CommandContext, why: string): Applied {
+  abort(payload: Uint8Array, _context: CommandContext, why: string): Applied {
     return this.#keep(read<ShelfMove>(payload).key, { left: null, earlierOutputs: [], why });
   }
 

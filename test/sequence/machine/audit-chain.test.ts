@@ -4,7 +4,7 @@ import fc from "fast-check";
 import t from "tap";
 import { EDGE_NAMES } from "../../../src/api/schema/setting-names.js";
 import { readJournal } from "../../../src/raft/state-machine/journal.js";
-import { instantText, provenText } from "../../../src/sequence/audit-line.js";
+import { canonicalAuditLine, instantText } from "../../../src/sequence/audit-line.js";
 import { SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
 import { auditEntryOf } from "../../../src/sequence/machine/audit/record.js";
 import { decodeCommand } from "../../../src/sequence/machine/codec/commands.js";
@@ -27,7 +27,7 @@ function toldIn(world: World): Map<string, string[]>[] {
       counts.set(prefix, nth);
       lines.set(prefix, [
         ...(lines.get(prefix) ?? []),
-        provenText(told, { record: nth, instant: instantText(at.time) }),
+        canonicalAuditLine(told, { record: nth, instant: instantText(at.time) }),
       ]);
     }
     return lines;
@@ -118,7 +118,7 @@ t.test("settings are called as callers call them", (t) => {
   const told = { messageId: "1-0", kind: "configured", prefix: "A", provenance: NOBODY } as const;
   for (const name of SETTING_NAMES) {
     const { change } = JSON.parse(
-      provenText({ ...told, fields: { change: { [name]: 1 } } }, { record: 1, instant: "" }),
+      canonicalAuditLine({ ...told, fields: { change: { [name]: 1 } } }, { record: 1, instant: "" }),
     );
     t.same(change, { [EDGE_NAMES[name].rest]: 1 });
   }

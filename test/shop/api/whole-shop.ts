@@ -4,7 +4,7 @@ import { provenance } from "../../../src/api/schema/caller.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
-import { startStockEdge } from "./inventory/stock-edge.js";
+import { startStockServer } from "./inventory/stock-edge.js";
 import { startServices, stockUp } from "./orders/services.js";
 
 export const CART = { user_id: 1, currency: "EUR", lines: [{ product_id: "LAMP", quantity: 2 }] };
@@ -14,7 +14,7 @@ export const SINGLE = { user_id: 1, product_id: "LAMP", quantity: 1, total_price
 export async function openShop(t: Test, settings?: Parameters<typeof startServices>[1]) {
   const services = await startServices(t, settings);
   const { replica, orders } = services;
-  const stock = await startStockEdge(t, { replica });
+  const stock = await startStockServer(t, { replica });
   await services.users("POST", "/api/v1/users", { email: "ada@example.com", name: "Ada", age: 36 });
   await stockUp(services, { LAMP: 10 });
   return {

@@ -3,12 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { folio } from "../../cli/harness/command-line.js";
-import { startStockEdge } from "../api/inventory/stock-edge.js";
+import { startStockServer } from "../api/inventory/stock-edge.js";
 
 async function start(t: Test) {
   const folder = await mkdtemp(join(tmpdir(), "folio-stock-"));
   t.teardown(() => rm(folder, { recursive: true, force: true }));
-  const { app, replica } = await startStockEdge(t);
+  const { app, replica } = await startStockServer(t);
   replica.inventory.tables.putStore("s1", { journal: "j", setAside: 0 });
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const stock = (...words: string[]) => folio(["stock", ...words], { FOLIO_STOCK_SERVER: server });

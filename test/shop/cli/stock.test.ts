@@ -2,12 +2,12 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { startEdge } from "../../api/harness/rest.js";
+import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { startStockEdge } from "../api/inventory/stock-edge.js";
+import { startStockServer } from "../api/inventory/stock-edge.js";
 
 async function stockAt(t: Test): Promise<string> {
-  const { app } = await startStockEdge(t);
+  const { app } = await startStockServer(t);
   return `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
 }
 
@@ -37,7 +37,7 @@ t.test("the old system's file is read, and written again as it was", async (t) =
 });
 
 t.test("whoever asks a node's REST port for stock is told which port has it", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const refused = { code: 2, stderr: /is a node's REST port.*INVENTORY_PORT=8090 npm start/s };
   t.match(await folio(`stock export --server ${server}`), refused);

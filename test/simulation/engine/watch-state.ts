@@ -105,8 +105,8 @@ export function watchStock(world: World, node: WorldNode, machine: InventoryMach
   machine.applying = function* (payload, context) {
     return look(payload, context, yield* applying(payload, context));
   };
-  const forgo = machine.forgo.bind(machine);
-  machine.forgo = (payload, context, why) => look(payload, context, forgo(payload, context, why));
+  const abort = machine.abort.bind(machine);
+  machine.abort = (payload, context, why) => look(payload, context, abort(payload, context, why));
 }
 
 export function watchMachine(world: World, node: WorldNode, machine: SequenceMachine): void {

@@ -21,15 +21,15 @@ export async function controlAccess(
   app.decorateRequest("earlierPrincipals", undefined);
   app.decorateRequest("isAdministrator", false);
   app.decorateRequest("keyId", undefined);
-  app.decorateRequest("isHeld", false);
-  app.decorateRequest("readsOnly", undefined);
+  app.decorateRequest("isRestricted", false);
+  app.decorateRequest("readablePrefixes", undefined);
   app.decorateRequest("bearer", undefined);
   const { tokens } = access;
   const readToken = async (request: FastifyRequest): Promise<void> => {
     const token = tokens && tokenIn(request.headers.authorization);
     if (token !== undefined) request.bearer = await tokens?.bearer(token);
   };
-  app.decorateRequest("mayStay", async function (this: FastifyRequest) {
+  app.decorateRequest("isStillAuthorized", async function (this: FastifyRequest) {
     await readToken(this);
     const authorisation = authorise(access, this.routeOptions.config.access ?? "reader", this);
     return authorisation.ok && problemOfHeld(this, authorisation) === undefined;
@@ -82,8 +82,8 @@ function enforce(access: CallerAccess, needed: Role): onRequestHookHandler {
       request.earlierPrincipals = authorisation.earlierPrincipals;
       request.isAdministrator = authorisation.isAdministrator === true;
       request.keyId = authorisation.keyId;
-      request.isHeld = authorisation.isHeld === true;
-      request.readsOnly = authorisation.readsOnly;
+      request.isRestricted = authorisation.isRestricted === true;
+      request.readablePrefixes = authorisation.readablePrefixes;
       done();
     } else {
       done(refusedCall(authorisation));
@@ -100,7 +100,7 @@ function problemOfHeld(
   { query, params, body, routeOptions: { config } }: FastifyRequest,
   caller: Parameters<typeof heldProblem>[0],
 ): Error | undefined {
-  if (config.isForHeld === true) return undefined;
+  if (config.allowsRestrictedKeys === true) return undefined;
   const named = () =>
     config.sequencesIn?.({ params, body }) ?? [query, params, body].map((part) => Object(part).prefix);
   const { kind } = Object(query);

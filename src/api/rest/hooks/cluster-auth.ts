@@ -33,7 +33,7 @@ export class ClusterCallers {
     if (bearer === undefined && !access.isHeldByCluster(key)) return undefined;
     const found = access.authorise(key, needed, bearer);
     if (!found.ok) throw refusedCall(found);
-    if (found.isHeld === true && needed !== "reader") {
+    if (found.isRestricted === true && needed !== "reader") {
       const why = `the key of ${found.principal} is held to sequences or sites, and changes nothing at this port`;
       throw new Problem("FORBIDDEN", why, { principal: found.principal });
     }

@@ -2,7 +2,7 @@ import type { FastifyRequest } from "fastify";
 import findMyWay from "find-my-way";
 import { Problem } from "../../schema/problem.js";
 import type { RestApp } from "../types.js";
-import { type Calls, rightCall } from "./route-suggestion.js";
+import { type Calls, suggestRoute } from "./route-suggestion.js";
 
 /** Files of the documentation's pages: their plugin registers them by rules of its own. */
 const PAGES = "/swagger";
@@ -32,7 +32,7 @@ export function refuseOtherCalls(app: RestApp, calls: Calls): void {
     // OPTIONS has a route that takes every URL, for pages that may call: those have their answer by now.
     if (!request.is404 && request.method !== "OPTIONS") return done();
     const path = shownPath(request);
-    const call = rightCall(request.method, path, calls);
+    const call = suggestRoute(request.method, path, calls);
     const allowed = allowedAt(request.url);
     if (allowed === undefined) {
       const way = `call ${call ?? "GET /openapi.json for a list of all calls"}`;

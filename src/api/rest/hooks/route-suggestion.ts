@@ -6,7 +6,7 @@ export type Calls = ReadonlyMap<string, ReadonlySet<string>>;
  * it. Slashes, letter case and the version's path are overlooked, and a name may stand in the path instead of the body.
  * @returns undefined: nothing is near
  */
-export function rightCall(method: string, path: string, calls: Calls): string | undefined {
+export function suggestRoute(method: string, path: string, calls: Calls): string | undefined {
   const given = partsOf(path);
   if (given.length === 0) return undefined;
   const takes = (pattern: string) => calls.get(pattern)?.has(method) === true;

@@ -1,11 +1,11 @@
 import { Gauge, type Registry } from "prom-client";
-import type { SafetyNote } from "../../../api/backend.js";
+import type { SecurityWarning } from "../../../api/backend.js";
 
 /** What a network must not reach without protection. */
-const WATCHED: readonly SafetyNote["about"][] = ["draws", "peers"];
+const WATCHED: readonly SecurityWarning["about"][] = ["draws", "peers"];
 
 /** @param notes read when metrics are */
-export function registerSafetyGauge(registry: Registry, notes: () => readonly SafetyNote[]): void {
+export function registerSafetyGauge(registry: Registry, notes: () => readonly SecurityWarning[]): void {
   const gauge = new Gauge({
     name: "unprotected_access",
     help: "1 where others than this machine can draw without a key (draws), or speak as a node without a certificate (peers).",

@@ -1,7 +1,7 @@
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex } from "../../core/types.js";
 import type { ReplicaObserver } from "../ports.js";
-import type { PeerBook } from "../status/peer-status.js";
+import type { PeerStatuses } from "../status/peer-status.js";
 
 /**
  * A leader whose own disk is all that its callers wait for hands over. It packs no entry while a write is in flight, and
@@ -9,7 +9,7 @@ import type { PeerBook } from "../status/peer-status.js";
  * though a majority already has the entries.
  */
 export class DiskGuard {
-  readonly #peers: PeerBook;
+  readonly #peers: PeerStatuses;
   readonly #observer: ReplicaObserver;
   readonly #patienceMs: number;
   /** The write that others have overtaken: where this node's durable log ends meanwhile, and since when, monotonic ms. */
@@ -18,7 +18,7 @@ export class DiskGuard {
   #attempts = 0;
 
   constructor(options: {
-    readonly peers: PeerBook;
+    readonly peers: PeerStatuses;
     readonly observer: ReplicaObserver;
     /** How long others may be ahead of this node's own disk. */
     readonly patienceMs: number;

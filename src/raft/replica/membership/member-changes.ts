@@ -6,7 +6,7 @@ import { FIRST_LEVEL } from "../../state-machine/feature-levels.js";
 import type { ChangeMembersReply, ChangeMembersRequest } from "../../transport/transport.js";
 import { LIMITS } from "../options.js";
 import type { BegunMemberChange, Clock } from "../ports.js";
-import type { PeerBook } from "../status/peer-status.js";
+import type { PeerStatuses } from "../status/peer-status.js";
 import type { ClusterLevel } from "./cluster-level.js";
 import { freeId, notNowReason, refusalReason } from "./member-messages.js";
 import type { Membership } from "./membership.js";
@@ -40,7 +40,7 @@ const DONE: Outcome = { outcome: "done" };
  */
 export class MemberChanges {
   readonly #membership: Membership;
-  readonly #peers: PeerBook;
+  readonly #peers: PeerStatuses;
   readonly #clock: Clock;
   readonly #electionTimeoutMs: number;
   readonly #level: ClusterLevel;
@@ -52,7 +52,7 @@ export class MemberChanges {
 
   constructor(options: {
     readonly membership: Membership;
-    readonly peers: PeerBook;
+    readonly peers: PeerStatuses;
     readonly clock: Clock;
     readonly electionTimeoutMs: number;
     readonly level: ClusterLevel;

@@ -2,7 +2,7 @@ import type { RaftCore } from "../../core/raft.js";
 import type { Configuration, LogIndex, NodeId } from "../../core/types.js";
 import type { Description, Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "../options.js";
-import type { PeerBook } from "../status/peer-status.js";
+import type { PeerStatuses } from "../status/peer-status.js";
 import { Bootstrap } from "./bootstrap.js";
 import type { ClusterLevel } from "./cluster-level.js";
 import { OtherClusters, type Service, type ServiceState } from "./foreign-clusters.js";
@@ -14,7 +14,7 @@ import { PeerAddresses } from "./peer-addresses.js";
 export class Membership {
   readonly #options: ReplicaOptions;
   readonly #ports: ReplicaPorts;
-  readonly #peers: PeerBook;
+  readonly #peers: PeerStatuses;
   readonly #appliedIndex: () => LogIndex;
   readonly #opened: (core: RaftCore) => void;
   readonly #identities: Identities;
@@ -32,7 +32,7 @@ export class Membership {
     options: ReplicaOptions,
     ports: ReplicaPorts,
     parts: {
-      readonly peers: PeerBook;
+      readonly peers: PeerStatuses;
       readonly appliedIndex: () => LogIndex;
       readonly level: Pick<ClusterLevel, "newest" | "heldAt" | "inForce">;
       /** The node is stopping. */
@@ -221,7 +221,7 @@ export class Membership {
   }
 
   /** Looks for peers that are dialled in vain, and lets those go that the core serves no more. */
-  housekeep(now: number): void {
+  expire(now: number): void {
     this.#addresses.rotate(now, (peer) => this.#peers.isConnected(peer));
     if (this.#listensSince !== undefined && now - this.#listensSince >= this.#listenMs) {
       this.#listensSince = undefined;

@@ -7,7 +7,7 @@ const WAIT_MAX_MS = 2;
  * Callers that have just been answered often ask again at once. An entry costs nearly the same however much is in it, so
  * the leader lets them come in before it packs the next one. A single caller never waits.
  */
-export class Gathering {
+export class BatchWindow {
   #expected = 0;
   #turnsLeft = 0;
   #until = Number.NEGATIVE_INFINITY;

@@ -3,12 +3,12 @@ import { Batch, Group } from "../../../generated/folio/log/v1/log.js";
 import { invariant } from "../../../lib/assert.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { NodeId, Position } from "../../core/types.js";
-import type { Recollection } from "../../state-machine/replicated-state.js";
+import type { SessionLookup } from "../../state-machine/replicated-state.js";
 import type { Forward, ForwardRejected, Transport } from "../../transport/transport.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
-import { Gathering } from "./batch-window.js";
+import { BatchWindow } from "./batch-window.js";
 import { type ForwardedGroup, Inbox } from "./inbox.js";
 import type { Proposals } from "./proposals.js";
 import type { SessionKeeper } from "./session.js";
@@ -29,7 +29,7 @@ export class Dispatch {
   readonly #observer: Pick<ReplicaObserver, "entryPacked">;
   readonly #level: Pick<ClusterLevel, "raiseDue" | "proposed">;
   readonly #inbox = new Inbox();
-  readonly #gathering = new Gathering();
+  readonly #gathering = new BatchWindow();
   #settledCount = 0;
   readonly #writer = new BinaryWriter();
   /** The registration of each node that this leader packed last, and where it stands. */
@@ -76,7 +76,7 @@ export class Dispatch {
   }
 
   /** Entries were passed over: what waits is answered from the state that came in their place, or goes again. */
-  recall(recollect: (session: number, request: number) => Recollection): void {
+  recall(recollect: (session: number, request: number) => SessionLookup): void {
     const { session } = this.#sessions;
     if (session !== 0) this.#proposals.recall((request) => recollect(session, request));
   }

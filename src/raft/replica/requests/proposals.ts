@@ -2,7 +2,7 @@ import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Group, type TaggedCommand } from "../../../generated/folio/log/v1/log.js";
 import { invariant } from "../../../lib/assert.js";
 import type { FailureCode } from "../../../lib/errors.js";
-import type { Recollection } from "../../state-machine/replicated-state.js";
+import type { SessionLookup } from "../../state-machine/replicated-state.js";
 import type { CommandPart } from "../../state-machine/state-machine.js";
 import { LIMITS } from "../options.js";
 
@@ -220,7 +220,7 @@ export class Proposals {
    * others are resent under their tags. If the session was closed meanwhile, commands that may have run end as unknown,
    * and the rest wait for a new tag.
    */
-  recall(recollect: (request: number) => Recollection): void {
+  recall(recollect: (request: number) => SessionLookup): void {
     for (const pending of [...this.#waiting.values()]) {
       const memory = recollect(pending.request);
       if (memory.kind === "acted") this.settled(pending.request, memory.result);
@@ -232,7 +232,7 @@ export class Proposals {
   }
 
   /** Ends what is past its deadline and repeats what was not answered for long. */
-  housekeep(now: number, options: { readonly repeatUnanswered: boolean }): void {
+  expire(now: number, options: { readonly repeatUnanswered: boolean }): void {
     const expired: Pending[] = [];
     for (const pending of this.#waiting.values()) {
       if (now >= pending.deadline) expired.push(pending);

@@ -86,7 +86,7 @@ export class Reads {
   }
 
   /** Asks again where the answer was lost, and ends what is past its deadline. */
-  housekeep(now: number): void {
+  expire(now: number): void {
     if (this.#count === 0) return;
     this.#askAgain((askedAt) => now - askedAt >= this.#retryMs);
     const expired: Waiting[] = [];

@@ -2,7 +2,7 @@ import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import type { StateBuilder, StateStore } from "../../storage/state-store.js";
 import type { Transport } from "../../transport/transport.js";
-import type { Life } from "../lifecycle.js";
+import type { Lifecycle } from "../lifecycle.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
@@ -145,7 +145,7 @@ export class SnapshotFetching {
   }
 
   /** Gives up a transfer of which nothing is heard any more. */
-  housekeep(now: number): void {
+  expire(now: number): void {
     this.#transfer?.endIfStalled(now);
     this.#reportProgress(now);
   }
@@ -174,7 +174,7 @@ export class SnapshotFetching {
 export interface SnapshotFetchingOptions {
   readonly transport: Transport;
   readonly state: StateStore;
-  readonly life: Life;
+  readonly life: Lifecycle;
   readonly level: Pick<ClusterLevel, "newest">;
   readonly clock: Clock;
   readonly observer: ReplicaObserver;

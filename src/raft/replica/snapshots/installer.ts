@@ -5,7 +5,7 @@ import type { ReplicatedState } from "../../state-machine/replicated-state.js";
 import type { StateStore } from "../../storage/state-store.js";
 import type { Applier } from "../applier.js";
 import type { EntryCache } from "../entry-cache.js";
-import type { Life } from "../lifecycle.js";
+import type { Lifecycle } from "../lifecycle.js";
 import type { Clock } from "../ports.js";
 import type { BuiltSnapshot } from "./transfer.js";
 
@@ -83,7 +83,7 @@ export interface SnapshotInstallOptions {
   readonly replicated: ReplicatedState;
   readonly applier: Applier;
   readonly entries: EntryCache;
-  readonly life: Life;
+  readonly life: Lifecycle;
   readonly clock: Clock;
   /** The new state is in force: commands that it contains can be answered. */
   readonly adopted: () => void;

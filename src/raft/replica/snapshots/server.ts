@@ -6,7 +6,7 @@ import type { StateStore } from "../../storage/state-store.js";
 import type { SnapshotAnswer, SnapshotSource } from "../../transport/transport.js";
 import type { Applier } from "../applier.js";
 import type { ByteRateLimiter } from "../byte-rate-limiter.js";
-import type { Life } from "../lifecycle.js";
+import type { Lifecycle } from "../lifecycle.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { levelSentence } from "../membership/level-message.js";
 import { LIMITS } from "../options.js";
@@ -143,7 +143,7 @@ export class SnapshotServing {
   }
 
   /** Ends transfers whose receiver has stalled. */
-  housekeep(now: number): void {
+  expire(now: number): void {
     for (const source of [...this.#open.keys()]) {
       if (source.isStalled(now)) source.end("the receiver did not ask for the next part in time");
     }
@@ -173,7 +173,7 @@ export interface SnapshotServingOptions {
   readonly nodeId: NodeId;
   readonly version: string;
   readonly core: () => RaftCore | undefined;
-  readonly life: Life;
+  readonly life: Lifecycle;
   readonly applier: Applier;
   readonly state: StateStore;
   readonly level: ClusterLevel;

@@ -4,12 +4,12 @@ import { StorageFailure } from "../../storage/log-store.js";
 import type { PeerStatus, Transport } from "../../transport/transport.js";
 import type { StateDigests } from "../consistency/checker.js";
 import { LIMITS } from "../options.js";
-import type { PeerBook } from "./peer-status.js";
+import type { PeerStatuses } from "./peer-status.js";
 import { type SelfReport, statusOf } from "./report.js";
 
 /** Tells the peers how this node is doing, and learns from theirs, also what this node has lost. */
 export class StatusExchange {
-  readonly #peers: PeerBook;
+  readonly #peers: PeerStatuses;
   readonly #transport: Transport;
   readonly #digests: StateDigests;
   /** Whether the peer is a member here: who is none any more is not compared with. */
@@ -19,7 +19,7 @@ export class StatusExchange {
   #sentAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: {
-    readonly peers: PeerBook;
+    readonly peers: PeerStatuses;
     readonly transport: Transport;
     readonly digests: StateDigests;
     readonly isMember: (peer: NodeId) => boolean;

@@ -3,14 +3,14 @@ import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex } from "../../core/types.js";
 import type { StateDigests } from "../consistency/checker.js";
 import type { TimeAhead } from "../leadership/clock-ahead.js";
-import type { Life } from "../lifecycle.js";
+import type { Lifecycle } from "../lifecycle.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import type { Membership } from "../membership/membership.js";
 import type { ReplicaOptions } from "../options.js";
 import type { SessionKeeper } from "../requests/session.js";
 import type { SnapshotFetching } from "../snapshots/fetcher.js";
 import type { DiskStall } from "./disk-stall.js";
-import type { PeerBook } from "./peer-status.js";
+import type { PeerStatuses } from "./peer-status.js";
 import { type ReplicaView, type SelfReport, viewOf, viewOutside } from "./report.js";
 
 export const STOPPING = "The node is shutting down.";
@@ -18,9 +18,9 @@ export const STOPPING = "The node is shutting down.";
 /** This node's status, for its peers and for callers. */
 export class NodeStatus {
   readonly #options: ReplicaOptions;
-  readonly #life: Life;
+  readonly #life: Lifecycle;
   readonly #membership: Membership;
-  readonly #peers: PeerBook;
+  readonly #peers: PeerStatuses;
   readonly #sessions: SessionKeeper;
   readonly #fetching: SnapshotFetching;
   readonly #digests: StateDigests;
@@ -32,9 +32,9 @@ export class NodeStatus {
   constructor(
     options: ReplicaOptions,
     parts: {
-      readonly life: Life;
+      readonly life: Lifecycle;
       readonly membership: Membership;
-      readonly peers: PeerBook;
+      readonly peers: PeerStatuses;
       readonly sessions: SessionKeeper;
       readonly fetching: SnapshotFetching;
       readonly digests: StateDigests;

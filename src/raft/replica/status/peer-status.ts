@@ -4,7 +4,7 @@ import type { NodeId } from "../../core/types.js";
 import type { PeerStatus } from "../../transport/transport.js";
 
 /** What the peers last said of themselves: enough for any node to show the whole cluster. */
-export class PeerBook {
+export class PeerStatuses {
   readonly #statuses = new Map<NodeId, PeerStatus>();
   readonly #connected = new Set<NodeId>();
 

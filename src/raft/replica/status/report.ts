@@ -2,7 +2,7 @@ import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, Member, NodeId, RoleName, Term } from "../../core/types.js";
 import type { PeerStatus } from "../../transport/transport.js";
 import type { Membership } from "../membership/membership.js";
-import type { PeerBook } from "./peer-status.js";
+import type { PeerStatuses } from "./peer-status.js";
 
 export interface MemberReport {
   readonly id: NodeId;
@@ -104,7 +104,7 @@ export function viewOutside(self: OwnView): ReplicaView {
 export function viewOf(
   core: RaftCore,
   self: OwnView,
-  { peers, softwareOf }: { readonly peers: PeerBook; readonly softwareOf: Membership["softwareOf"] },
+  { peers, softwareOf }: { readonly peers: PeerStatuses; readonly softwareOf: Membership["softwareOf"] },
 ): ReplicaView {
   const own = statusOf(core, self, {});
   const reportedBy = (id: NodeId) => (id === self.nodeId ? own : peers.statusOf(id));

@@ -2,7 +2,7 @@ import type { NodeId } from "../../core/types.js";
 import type { DiskRow } from "../disk.js";
 import { CheckpointTrail, MARKER_RANGE } from "../state/checkpoint-markers.js";
 import { assertBuilt, missingGeneration } from "../state/generations.js";
-import { CHANGING_RANGES, Renewal } from "../state/stale-row-repair.js";
+import { CHANGING_RANGES, StaleRowRepair } from "../state/stale-row-repair.js";
 import { OverlayStateStore } from "../state/store.js";
 import type { StateStore } from "../state-store.js";
 import { isMade, type LevelDisk } from "./disk.js";
@@ -76,7 +76,7 @@ async function openChecked(options: LevelStateStoreOptions): Promise<CheckedStat
 }
 
 async function renew(disk: LevelDisk, trail: CheckpointTrail, notice: (message: string) => void): Promise<void> {
-  const renewal = new Renewal(trail);
+  const renewal = new StaleRowRepair(trail);
   let isReported = false;
   for (const range of CHANGING_RANGES) {
     for await (const rows of disk.chunks(range)) {

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/types.js";
 import { CheckpointTrail, MARKER_RANGE } from "../state/checkpoint-markers.js";
 import { assertBuilt, missingGeneration } from "../state/generations.js";
-import { CHANGING_RANGES, Renewal } from "../state/stale-row-repair.js";
+import { CHANGING_RANGES, StaleRowRepair } from "../state/stale-row-repair.js";
 import { OverlayStateStore } from "../state/store.js";
 import type { StateStore } from "../state-store.js";
 import type { Defer, MemoryDisk } from "./disk.js";
@@ -48,7 +48,7 @@ export function openMemoryStateStore({
 }
 
 function renew(disk: MemoryDisk, trail: CheckpointTrail): void {
-  const renewal = new Renewal(trail);
+  const renewal = new StaleRowRepair(trail);
   for (const range of CHANGING_RANGES) disk.apply(renewal.add(disk.rows(range)) ?? []);
   disk.apply(renewal.finish());
 }

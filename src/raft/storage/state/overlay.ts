@@ -1,5 +1,5 @@
 import type { DiskOperation, DiskRange } from "../disk.js";
-import { SEAL_BYTES, seal } from "../row-checksum.js";
+import { CHECKSUM_BYTES, seal } from "../row-checksum.js";
 import { hashOfKey } from "./key-hash.js";
 
 /** A value with room for its seal; "deleted" hides what the layers below hold. */
@@ -59,7 +59,7 @@ export class Overlay {
   }
 
   put(key: string, value: Uint8Array): void {
-    const note = this.#note(key, value.length + SEAL_BYTES);
+    const note = this.#note(key, value.length + CHECKSUM_BYTES);
     const place = this.#notes[note + PLACE] as number;
     this.#blockAt(place).set(value, (place % BLOCK_BYTES) + key.length);
     this.#bytes += value.length;
@@ -101,7 +101,7 @@ export class Overlay {
       if (this.#end === this.#notes.length) this.#grow();
     } else {
       const before = this.#notes[note + ROW_LENGTH] as number;
-      if (before !== DELETED) this.#bytes -= before - SEAL_BYTES;
+      if (before !== DELETED) this.#bytes -= before - CHECKSUM_BYTES;
     }
     this.#notes[note + PLACE] = this.#append(key, Math.max(0, rowLength));
     this.#notes[note + ROW_LENGTH] = rowLength;

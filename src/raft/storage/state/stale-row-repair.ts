@@ -22,7 +22,7 @@ export const CHANGING_RANGES: readonly Pick<DiskRange, "gte" | "lt">[] = [
 const BATCH_BYTES = 4 * 1024 * 1024;
 
 /** Gathers the rows of these ranges, as they are, into batches. Interrupted at any place, all of it is done again. */
-export class Renewal {
+export class StaleRowRepair {
   readonly #trail: CheckpointTrail;
   #gathered: DiskOperation[] = [];
   #gatheredBytes = 0;

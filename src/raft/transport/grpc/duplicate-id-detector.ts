@@ -4,7 +4,7 @@ const TAKEN_MAX = 3;
 const UNDISPUTED_MS = 10_000;
 
 /** Notices two processes of one id: they take a peer's stream from each other, again and again. */
-export class TakenStreams {
+export class DuplicateIdDetector {
   #inARow = 0;
 
   /**

@@ -5,7 +5,7 @@ import type { PeerMessage, TransportEvents } from "../transport.js";
 import { Backoff } from "./backoff.js";
 import { connectionTrouble } from "./connection-errors.js";
 import { type OutboundCall, PeerDialler } from "./dialer.js";
-import { TakenStreams } from "./duplicate-id-detector.js";
+import { DuplicateIdDetector } from "./duplicate-id-detector.js";
 import { type FrameCall, PeerStream, type StreamEnd } from "./stream.js";
 import type { PeerSecurity } from "./tls.js";
 
@@ -60,7 +60,7 @@ export class PeerLink {
   #announced: PeerStream | undefined;
   #dialler: PeerDialler | undefined;
   #openedAtMs = 0;
-  readonly #taken = new TakenStreams();
+  readonly #taken = new DuplicateIdDetector();
   /** Why no stream came up: reported once, until the reason changes. */
   #lastFailure: string | undefined;
 

@@ -24,7 +24,7 @@ export interface ScopeValues {
   readonly documentType: string;
 }
 
-export const NOWHERE: ScopeValues = { site: "", partition: "", documentType: "" };
+export const EMPTY_SCOPE: ScopeValues = { site: "", partition: "", documentType: "" };
 
 /** undefined where all are empty: what is not written costs nothing. */
 export function presentScope(scope: ScopeValues): ScopeValues | undefined {

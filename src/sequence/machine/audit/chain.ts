@@ -5,7 +5,7 @@ import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { CommandContext } from "../../apply-context.js";
-import { type AuditEntry, instantText, provenText } from "../../audit-line.js";
+import { type AuditEntry, canonicalAuditLine, instantText } from "../../audit-line.js";
 import type { ChainHead } from "../../query.js";
 import { auditHeadKey, auditHeadRange, auditKey, prefixOfKey } from "../codec/row-keys.js";
 import { nextLink } from "./hash-link.js";
@@ -82,7 +82,7 @@ export class AuditChain {
       this.#openLinks.set(prefix, open);
     }
     open.records++;
-    open.lines += `${provenText(command, { record: open.records, instant: this.#entry.instant })}\n`;
+    open.lines += `${canonicalAuditLine(command, { record: open.records, instant: this.#entry.instant })}\n`;
   }
 
   /** Called after the entry's last record. */

@@ -3,7 +3,7 @@ import { invariant } from "../../../lib/assert.js";
 import { type JournalEntry, readJournal } from "../../../raft/state-machine/journal.js";
 import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
-import { type AuditEntry, instantText, provenText } from "../../audit-line.js";
+import { type AuditEntry, canonicalAuditLine, instantText } from "../../audit-line.js";
 import type { ChainHead, ExportAnswer, ExportQuery } from "../../query.js";
 import { decodeCommand, prefixOfCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
@@ -151,8 +151,8 @@ export class AuditExport {
     }
     const instant = instantText(entry.time);
     return audited.map((one, place) => {
-      if (link === "") return provenText(one, { record: 0, instant });
-      const text = provenText(one, { record: records - audited.length + place + 1, instant });
+      if (link === "") return canonicalAuditLine(one, { record: 0, instant });
+      const text = canonicalAuditLine(one, { record: records - audited.length + place + 1, instant });
       return place === audited.length - 1 ? withLinks(text, { previous, link }) : text;
     });
   }

@@ -1,5 +1,5 @@
 import type { AuditRecord } from "../../audit-trail.js";
-import { NOWHERE } from "../../definition/template/template.js";
+import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import type { AuditFilter } from "../../query.js";
 import { EQUAL_TEXT_LEVEL, equalDocument, normalForms } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
@@ -29,5 +29,5 @@ function siteOf({ site, scopeKey = "" }: AuditRecord): string | undefined {
 
 /** By what a document or a site goes, whatever it was called. */
 function equalText(documentRef: string): string {
-  return equalDocument({ documentRef, ...normalForms(NOWHERE, documentRef) }, EQUAL_TEXT_LEVEL);
+  return equalDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) }, EQUAL_TEXT_LEVEL);
 }

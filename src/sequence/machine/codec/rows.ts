@@ -15,7 +15,7 @@ import { DEFINITION_SETTINGS, type Definition, hasKnownWords } from "../../defin
 import type { NumberLook } from "../../definition/definition-template.js";
 import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
 import type { KeyUsage } from "../../state/idempotency-key-usage.js";
-import type { DrawMemo } from "../../state/idempotency-record.js";
+import type { IdempotencyRecord } from "../../state/idempotency-record.js";
 import type { LaneTurn } from "../../state/lane.js";
 import type { FormUse, Ledger } from "../../state/ledger.js";
 import type { Series } from "../../state/series.js";
@@ -136,7 +136,7 @@ export function seriesOfRow({ key, value }: StateRow): Series {
   return series;
 }
 
-export function encodeMemo(memo: DrawMemo, writer?: BinaryWriter, newest?: LaneTurn): Uint8Array {
+export function encodeMemo(memo: IdempotencyRecord, writer?: BinaryWriter, newest?: LaneTurn): Uint8Array {
   const { fingerprint, expiresAt, definitionVersion, epoch, place, confirmedIndex = 0, call = "" } = memo;
   const { index, ordinal, time } = place;
   const ranges = [...memo.ranges];
@@ -146,7 +146,7 @@ export function encodeMemo(memo: DrawMemo, writer?: BinaryWriter, newest?: LaneT
   ).finish();
 }
 
-export function decodeMemo(bytes: Uint8Array): DrawMemo {
+export function decodeMemo(bytes: Uint8Array): IdempotencyRecord {
   const { index, ordinal, time, confirmedIndex, call, newest: _ofLane, ...memo } = StoredMemo.decode(bytes);
   const placed = { ...memo, expiresAt: memo.expiresAt, place: { index, ordinal, time } };
   const read = call === "" ? placed : { ...placed, call };

@@ -1,7 +1,7 @@
 import type { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { StoredMarks, StoredPool, StoredReservation } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
-import { NOWHERE, presentScope } from "../../definition/template/template.js";
+import { EMPTY_SCOPE, presentScope } from "../../definition/template/template.js";
 import type { Pool } from "../../slots/pool.js";
 import type { SlotMark } from "../../slots/slots.js";
 import type { Reservation } from "../../state/reservation.js";
@@ -52,7 +52,7 @@ export function encodeReservation(reservation: Reservation, writer?: BinaryWrite
 }
 
 export function decodeReservation(bytes: Uint8Array): Reservation {
-  const { scope = NOWHERE, decomposed, drawn, settled, ...stored } = StoredReservation.decode(bytes);
+  const { scope = EMPTY_SCOPE, decomposed, drawn, settled, ...stored } = StoredReservation.decode(bytes);
   return {
     ...stored,
     scope,

@@ -24,7 +24,7 @@ import type { SequenceMachine } from "../sequence-machine.js";
 import { eachPrefix } from "../tables/prefixes.js";
 import { RepeatedNumberSearch, type RepeatedNumbers } from "./duplicates.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
-import type { SlotLife, SlotLives } from "./slot-history.js";
+import type { SlotHistory, SlotLife } from "./slot-history.js";
 
 const ROWS_PER_SCAN = 100;
 /** Daily counters have a number 1 for every day. */
@@ -53,11 +53,11 @@ interface Walk {
  * Goes through all slots of a series' epoch in order, from what is stored of them: runs, and marks. What changes meanwhile is reported as it
  * was or as it is; no slot is left out.
  */
-export class SlotSurvey {
+export class GapScan {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
   readonly #pause: Pause;
-  readonly #lives: SlotLives;
+  readonly #lives: SlotHistory;
   readonly #search: NumberSearch;
   readonly #repeated: RepeatedNumberSearch;
 

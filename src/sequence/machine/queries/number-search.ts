@@ -4,7 +4,7 @@ import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../
 import type { SlotState } from "../../state/slot-states.js";
 import type { Pause } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
-import { type SlotLife, SlotLives } from "./slot-history.js";
+import { SlotHistory, type SlotLife } from "./slot-history.js";
 
 /** A deleted sequence doesn't record which versions issued numbers, so the last ones are tried. */
 const FORMER_VERSIONS_MAX = 100;
@@ -12,7 +12,7 @@ const ANY_WIDTH = { widthLeast: 1, widthMost: 16 };
 
 /** What belongs to one caller's question: the pause fails once the caller has gone. */
 export interface SlotReading {
-  readonly lives: SlotLives;
+  readonly lives: SlotHistory;
   readonly pause: Pause;
 }
 
@@ -29,7 +29,7 @@ export class NumberSearch {
   #turn: Promise<unknown> = Promise.resolve();
   /** Concurrent lookups in known sequences share what they read. */
   #looking = 0;
-  #shared: SlotLives | undefined;
+  #shared: SlotHistory | undefined;
 
   constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
     this.#state = state;
@@ -44,7 +44,7 @@ export class NumberSearch {
     // Skip the search if the caller has left by its turn.
     const found = this.#turn
       .then(pause)
-      .then(() => this.#find(query, steadyTime, { lives: new SlotLives(this.#state, this.#machine, pause), pause }));
+      .then(() => this.#find(query, steadyTime, { lives: new SlotHistory(this.#state, this.#machine, pause), pause }));
     this.#turn = found.catch(() => undefined);
     return found;
   }
@@ -59,8 +59,8 @@ export class NumberSearch {
     return this.#look(pause, (lives) => this.numbersAt(lives, prefix, slot, steadyTime, drawsMost));
   }
 
-  async #look(pause: Pause, look: (lives: SlotLives) => Promise<readonly FoundNumber[]>) {
-    this.#shared ??= new SlotLives(this.#state, this.#machine, this.#pause);
+  async #look(pause: Pause, look: (lives: SlotHistory) => Promise<readonly FoundNumber[]>) {
+    this.#shared ??= new SlotHistory(this.#state, this.#machine, this.#pause);
     this.#looking++;
     try {
       await pause();
@@ -89,7 +89,7 @@ export class NumberSearch {
   }
 
   async #findIn(
-    lives: SlotLives,
+    lives: SlotHistory,
     { prefix, fullNumber, drawsMost }: { prefix: string; fullNumber: string; drawsMost: number | undefined },
     steadyTime: number,
   ): Promise<readonly FoundNumber[]> {
@@ -107,7 +107,7 @@ export class NumberSearch {
   }
 
   async numbersAt(
-    slotLives: SlotLives,
+    slotLives: SlotHistory,
     prefix: string,
     slot: NumberSlot,
     steadyTime: number,

@@ -41,13 +41,13 @@ import { AuditExport } from "../audit/export.js";
 import { AuditReader, type Pause, type ReadingNode } from "../audit/reader.js";
 import { definitionRange } from "../codec/row-keys.js";
 import { decodeDefinition } from "../codec/rows.js";
-import { rehearse, rehearseTakeOver } from "../dry-run.js";
+import { dryRun, rehearseTakeOver } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { KnownNumbers } from "../tables/overlap-cache.js";
 import type { SequenceTables } from "../tables/tables.js";
-import { SlotSurvey } from "./gap-scan.js";
+import { GapScan } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
-import { SlotLives } from "./slot-history.js";
+import { SlotHistory } from "./slot-history.js";
 
 /** A series as it stands now, for a status or a preview. */
 interface Standing {
@@ -188,9 +188,9 @@ export class SequenceQueries {
     return now + this.#node.setBackMs();
   }
 
-  #survey(pause: Pause): SlotSurvey {
-    return new SlotSurvey(this.#state, this.#machine, this.#numbers, {
-      lives: new SlotLives(this.#state, this.#machine, pause),
+  #survey(pause: Pause): GapScan {
+    return new GapScan(this.#state, this.#machine, this.#numbers, {
+      lives: new SlotHistory(this.#state, this.#machine, pause),
       pause,
     });
   }
@@ -276,7 +276,7 @@ export class SequenceQueries {
     // Frequently changed state only becomes rows when it is flushed.
     this.#tables.flush();
     const steadyTime = this.#steadyTime(time);
-    const outcomes = rehearse(this.#state, commands, { time, steadyTime, level }, (tables, sequence) =>
+    const outcomes = dryRun(this.#state, commands, { time, steadyTime, level }, (tables, sequence) =>
       this.#write(this.#standing(sequence, SOME_SCOPE, time, level, tables), REHEARSED_NUMBERS, steadyTime, tables),
     );
     return { kind: "rehearsal", outcomes };

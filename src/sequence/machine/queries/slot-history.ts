@@ -54,7 +54,7 @@ const ROWS_PER_SCAN = 100;
  * Tells all lives of a slot: the series' slot rows name the log entry that drew it first, its mark the command that changed it last,
  * and each record in between the one before it. For one query: what it reads is read once.
  */
-export class SlotLives {
+export class SlotHistory {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
   readonly #pause: Pause;

@@ -1,7 +1,7 @@
 import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
-import { NOWHERE } from "../../definition/template/template.js";
+import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import type { AuditFilter } from "../../query.js";
 import { EQUAL_TEXT_LEVEL, equalDocument, normalForms, otherSpellings } from "../../state/normalize.js";
 import { auditIndexOf, explanationRange, seriesRange } from "../codec/row-keys.js";
@@ -37,7 +37,7 @@ export class DocumentEntries {
     const { documentRef, kinds = DOCUMENT_KINDS } = filter;
     if (documentRef === undefined || documentRef === "") return undefined;
     if (kinds.some((kind) => DOCUMENT_KINDS.includes(kind) && !REMEMBERED_KINDS.includes(kind))) return undefined;
-    const forms = normalForms(NOWHERE, documentRef);
+    const forms = normalForms(EMPTY_SCOPE, documentRef);
     const equal = equalDocument({ documentRef, ...forms }, EQUAL_TEXT_LEVEL);
     const spellings = [equal, ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef)];
     const entries = new Set<number>();

@@ -18,7 +18,7 @@ import type { Pool } from "../../slots/pool.js";
 import type { SlotMark } from "../../slots/slots.js";
 import type { KeyRing } from "../../state/api-keys.js";
 import { emptyKeyUsage, type KeyUsage } from "../../state/idempotency-key-usage.js";
-import type { DrawMemo, KeyScope } from "../../state/idempotency-record.js";
+import type { IdempotencyRecord, KeyScope } from "../../state/idempotency-record.js";
 import type { LastBackup } from "../../state/last-backup.js";
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
@@ -317,12 +317,12 @@ export class SequenceTables implements SequenceState {
     this.#state.put(reservationKey(id), encodeReservation(reservation, this.#writer));
   }
 
-  keyedDraw(scope: KeyScope): DrawMemo | undefined {
+  keyedDraw(scope: KeyScope): IdempotencyRecord | undefined {
     const bytes = this.#state.get(keyedDrawKey(scope));
     return bytes && decodeMemo(bytes);
   }
 
-  putKeyedDraw(scope: KeyScope, memo: DrawMemo): void {
+  putKeyedDraw(scope: KeyScope, memo: IdempotencyRecord): void {
     this.#state.put(keyedDrawKey(scope), encodeMemo(memo, this.#writer));
   }
 
@@ -335,12 +335,12 @@ export class SequenceTables implements SequenceState {
     this.#keyUsageIsDirty = true;
   }
 
-  documentDraw(prefix: string, documentRef: string): DrawMemo | undefined {
+  documentDraw(prefix: string, documentRef: string): IdempotencyRecord | undefined {
     const bytes = this.#state.get(documentKey(prefix, documentRef));
     return bytes && decodeMemo(bytes);
   }
 
-  putDocumentDraw(prefix: string, documentRef: string, memo: DrawMemo): void {
+  putDocumentDraw(prefix: string, documentRef: string, memo: IdempotencyRecord): void {
     this.#state.put(documentKey(prefix, documentRef), encodeMemo(memo, this.#writer));
   }
 

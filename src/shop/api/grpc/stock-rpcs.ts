@@ -1,6 +1,6 @@
 import type { CallContext, RpcsOf } from "../../../api/endpoint/rpc.js";
 import { guardedService } from "../../../api/grpc/service-definitions.js";
-import type { GuestService } from "../../../api/grpc-server.js";
+import type { PluginService } from "../../../api/grpc-server.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { fileDescriptor } from "../../../generated/stock/stock.descriptor.js";
 import { StockServiceService, type Product as WireProduct } from "../../../generated/stock/stock.js";
@@ -29,20 +29,20 @@ const EVENTS_PER_RESPONSE = 100;
 const QUIET_MS = 10_000;
 
 // Stock is no sequence: a key restricted to some sequences reads it, and changes it as `requireFree` says.
-const readers = { access: "reader", isForHeld: true } as const;
-const drawers = { access: "drawer", isForHeld: true } as const;
-const operators = { access: "operator", isForHeld: true } as const;
+const readers = { access: "reader", allowsRestrictedKeys: true } as const;
+const drawers = { access: "drawer", allowsRestrictedKeys: true } as const;
+const operators = { access: "operator", allowsRestrictedKeys: true } as const;
 
 /** @throws Problem FORBIDDEN for a key restricted to some sequences: stock is none of them */
-function requireFree({ principal, isHeld }: CallContext["caller"]): void {
-  if (isHeld !== true) return;
+function requireFree({ principal, isRestricted }: CallContext["caller"]): void {
+  if (isRestricted !== true) return;
   const why = `the key of ${principal} is held to sequences or sites: it changes stock together with a number of theirs only`;
   throw new Problem("FORBIDDEN", why);
 }
 
 export const stockProtocol = { definition: guardedService(StockServiceService), fileDescriptor };
 
-export function stockService(stock: StockPort): GuestService {
+export function stockService(stock: StockPort): PluginService {
   return { ...stockProtocol, rpcs: (closing) => stockRpcs(stock, closing) };
 }
 

@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { RefusalLog } from "../../../api/observability/denial-log.js";
-import { type Door, describe, openTo } from "../../../api/plugin-app.js";
+import { describe, type ListenerOptions, openTo } from "../../../api/plugin-app.js";
 import { namedPages, refuseForeignPages } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
 import { addressOf } from "../../../api/rest/request-context.js";
@@ -19,7 +19,7 @@ import { sendJson, shownProblem } from "./replies.js";
 import type { StockMetrics } from "./stock-metrics.js";
 import { updateRoutes } from "./update-routes.js";
 
-export interface StockEdgeOptions extends Door, Reporting, KnownCallers {
+export interface StockEdgeOptions extends ListenerOptions, Reporting, KnownCallers {
   readonly stock: StockPort;
   /** Whose pages may change something, besides this port's own; default: none. */
   readonly allowedOrigins?: readonly string[];

@@ -1,6 +1,6 @@
 import type { Registry } from "prom-client";
 import type { ApiKeys } from "../../../api/auth/api-keys.js";
-import { type Door, openTo } from "../../../api/plugin-app.js";
+import { type ListenerOptions, openTo } from "../../../api/plugin-app.js";
 import { letMonitors } from "../../../api/rest/hooks/monitoring-auth.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { plainApp } from "./base-app.js";
@@ -8,7 +8,11 @@ import { plainApp } from "./base-app.js";
 const DRAIN_MS = 1000;
 
 /** /metrics on a port of its own, where those who read them by their old names look. Binds no port. */
-export function buildMetricsApp(registry: Registry, door: Door | undefined, monitors: ApiKeys | undefined): RestApp {
+export function buildMetricsApp(
+  registry: Registry,
+  door: ListenerOptions | undefined,
+  monitors: ApiKeys | undefined,
+): RestApp {
   const app = plainApp();
   openTo(app, door ?? {}, DRAIN_MS);
   const onRequest = letMonitors(monitors);

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { ownTurn } from "../../../api/rest/scheduler.js";
+import { yieldToEventLoop } from "../../../api/rest/scheduler.js";
 import { Problem } from "../../../api/schema/problem.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
@@ -35,7 +35,7 @@ export async function sendResults<Result>(
 ): Promise<FastifyReply> {
   const written = [Buffer.from(JSON.stringify({ ...before, results: [] }).slice(0, -"]}".length))];
   for (let from = 0; from < results.length; from += RESULTS_PER_SLICE) {
-    if (from > 0) await ownTurn();
+    if (from > 0) await yieldToEventLoop();
     const slice = results.slice(from, from + RESULTS_PER_SLICE).map((result, place) => shown(result, from + place));
     written.push(Buffer.from(`${from === 0 ? "" : ","}${JSON.stringify(slice).slice(1, -1)}`));
   }

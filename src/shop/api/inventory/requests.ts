@@ -1,5 +1,5 @@
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
-import { type OlderService, withStrays } from "../../../api/schema/unknown-fields.js";
+import { type OlderService, withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import { described } from "../wire/field-schemas.js";
 
@@ -32,7 +32,7 @@ const older: OlderService = {
 };
 
 function open<Fields extends TProperties>(fields: Fields, sentBack: readonly string[] = []) {
-  return withStrays(Type.Object(fields), { older, sentBack });
+  return withUnknownFields(Type.Object(fields), { older, sentBack });
 }
 
 function list<Item extends TSchema>(item: Item, noun: string) {

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { ApiKeys } from "../../../api/auth/api-keys.js";
 import type { RefusalLog } from "../../../api/observability/denial-log.js";
-import { type Door, describe, openTo, portApp } from "../../../api/plugin-app.js";
+import { describe, type ListenerOptions, openTo, portApp } from "../../../api/plugin-app.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import { letMonitors } from "../../../api/rest/hooks/monitoring-auth.js";
 import { addressOf } from "../../../api/rest/request-context.js";
@@ -24,7 +24,7 @@ import type { TokenBuckets } from "./token-buckets.js";
 
 export type ServiceName = "user-service" | "order-service" | "audit-log-service";
 
-export interface ServiceOptions extends Door, Reporting {
+export interface ServiceOptions extends ListenerOptions, Reporting {
   /** Which of the old services answers at this port. */
   readonly service: ServiceName;
   readonly orders: OrdersPort;

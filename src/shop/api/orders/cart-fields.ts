@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import { withStrays } from "../../../api/schema/unknown-fields.js";
+import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { type AskedCart, LINES_MAX } from "../../domain/orders/cart.js";
 import { counted, described, keyFields } from "../wire/field-schemas.js";
 
@@ -11,7 +11,7 @@ export const productId = () =>
   described(Type.String({ minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
 const amount = () => described(Type.Number({ minimum: 0 }), "an amount from 0 on");
 
-const line = withStrays(
+const line = withUnknownFields(
   Type.Object({
     product_id: productId(),
     quantity: described(Type.Integer({ minimum: 1, maximum: QUANTITY_MAX }), "a whole number from 1 to 1000000000"),

@@ -3,7 +3,7 @@ import { Type } from "typebox";
 import { requireWanted } from "../../../api/rest/etag.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { reasonField } from "../../../api/schema/fields.js";
-import { withStrays } from "../../../api/schema/unknown-fields.js";
+import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
 import { idParams, own } from "../wire/field-schemas.js";
@@ -26,7 +26,7 @@ export function orderChangeRoutes(
     seenVersion(headers, async () => (await existingOrder(orders, id)).revision);
   // The reason is why it is cancelled.
   const fields = { reason: Type.Optional(reasonField), ...own(dialect.fields.changedOrder) };
-  const changedOrder = withStrays(Type.Object(fields), strayRules("order", dialect).changed);
+  const changedOrder = withUnknownFields(Type.Object(fields), strayRules("order", dialect).changed);
   const changing = route(
     "changeOrder",
     "Change an order's status: cancelling voids its number and puts its pieces back",

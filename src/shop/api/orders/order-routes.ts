@@ -5,7 +5,7 @@ import { requireWanted } from "../../../api/rest/etag.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { instantField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { withStrays } from "../../../api/schema/unknown-fields.js";
+import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import type { Found, UserDirectory } from "../users/directory.js";
 import { accepted, badRequest } from "../wire/errors.js";
 import { counted, described, eitherBody, idParams, keyFields, keyOf, own, wholeText } from "../wire/field-schemas.js";
@@ -52,11 +52,11 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
   const { headers } = keyFields;
   const strays = strayRules("order", dialect);
   const route = routesOf("orders");
-  const either = eitherBody(withStrays(newCart(), strays.cart), withStrays(newOrder(), strays.created));
+  const either = eitherBody(withUnknownFields(newCart(), strays.cart), withUnknownFields(newOrder(), strays.created));
   const placing = route(
     "placeOrder",
     "Place an order, of one product or with lines: it gets its invoice's number and takes its pieces from stock in the same step",
-    { body: withStrays(either, strays.created), headers },
+    { body: withUnknownFields(either, strays.created), headers },
     answers.created,
   );
   app.post("/orders", placing, async (request, reply) => {

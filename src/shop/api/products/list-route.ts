@@ -2,7 +2,7 @@ import { type Static, Type } from "typebox";
 import type { RestApp } from "../../../api/rest/types.js";
 import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { lostChanges, withStrays } from "../../../api/schema/unknown-fields.js";
+import { lostChanges, withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import { changeOf } from "../../domain/inventory/product-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
@@ -17,7 +17,7 @@ const ITEMS_MAX = 100;
 const LIST_BYTES_MAX = 1024 * 1024;
 
 const { product_id: ownId, ...fields } = productFields;
-const listedProduct = withStrays(
+const listedProduct = withUnknownFields(
   Type.Object({
     product_id: ownId,
     ...Type.Partial(Type.Object(fields)).properties,
@@ -56,7 +56,7 @@ export function productListRoute(app: RestApp, stock: StockPort): void {
   app.put(
     "/products",
     {
-      config: { access: "operator", isForHeld: true },
+      config: { access: "operator", allowsRestrictedKeys: true },
       bodyLimit: LIST_BYTES_MAX,
       schema: {
         operationId: "putProducts",

@@ -1,7 +1,7 @@
 import { type TOptional, type TSchema, type TString, type TUnsafe, Type } from "typebox";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { withStrays } from "../../../api/schema/unknown-fields.js";
+import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import {
   byName,
   changeOf,
@@ -35,7 +35,7 @@ type FieldSchemas = { readonly [Name in keyof ProductFields]: TOptional<TUnsafe<
 export const productFields = byName(schemaOf) as Omit<FieldSchemas, "product_id"> & { readonly product_id: TString };
 
 const productParams = Type.Object({ product_id: productFields.product_id });
-const newProduct = withStrays(
+const newProduct = withUnknownFields(
   Type.Object(productFields, { examples: [{ product_id: "SKU-001", name: "Lamp", available: 10, price: 39.9 }] }),
   { sentBack: ["version", "set_aside", "updated_at"], readIf: ["updated_at"] },
 );

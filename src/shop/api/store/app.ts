@@ -1,5 +1,5 @@
 import type { FastifyReply } from "fastify";
-import { type Door, describe, openTo } from "../../../api/plugin-app.js";
+import { describe, type ListenerOptions, openTo } from "../../../api/plugin-app.js";
 import { namedPages, refuseForeignPages } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
 import type { RestApp } from "../../../api/rest/types.js";
@@ -13,7 +13,7 @@ import type { StorePort } from "./backend.js";
 import { storePage } from "./page.js";
 import { storeRoutes } from "./routes.js";
 
-export interface StoreEdgeOptions extends Door, Reporting, KnownCallers {
+export interface StoreEdgeOptions extends ListenerOptions, Reporting, KnownCallers {
   readonly store: StorePort;
   /** Whose pages may change something, besides the store's own; default: none. */
   readonly allowedOrigins?: readonly string[];

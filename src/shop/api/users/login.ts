@@ -2,7 +2,7 @@ import { Type } from "typebox";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { withStrays } from "../../../api/schema/unknown-fields.js";
+import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { ANSWERS } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { described, timeText } from "../wire/field-schemas.js";
@@ -30,7 +30,7 @@ const ROLES_OF: Readonly<Record<string, readonly string[]>> = {
 const BEARER = /^Bearer ([^\s]+)$/i;
 
 const text = () => described(Type.String({ minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
-const credentials = withStrays(
+const credentials = withUnknownFields(
   Type.Object(
     {
       client_id: text(),

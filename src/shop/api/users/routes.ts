@@ -4,7 +4,7 @@ import { Type } from "typebox";
 import { requireWanted, versionTag } from "../../../api/rest/etag.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { invalidFields, Problem } from "../../../api/schema/problem.js";
-import { withStrays } from "../../../api/schema/unknown-fields.js";
+import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { unknownAmong } from "../../../api/schema/validator.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
 import type { User } from "../../domain/orders/state.js";
@@ -47,7 +47,7 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
   const route = routesOf("users");
   app.post(
     "/users",
-    route("createUser", "Create a user", { body: withStrays(newUser(), strays.created) }, answers.created),
+    route("createUser", "Create a user", { body: withUnknownFields(newUser(), strays.created) }, answers.created),
     async (request, reply) => {
       const { email, name, age } = request.body;
       requireStart(request.body, { id: undefined, ...dialect.starts.user });
@@ -80,7 +80,7 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
     age: Type.Optional(age()),
     ...own(dialect.fields.changedUser),
   });
-  const changing = { ...one, body: withStrays(changedUser, strays.changed) };
+  const changing = { ...one, body: withUnknownFields(changedUser, strays.changed) };
   app.put("/users/:id", route("changeUser", "Change a user", changing, answers.one), async (request, reply) => {
     const { name, age } = request.body;
     const id = Number(request.params.id);

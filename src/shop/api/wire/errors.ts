@@ -1,7 +1,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
 import type { RefusalLog, RefusedChange } from "../../../api/observability/denial-log.js";
-import type { Door } from "../../../api/plugin-app.js";
+import type { ListenerOptions } from "../../../api/plugin-app.js";
 import { problemOfFastify } from "../../../api/rest/error-handler.js";
 import { addressOf } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
@@ -40,7 +40,7 @@ export function isUnavailable({ code }: Problem): boolean {
 /** Logs the changes that a caller was not allowed to make. */
 export function logRefusals(
   app: RestApp,
-  { refusals, proxies }: Door & { readonly refusals?: RefusalLog | undefined },
+  { refusals, proxies }: ListenerOptions & { readonly refusals?: RefusalLog | undefined },
   describe: (request: FastifyRequest, problem: Problem) => Pick<RefusedChange, "role" | "code">,
 ): void {
   app.addHook("onResponse", (request, _reply, done) => {

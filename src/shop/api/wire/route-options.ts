@@ -11,7 +11,7 @@ export function routesOf(tag: "users" | "orders" | "audit") {
     response: object,
     access: Role = /^(get|list)/.test(operationId) ? "reader" : "drawer",
   ) => {
-    const config = { access, isForHeld: true } as const;
+    const config = { access, allowsRestrictedKeys: true } as const;
     return { config, schema: { operationId, summary, tags: [tag], ...schema, response } };
   };
 }

@@ -1,8 +1,8 @@
 import t from "tap";
-import { Gathering } from "../../../../src/raft/replica/requests/batch-window.js";
+import { BatchWindow } from "../../../../src/raft/replica/requests/batch-window.js";
 
 t.test("callers that were just answered are waited for, and no longer than they take", (t) => {
-  const gathering = new Gathering();
+  const gathering = new BatchWindow();
   t.notOk(gathering.waits(1, 0), "nobody was answered");
   gathering.answered(3, 0);
   t.same(
@@ -16,7 +16,7 @@ t.test("callers that were just answered are waited for, and no longer than they 
 });
 
 t.test("nobody waits for callers that stay away", (t) => {
-  const gathering = new Gathering();
+  const gathering = new BatchWindow();
   gathering.answered(9, 0);
   const turns = Array.from({ length: 10 }, () => gathering.waits(1, 0));
   t.ok(turns[0]);

@@ -98,7 +98,7 @@ t.test("a waiter is called once, whatever follows", async (t) => {
   desk.proposals.settled(1, "again");
   desk.proposals.refused(attempt);
   desk.proposals.failRefused(attempt, "no", 0);
-  desk.proposals.housekeep(99_999, { repeatUnanswered: true });
+  desk.proposals.expire(99_999, { repeatUnanswered: true });
   desk.proposals.failAll("the end");
   t.same(desk.calls, ["a: one"]);
   t.equal(desk.proposals.hasQueued, false);
@@ -109,7 +109,7 @@ t.test("a refused attempt is certain: refused each time, a command ends as not e
   desk.submit("a", 500);
   desk.proposals.refused(desk.pack().attempt);
   desk.proposals.refused(desk.pack().attempt);
-  desk.proposals.housekeep(500, { repeatUnanswered: true });
+  desk.proposals.expire(500, { repeatUnanswered: true });
   t.same(desk.calls, ["a: NOT_EXECUTED"]);
 });
 
@@ -123,7 +123,7 @@ t.test("one attempt of unknown fate makes the outcome unknown, whatever is refus
   t.same(desk.calls, [], "it waits on: the first attempt may still act");
   desk.proposals.failQueued("no clock");
   t.same(desk.calls, []);
-  desk.proposals.housekeep(500, { repeatUnanswered: true });
+  desk.proposals.expire(500, { repeatUnanswered: true });
   t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
 });
 
@@ -138,7 +138,7 @@ t.test("a refusal that comes twice, or of an attempt that was repeated meanwhile
   t.equal(desk.proposals.hasQueued, false, "the second attempt is under way");
   desk.proposals.refused(second.attempt);
   desk.proposals.refused(second.attempt);
-  desk.proposals.housekeep(500, { repeatUnanswered: true });
+  desk.proposals.expire(500, { repeatUnanswered: true });
   t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
 });
 
@@ -157,15 +157,15 @@ t.test("what is not answered for long goes again, each time after twice as long"
   const desk = new Desk();
   desk.submit("a", 100_000);
   desk.pack(ROOM, 0);
-  desk.proposals.housekeep(999, { repeatUnanswered: true });
+  desk.proposals.expire(999, { repeatUnanswered: true });
   t.equal(desk.proposals.hasQueued, false);
-  desk.proposals.housekeep(1000, { repeatUnanswered: false });
+  desk.proposals.expire(1000, { repeatUnanswered: false });
   t.equal(desk.proposals.hasQueued, false, "a leader's own entry is in its log");
-  desk.proposals.housekeep(1000, { repeatUnanswered: true });
+  desk.proposals.expire(1000, { repeatUnanswered: true });
   t.same(desk.pack(ROOM, 1000).requests, [1]);
-  desk.proposals.housekeep(2999, { repeatUnanswered: true });
+  desk.proposals.expire(2999, { repeatUnanswered: true });
   t.equal(desk.proposals.hasQueued, false);
-  desk.proposals.housekeep(3000, { repeatUnanswered: true });
+  desk.proposals.expire(3000, { repeatUnanswered: true });
   t.same(desk.pack(ROOM, 3000).requests, [1]);
 });
 
@@ -177,7 +177,7 @@ t.test("what waited when its session was closed gets a new number, and its fate 
   desk.proposals.retagAll();
   t.same(desk.pack(), { attempt: 2, requests: [3], lowWater: 3 });
   desk.proposals.refused(2);
-  desk.proposals.housekeep(500, { repeatUnanswered: true });
+  desk.proposals.expire(500, { repeatUnanswered: true });
   t.same(desk.calls, ["a: one", "b: NOT_EXECUTED"]);
 });
 
@@ -186,7 +186,7 @@ t.test("a long time without a leader does not close the node: numbers of finishe
   const burst = LIMITS.waitersMax;
   for (let submitted = 0; submitted < LIMITS.requestSpanMax + burst; submitted += burst) {
     for (let place = 0; place < burst; place++) desk.submitUnheard(1);
-    desk.proposals.housekeep(1, { repeatUnanswered: true });
+    desk.proposals.expire(1, { repeatUnanswered: true });
   }
   t.equal(desk.proposals.waitingCount, 0);
   desk.calls.length = 0;
@@ -230,7 +230,7 @@ t.test("a waiter that asks again at once is not asked in the same round", async 
   submit();
   desk.proposals.failQueued("no clock");
   t.equal(ended.length, 1);
-  desk.proposals.housekeep(1, { repeatUnanswered: true });
+  desk.proposals.expire(1, { repeatUnanswered: true });
   t.equal(ended.length, 2);
 });
 
@@ -273,9 +273,9 @@ t.test("what ended at its deadline is not kept in the queue: without a leader no
   const desk = new Desk();
   desk.submit("late", 100);
   desk.submit("later", 300);
-  desk.proposals.housekeep(200, { repeatUnanswered: false });
+  desk.proposals.expire(200, { repeatUnanswered: false });
   t.same(desk.calls, ["late: NOT_EXECUTED"]);
   t.equal(desk.proposals.hasQueued, true);
-  desk.proposals.housekeep(400, { repeatUnanswered: false });
+  desk.proposals.expire(400, { repeatUnanswered: false });
   t.equal(desk.proposals.hasQueued, false);
 });

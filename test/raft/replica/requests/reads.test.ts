@@ -63,9 +63,9 @@ t.test("an answer that is lost is asked for again, and an answer to the first as
   const desk = new Desk();
   desk.add("a");
   const first = desk.reads.nextAsk(0) ?? 0;
-  desk.reads.housekeep(299);
+  desk.reads.expire(299);
   t.equal(desk.reads.nextAsk(299), undefined);
-  desk.reads.housekeep(300);
+  desk.reads.expire(300);
   const second = desk.reads.nextAsk(300) ?? 0;
   desk.reads.outcome({ readId: first, kind: "ready", readIndex: 3 }, 301);
   desk.reads.applied(3);
@@ -83,7 +83,7 @@ t.test("wherever a read waits, its deadline ends it, once", async (t) => {
   desk.reads.nextAsk(400);
   desk.add("queued", 500);
   desk.add("longer", 900);
-  desk.reads.housekeep(500);
+  desk.reads.expire(500);
   t.same(desk.calls.sort(), ["asked: failed", "confirmed: failed", "queued: failed"]);
   desk.reads.applied(9);
   t.equal(desk.reads.count, 1);
@@ -105,7 +105,7 @@ t.test("a reader that asks again as its read ends is not lost", async (t) => {
     },
     100,
   );
-  reads.housekeep(100);
+  reads.expire(100);
   const readId = reads.nextAsk(100) ?? 0;
   reads.outcome({ readId, kind: "ready", readIndex: 1 }, 100);
   reads.applied(1);

@@ -4,7 +4,7 @@ import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import { seal, unsealedRow } from "../../../../src/raft/storage/row-checksum.js";
 import { CheckpointTrail, MARKER_RANGE } from "../../../../src/raft/storage/state/checkpoint-markers.js";
-import { CHANGING_RANGES, Renewal } from "../../../../src/raft/storage/state/stale-row-repair.js";
+import { CHANGING_RANGES, StaleRowRepair } from "../../../../src/raft/storage/state/stale-row-repair.js";
 import {
   auditKey,
   definitionKey,
@@ -88,14 +88,14 @@ t.test("a large state is written in batches, and all of it again if that was int
   await written(disk, { a: text, b: text, c: text, d: text, e: text });
   emptyNewestMarker(disk);
   const interrupted = CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
-  const renewal = new Renewal(interrupted);
+  const renewal = new StaleRowRepair(interrupted);
   t.equal(renewal.add(disk.rows({ gte: "a", lt: "b" })), undefined);
   const batch = renewal.add(disk.rows({ gte: "b", lt: "f" })) ?? [];
   t.same(batch.map(({ key }) => key).slice(-5), ["a", "b", "c", "d", "e"]);
   disk.apply(batch);
   const again = CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
   t.equal(again.mayMislead, true);
-  disk.apply(new Renewal(again).finish());
+  disk.apply(new StaleRowRepair(again).finish());
   t.equal(CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place).mayMislead, false);
 });
 

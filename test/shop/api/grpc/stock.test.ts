@@ -10,14 +10,14 @@ import {
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
 import { stockService } from "../../../../src/shop/api/grpc/stock-rpcs.js";
-import { detailsOf, errorOf, responseOf, startEdge } from "../../../api/harness/grpc.js";
+import { detailsOf, errorOf, responseOf, startTestServer } from "../../../api/harness/grpc.js";
 import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
 
 const ADMIN = new Metadata();
 ADMIN.set("x-api-key", "admin-key");
 
 async function stockClient(t: Test): Promise<StockServiceClient> {
-  const { address } = await startEdge(t);
+  const { address } = await startTestServer(t);
   const client = new StockServiceClient(address, credentials.createInsecure());
   t.teardown(() => client.close());
   const products = ["A", "B"].map((productId) => ({ productId, name: productId, available: 5n, price: 1.5 }));
@@ -60,7 +60,7 @@ t.test("a key that is held to sequences changes stock together with a number onl
     { clients: [], admins: [] },
     { roles: new Set(["operator"]), isClosed: true, find, findById: find },
   );
-  const { address } = await startEdge(t, { access });
+  const { address } = await startTestServer(t, { access });
   const client = new StockServiceClient(address, credentials.createInsecure());
   t.teardown(() => client.close());
   const key = new Metadata();
@@ -80,7 +80,7 @@ t.test("a key that is held to sequences changes stock together with a number onl
 
 t.test("after the first key nobody changes stock without one, also where a node does not know of it yet", async (t) => {
   const replica = new LoneReplica(NEWEST_LEVEL);
-  const { address } = await startEdge(t, { guests: [stockService(stockOf(replica))] });
+  const { address } = await startTestServer(t, { plugins: [stockService(stockOf(replica))] });
   const client = new StockServiceClient(address, credentials.createInsecure());
   t.teardown(() => client.close());
   await responseOf((done) =>

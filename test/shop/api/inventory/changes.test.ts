@@ -3,8 +3,8 @@ import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { OrdersAtRest } from "../../../../src/shop/api/orders/backend.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
-import { call, startEdge } from "../../../api/harness/rest.js";
-import { create, LoneReplica, startStockEdge, stockOf } from "./stock-edge.js";
+import { call, startTestServer } from "../../../api/harness/rest.js";
+import { create, LoneReplica, startStockServer, stockOf } from "./stock-edge.js";
 
 const LAMP = { product_id: "SKU-1", name: "Lamp", available: 10, price: 39.9 };
 
@@ -22,7 +22,7 @@ async function start(t: Test, level = NEWEST_LEVEL): Promise<Call> {
   // A timer calls this every ten seconds.
   const noOrders: Partial<OrdersAtRest["orders"]> = { releaseHeld: async () => {} };
   const orders = { stock: stockOf(replica), orders: noOrders as OrdersAtRest["orders"] };
-  const { app } = await startEdge(t, { access, guests: [shopRoutes(orders)] });
+  const { app } = await startTestServer(t, { access, plugins: [shopRoutes(orders)] });
   return async (method, path, payload, headers = {}) => {
     const key = method === "PUT" || path === "products" ? "a" : "c";
     const request = { method, url: `/api/v1/${path}`, headers: { "x-api-key": key, ...headers } };
@@ -75,7 +75,7 @@ t.test("stock is topped up, counted and moved between stores, and its history te
 });
 
 t.test("whoever waits is not cut off as one who says nothing", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["A", 1]);
   const { app } = edge;
   const port = await app.listenAt("127.0.0.1", 0);
@@ -118,7 +118,7 @@ t.test("until the cluster has reached level 5 stock is not counted, and products
 });
 
 t.test("lists of products are written and read a page at a time, also at the port for stock", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   const atStock: Call = (method, path, body) =>
     edge.call(method, `/api/v1/${path}`, body, method === "PUT" ? "admin-demo" : "demo");
   for (const ask of [await start(t), atStock]) {

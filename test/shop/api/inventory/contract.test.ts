@@ -3,13 +3,13 @@ import t from "tap";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
 import { CallLimit } from "../../../../src/shop/api/inventory/rate-limit.js";
 import { StockMetrics } from "../../../../src/shop/api/inventory/stock-metrics.js";
-import { create, startStockEdge } from "./stock-edge.js";
+import { create, startStockServer } from "./stock-edge.js";
 
 const UPDATES = "/v1/inventory/updates";
 const TIME = "2026-11-20T08:00:00.000Z";
 
 t.test("a single update answers with what is not empty, in compact JSON that ends a line", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["SKU-001", 5]);
   const update = { storeId: "s1", productId: "SKU-001", delta: -2, version: 1, idempotencyKey: "a", unknown: true };
   const applied = await edge.call("POST", UPDATES, update);
@@ -29,7 +29,7 @@ t.test("a single update answers with what is not empty, in compact JSON that end
 });
 
 t.test("refusals say why by errorType; the status depends on the version that was sent", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["A", 5]);
   const update = async (body: object) => await edge.call("POST", UPDATES, { productId: "A", version: 1, ...body });
   const conflict = { productId: "A", newQuantity: 5, newVersion: 1, lastUpdated: TIME, errorType: "version_conflict" };
@@ -57,7 +57,7 @@ t.test("refusals say why by errorType; the status depends on the version that wa
 });
 
 t.test("of many updates that name one version, one is applied, and the others hear the present one", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["SKU-002", 5]);
   const answers = await Promise.all(
     Array.from({ length: 10 }, (_, place) =>
@@ -69,7 +69,7 @@ t.test("of many updates that name one version, one is applied, and the others he
 });
 
 t.test("the old system's load script meets what it hoped for", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["SKU-001", 5], ["SKU-002", 5], ["SKU-003", 5]);
   const times = (count: number, call: (place: number) => object) =>
     Promise.all(Array.from({ length: count }, (_, place) => edge.call("POST", UPDATES, call(place))));
@@ -95,7 +95,7 @@ t.test("the old system's load script meets what it hoped for", async (t) => {
 });
 
 t.test("items of a batch are each on their own, and all their fields are there", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["A", 1]);
   const updates = [
     { productId: "A", delta: -1, version: 1, idempotencyKey: "1" },
@@ -111,7 +111,7 @@ t.test("items of a batch are each on their own, and all their fields are there",
 });
 
 t.test("products come by id, page by page, and bad values of a query fall back", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ...Array.from({ length: 60 }, (_, place) => [`P${100 - place}`, place] as const));
   const first = (await edge.call("GET", "/v1/inventory?offset=-3&limit=x")).body;
   t.same(first["pagination"], { offset: 0, limit: 50, total_count: 60, has_more: true });
@@ -124,7 +124,7 @@ t.test("products come by id, page by page, and bad values of a query fall back",
 });
 
 t.test("events have consecutive offsets, and whoever has seen all waits for the next", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   const events = async (query: string) => (await edge.call("GET", `/v1/inventory/events?${query}`)).body;
   t.match(await edge.call("GET", "/v1/inventory/events"), { status: 400, body: { code: "EVENTS_ERROR" } });
   t.same(await events("offset=0"), { events: null, nextOffset: 0, hasMore: false, count: 0 });
@@ -157,7 +157,7 @@ t.test("events have consecutive offsets, and whoever has seen all waits for the 
 });
 
 t.test("administrators create, set and delete; a request with a fault changes nothing", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   const created = await edge.call("POST", "/v1/admin/products/create", {
     products: [
       { productId: "A", name: "a", available: 1, price: 2 },
@@ -210,7 +210,7 @@ t.test("administrators create, set and delete; a request with a fault changes no
 });
 
 t.test("stock is set aside for stores, and never twice", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["A", 10], ["B/ä", 1]);
   const set = async (...allotments: object[]) => await edge.call("PUT", "/v1/admin/allotments/set", { allotments });
   const share = { storeId: "s1", productId: "A", quantity: 4 };
@@ -239,7 +239,7 @@ t.test("stock is set aside for stores, and never twice", async (t) => {
 
 t.test("calls are measured under the names that dashboards read", async (t) => {
   const registry = new Registry();
-  const edge = await startStockEdge(t, { metrics: new StockMetrics(registry) });
+  const edge = await startStockServer(t, { metrics: new StockMetrics(registry) });
   await create(edge, ["A", 3]);
   await edge.call("GET", "/v1/inventory/A");
   await edge.call("GET", "/v1/inventory", undefined, "wrong");
@@ -262,7 +262,7 @@ t.test("calls are measured under the names that dashboards read", async (t) => {
 });
 
 t.test("keys of callers and of administrators are told apart", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   const reset = "/v1/admin/rate-limit/reset";
   for (const [url, key, status, code] of [
     ["/v1/inventory", "", 401, "unauthorized"],
@@ -282,7 +282,7 @@ t.test("keys of callers and of administrators are told apart", async (t) => {
 });
 
 t.test("what is no call is refused in plain words, or none", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   t.match(await edge.call("GET", "/v2"), { status: 404, headers: { "content-type": /text\/plain/ } });
   for (const [method, url] of [
     ["DELETE", "/v1/inventory"],
@@ -299,7 +299,7 @@ t.test("what is no call is refused in plain words, or none", async (t) => {
 t.test("ordinary calls, administrators' and those without a right key are counted apart", async (t) => {
   let now = Date.UTC(2026, 10, 20);
   const limit = new CallLimit({ type: "ip", calls: 3, administratorCalls: 2, windowMinutes: 1, now: () => now });
-  const edge = await startStockEdge(t, { limit });
+  const edge = await startStockServer(t, { limit });
   const ask = (key?: string) => edge.call("GET", "/v1/inventory", undefined, key);
   t.match((await ask()).headers, {
     "x-ratelimit-limit": "3",
@@ -331,7 +331,7 @@ t.test("ordinary calls, administrators' and those without a right key are counte
 });
 
 t.test("an update that names a number sequence leaves with a number, or not at all", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["A", 3]);
   const update = async (more: object) =>
     await edge.call("POST", UPDATES, { productId: "A", delta: -2, version: 1, numberSequence: "DN", ...more });
@@ -352,7 +352,7 @@ t.test("an update that names a number sequence leaves with a number, or not at a
 });
 
 t.test("where nothing was decided, callers hear names that they know", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["A", 3]);
   const update = { productId: "A", delta: -2, version: 1, idempotencyKey: "1" };
   edge.replica.failure = ["OUTCOME_UNKNOWN", "nobody knows"];
@@ -360,7 +360,7 @@ t.test("where nothing was decided, callers hear names that they know", async (t)
     status: 409,
     body: { errorType: "timeout", errorMessage: "nobody knows" },
   });
-  const older = await startStockEdge(t, { level: 2 });
+  const older = await startStockServer(t, { level: 2 });
   t.match(await older.call("POST", UPDATES, update), { status: 409, body: { errorType: "internal_error" } });
   t.match(await older.call("POST", "/v1/admin/products/create", { products: [{ productId: "A", name: "a" }] }), {
     status: 503,
@@ -369,7 +369,7 @@ t.test("where nothing was decided, callers hear names that they know", async (t)
 
 t.test("an administrator's call is one however its address is written", async (t) => {
   const limit = new CallLimit({ type: "ip", calls: 100, administratorCalls: 7, windowMinutes: 1, now: () => 0 });
-  const edge = await startStockEdge(t, { limit });
+  const edge = await startStockServer(t, { limit });
   const body = { products: [{ productId: "A", name: "A", available: 1, price: 1 }] };
   for (const url of ["/v1/%61dmin/products/create", "http://localhost/v1/admin/products/create"]) {
     const answer = await edge.call("POST", url, body, "demo");

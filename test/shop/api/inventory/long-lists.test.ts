@@ -1,10 +1,10 @@
 import { setImmediate as turn } from "node:timers/promises";
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import { LoneReplica, startStockEdge, stockOf } from "./stock-edge.js";
+import { LoneReplica, startStockServer, stockOf } from "./stock-edge.js";
 
 t.test("a long list has all its answers, in its order, and other calls go before it", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   const product = { productId: "A", name: "A", available: 2000, price: 1 };
   await edge.call("POST", "/v1/admin/products/create", { products: [product] }, "admin-demo");
   const updates = Array.from({ length: 1201 }, (_, place) => {

@@ -87,7 +87,7 @@ export interface StockEdge {
 }
 
 /** The app of stock over the real domain; closed with the test. */
-export async function startStockEdge(
+export async function startStockServer(
   t: Test,
   {
     level = NEWEST_LEVEL,

@@ -1,12 +1,12 @@
 import t from "tap";
-import { create, startStockEdge } from "./stock-edge.js";
+import { create, startStockServer } from "./stock-edge.js";
 
 const UPDATES = "/v1/inventory/updates";
 const SET = "/v1/admin/products/set";
 const CREATE = "/v1/admin/products/create";
 
 t.test("a key that comes with another request is refused, and the advice is to take a new one", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["MUG", 5], ["CUP", 5]);
   const first = { storeId: "s1", productId: "MUG", delta: -1, version: 1, idempotencyKey: "7" };
   const applied = await edge.call("POST", UPDATES, first);
@@ -28,7 +28,7 @@ t.test("a key that comes with another request is refused, and the advice is to t
 });
 
 t.test("a stock count does not overwrite a sale that came between", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   await edge.call("POST", UPDATES, { productId: "MUG", delta: -1, version: 1, idempotencyKey: "1" });
   const count = async (product: object) => (await edge.call("PUT", SET, { products: [product] })).body["results"];
@@ -40,7 +40,7 @@ t.test("a stock count does not overwrite a sale that came between", async (t) =>
 });
 
 t.test("a field that would be lost is refused with the one that was probably meant", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const one = { productId: "MUG", version: 1, idempotencyKey: "1" };
   for (const [method, url, body, told] of [
@@ -70,7 +70,7 @@ t.test("a field that would be lost is refused with the one that was probably mea
 });
 
 t.test("a product comes back as it was read, with one change, to whichever call", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const allotments = [{ storeId: "s1", productId: "MUG", quantity: 2 }];
   await edge.call("PUT", "/v1/admin/allotments/set", { allotments });
@@ -85,7 +85,7 @@ t.test("a product comes back as it was read, with one change, to whichever call"
 });
 
 t.test("a list may name its store in each update, if all name the same", async (t) => {
-  const edge = await startStockEdge(t);
+  const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const sell = (...stores: readonly (string | undefined)[]) => {
     const sale = { productId: "MUG", delta: -1 };
@@ -99,7 +99,7 @@ t.test("a list may name its store in each update, if all name the same", async (
 });
 
 t.test("pages of other sites change nothing", async (t) => {
-  const edge = await startStockEdge(t, { allowedOrigins: ["https://erp.example"] });
+  const edge = await startStockServer(t, { allowedOrigins: ["https://erp.example"] });
   await create(edge, ["MUG", 5]);
   const sell = async (headers: object, idempotencyKey: string) => {
     const payload = JSON.stringify({ productId: "MUG", delta: -1, version: 1, idempotencyKey });

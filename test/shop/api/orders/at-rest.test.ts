@@ -6,7 +6,7 @@ import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
 import type { OrdersAtRest } from "../../../../src/shop/api/orders/backend.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { FolioOrders } from "../../../../src/shop/client/folio-orders.js";
-import { call, startEdge } from "../../../api/harness/rest.js";
+import { call, startTestServer } from "../../../api/harness/rest.js";
 import { stockOf } from "../inventory/stock-edge.js";
 import { type Services, startServices } from "./services.js";
 
@@ -20,9 +20,9 @@ type Method = "GET" | "POST" | "PUT" | "DELETE";
 async function start(t: Test, more: Partial<OrdersAtRest> = {}) {
   const services: Services = await startServices(t);
   const access = new ApiKeys({ clients: ["c"], admins: ["a"] }, HELD);
-  const { app, log } = await startEdge(t, {
+  const { app, log } = await startTestServer(t, {
     access,
-    guests: [shopRoutes({ orders: services.backend, stock: stockOf(services.replica), ...more })],
+    plugins: [shopRoutes({ orders: services.backend, stock: stockOf(services.replica), ...more })],
   });
   const calls =
     (key: string | undefined) =>
@@ -187,7 +187,7 @@ t.test("where users live in another service, this node has none that could be ta
 });
 
 t.test("without users and orders there are no such calls", async (t) => {
-  const { app } = await startEdge(t);
+  const { app } = await startTestServer(t);
   t.match(await call(app, { url: "/api/v1/orders" }), { status: 404, body: { code: "NOT_FOUND" } });
   t.match(await call(app, { url: "/api/v1/cluster" }), { body: { serves_orders: false } });
 });

@@ -1,8 +1,8 @@
 import t from "tap";
-import { NOWHERE } from "../../../../src/sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
 import { CART, openShop, SINGLE } from "../whole-shop.js";
 
-const RESET = { kind: "reset", newValue: 0, reason: "test", force: true, scope: NOWHERE, period: "" };
+const RESET = { kind: "reset", newValue: 0, reason: "test", force: true, scope: EMPTY_SCOPE, period: "" };
 const DELETE = { kind: "delete", reason: "test", force: true };
 const WIDER = { kind: "configure", change: { template: "{PREFIX}-{SEQ}" }, ifAbsent: false };
 

@@ -1,7 +1,7 @@
 import { deepStrictEqual as deepEqual, fail, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { NOWHERE } from "../../../../src/sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
 import { creditedPieces } from "../../../../src/shop/domain/orders/money.js";
 import type { Order } from "../../../../src/shop/domain/orders/state.js";
 import { type Services, startServices, stockUp } from "./services.js";
@@ -58,7 +58,7 @@ async function take({ orders, backend, replica }: Services, asked: Step): Promis
 async function numbersInUse({ numbers }: Services): Promise<readonly string[]> {
   const inUse: string[] = [];
   for (let counter = 1; ; counter++) {
-    const answer = await numbers.run({ kind: "counter", prefix: "INV", counter, period: "", scope: NOWHERE }, 0);
+    const answer = await numbers.run({ kind: "counter", prefix: "INV", counter, period: "", scope: EMPTY_SCOPE }, 0);
     const [found] = answer.kind === "number" ? answer.numbers : [];
     if (found === undefined) return inUse;
     if (found.state !== "void") inUse.push(found.fullNumber);

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t, { type Test } from "tap";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
-import { startEdge } from "../../../api/harness/rest.js";
+import { startTestServer } from "../../../api/harness/rest.js";
 import { stockOf } from "../inventory/stock-edge.js";
 import { callsOf, startServices } from "./services.js";
 
@@ -92,8 +92,8 @@ t.test("an order's key may stand in its body", async (t) => {
 t.test("of two orders with one key, either they are the same request, or the second is refused", async (t) => {
   const services = await start(t);
   await services.users("POST", "/api/v1/users", { ...USER, email: "b@example.com" });
-  const { app } = await startEdge(t, {
-    guests: [shopRoutes({ orders: services.backend, stock: stockOf(services.replica) })],
+  const { app } = await startTestServer(t, {
+    plugins: [shopRoutes({ orders: services.backend, stock: stockOf(services.replica) })],
   });
   const surfaces = { port: services.orders, rest: callsOf(app) };
   const request = fc.record({

@@ -13,13 +13,13 @@ t.test("a change that goes with a number is not remembered as refused where its 
   const world = new World(new MemoryDisk(), ({ principal }) => (principal === "old" ? "the key has ended" : undefined));
   world.create("A", 5);
   // The number's part is refused for the same reason, and before this one.
-  t.match(world.forgo(saleBy("old"), "the key has ended"), [{ refusal: "unauthenticated" }]);
+  t.match(world.abort(saleBy("old"), "the key has ended"), [{ refusal: "unauthenticated" }]);
   t.match(world.run(saleBy("new")), [{ refusal: "", quantity: 4 }], "the same sale under the new key");
 });
 
 t.test("a change whose number was refused for its own sake stays refused under its key", async (t) => {
   const world = new World();
   world.create("A", 5);
-  world.forgo(saleBy("new"), "no number is left");
+  world.abort(saleBy("new"), "no number is left");
   t.match(world.run(saleBy("new")), [{ refusal: "document_refused", detail: "no number is left" }]);
 });

@@ -68,7 +68,7 @@ t.test("a number that is refused takes nothing from the request that has the key
     ...{ author: undefined, body: { $case: "update" as const, value: { changes: [change], keyRetentionMs: 1000 } } },
   });
   stock.run(command(taking({})));
-  t.match(stock.forgo(command(taking({ numberSequence: "none" })), "no number is left"), [{ refusal: TAKEN }]);
+  t.match(stock.abort(command(taking({ numberSequence: "none" })), "no number is left"), [{ refusal: TAKEN }]);
   t.match(stock.run(command(taking({}))), [{ refusal: "", quantity: 4 }]);
 });
 

@@ -50,8 +50,8 @@ export class World {
   }
 
   /** As a part of a command whose other part is refused. */
-  forgo(command: StockCommand, why: string): readonly Outcome[] {
-    return this.#enter(command, (payload, context) => this.machine.forgo(payload, context, why));
+  abort(command: StockCommand, why: string): readonly Outcome[] {
+    return this.#enter(command, (payload, context) => this.machine.abort(payload, context, why));
   }
 
   #enter(command: StockCommand, act: (payload: Uint8Array, context: CommandContext) => Applied): readonly Outcome[] {

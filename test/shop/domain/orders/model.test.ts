@@ -32,7 +32,7 @@ class World {
     const payload = encodeCommand({ author: undefined, body });
     const index = ++this.#index;
     const context = { index, ordinal: 0, time: index, steadyTime: index, stamp: index, level: NEWEST_LEVEL };
-    const judged = this.#machine.judge(payload, context);
+    const judged = this.#machine.prepare(payload, context);
     const { record } = this.#machine.apply(payload, context);
     const { refusal } = this.#machine.outcomeOf(payload, record);
     deepEqual(judged.verdict === "refuses", refusal !== "", "what was judged is what happened");

@@ -4,8 +4,8 @@ import { invariant } from "../../../../lib/assert.js";
 import type {
   Applied,
   CommandContext,
-  Judgement,
   Machine,
+  PrepareResult,
   SenderCheck,
 } from "../../../../raft/state-machine/state-machine.js";
 import { atOnce, type Steps } from "../../../../raft/state-machine/steps.js";
@@ -47,7 +47,7 @@ export class InventoryMachine implements Machine {
     return this.#applied(yield* applying(this.tables, command, context));
   }
 
-  judge(payload: Uint8Array, context: CommandContext): Judgement {
+  prepare(payload: Uint8Array, context: CommandContext): PrepareResult {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
     if (problem !== undefined) return { verdict: "refuses", output: problem };
@@ -55,7 +55,7 @@ export class InventoryMachine implements Machine {
     return { verdict, output: outcome.detail };
   }
 
-  forgo(payload: Uint8Array, context: CommandContext, why: string): Applied {
+  abort(payload: Uint8Array, context: CommandContext, why: string): Applied {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
     // The other part was refused for the same sender, perhaps: the key may come again from another caller.

@@ -3,8 +3,8 @@ import { invariant } from "../../../../lib/assert.js";
 import type {
   Applied,
   CommandContext,
-  Judgement,
   Machine,
+  PrepareResult,
   SenderCheck,
 } from "../../../../raft/state-machine/state-machine.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
@@ -38,7 +38,7 @@ export class OrdersMachine implements Machine {
     return { result: outcome, record: Outcome.encode(outcome).finish() };
   }
 
-  judge(payload: Uint8Array, context: CommandContext): Judgement {
+  prepare(payload: Uint8Array, context: CommandContext): PrepareResult {
     const command = decodeCommand(payload);
     const { verdict, outcome } = this.#refusalOf(command, context) ?? decideCommand(this.tables, command, context);
     const { order, detail } = outcome;
