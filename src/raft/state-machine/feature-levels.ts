@@ -9,4 +9,4 @@ export const FIRST_LEVEL = 1;
  * The newest level that this version knows; docs/upgrades.md lists what came with each. Raised by the first change after one that
  * others may run already: what a level means never changes once it is out.
  */
-export const NEWEST_LEVEL = 6;
+export const NEWEST_LEVEL = 7;

@@ -15,7 +15,7 @@ export const EARLIER_LEVELS = [
   { commit: "8f3d1c4", level: 3 },
   { commit: "3ddfe1a", level: 4 },
   { commit: "be911222", level: 5 },
-  { commit: "a45d4699", level: 6 },
+  { commit: "65fb1376", level: 6 },
 ] as const;
 
 function inRoot(command: string, parameters: readonly string[]): void {
