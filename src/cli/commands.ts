@@ -11,7 +11,7 @@ import { clockCommand } from "./cluster/clock.js";
 import { keysCommand } from "./cluster/keys.js";
 import { membersCommand } from "./cluster/members.js";
 import { completionCommand } from "./completion/completion.js";
-import { loadProcessCommands } from "./lazy-commands.js";
+import { loadLazyCommands } from "./lazy-commands.js";
 import { demoCommand } from "./numbers/demo.js";
 import { batchCommand, nextCommand, statusCommand } from "./numbers/draw.js";
 import { findCommand, previewCommand } from "./numbers/find.js";
@@ -25,7 +25,9 @@ export async function runFolio(version: string, parameters: readonly string[]): 
   return runProgram(await folioProgram(version, parameters), parameters);
 }
 
-/** All commands; of those that run nodes or read files only the ones are loaded that the parameters name. */
+/**
+ * Builds the program with all commands. Those that run nodes or read files are loaded only if the arguments name them.
+ */
 export async function folioProgram(version: string, parameters: readonly string[]): Promise<Command> {
   return buildProgram(version, [
     nextCommand(),
@@ -56,6 +58,6 @@ export async function folioProgram(version: string, parameters: readonly string[
     clockCommand(),
     demoCommand(),
     completionCommand(),
-    ...(await loadProcessCommands(parameters, version)),
+    ...(await loadLazyCommands(parameters, version)),
   ]);
 }

@@ -1,13 +1,13 @@
 import { Command } from "commander";
 
-/** A command that runs nodes or reads files: its code is loaded only where the command line names it. */
-interface ProcessCommand {
+/** A command that runs nodes or reads files. Its code is loaded only if the command line names it. */
+interface LazyCommand {
   readonly name: string;
   readonly description: string;
   readonly load: (version: string) => Promise<Command>;
 }
 
-const processCommands: readonly ProcessCommand[] = [
+const lazyCommands: readonly LazyCommand[] = [
   {
     name: "node",
     description: "run one node, configured by environment variables",
@@ -70,12 +70,12 @@ const processCommands: readonly ProcessCommand[] = [
   },
 ];
 
-/** Those that the command line names, ready to run; of the others as much as `folio --help` shows. Completion needs them all. */
-export function loadProcessCommands(parameters: readonly string[], version: string): Promise<readonly Command[]> {
-  const isWhole = parameters[0] === "completion";
+/** Loads the named commands; the rest are stubs for `--help`. Shell completion loads them all. */
+export function loadLazyCommands(parameters: readonly string[], version: string): Promise<readonly Command[]> {
+  const loadsAll = parameters[0] === "completion";
   return Promise.all(
-    processCommands.map(({ name, description, load }) =>
-      isWhole || parameters.includes(name) ? load(version) : new Command(name).description(description),
+    lazyCommands.map(({ name, description, load }) =>
+      loadsAll || parameters.includes(name) ? load(version) : new Command(name).description(description),
     ),
   );
 }

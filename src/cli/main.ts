@@ -14,11 +14,11 @@ if (process.env[WORKER_MARKER] === undefined) outliveTerminal();
 else outliveStops();
 const parameters = process.argv.slice(2);
 if (parameters.length === 1 && parameters[0] === "--version") {
-  // Answered at once: nothing of what the commands need is loaded.
+  // Print the version without loading any command.
   process.stdout.write(`${version}\n`);
 } else {
   const { runFolio } = await import("./commands.js");
   const code = await runFolio(version, parameters);
-  // A command that ran well may have set a code of its own.
+  // A successful command may have set its own exit code.
   if (code !== exitCode.ok) process.exitCode = code;
 }

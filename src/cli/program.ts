@@ -15,27 +15,27 @@ export function buildProgram(version: string, subcommands: readonly Command[]): 
     .addHelpText("after", `\nWithout a global install, type ${PROGRAM_NAME} wherever help and messages say folio.`)
     .addHelpText("after", exitCodeHelp);
   for (const subcommand of subcommands) program.addCommand(subcommand);
-  settle(program);
+  overrideExits(program);
   program.configureOutput({ outputError: (text, write) => write(withoutDanger(withHint(text))) });
   return program;
 }
 
-/** Commander would end the process itself, with 1 for every error of usage, and suggest any command. */
-function settle(command: Command): void {
+/** Stops Commander from exiting the process (with 1 for every usage error) and from suggesting destructive commands. */
+function overrideExits(command: Command): void {
   command.exitOverride().configureOutput({ outputError: (text, write) => write(withoutDanger(text)) });
-  for (const subcommand of command.commands) settle(subcommand);
+  for (const subcommand of command.commands) overrideExits(subcommand);
 }
 
-/** Runs the command line. @returns the exit code; what went wrong is on stderr, in one sentence */
+/** Runs the command line, and prints any error to stderr as one sentence. @returns the exit code */
 export async function runProgram(program: Command, parameters: readonly string[]): Promise<number> {
   try {
     await program.parseAsync(parameters, { from: "user" });
     return exitCode.ok;
   } catch (error) {
-    // Commander has written its message already; --help and --version come here, too.
+    // Commander has already printed its message. --help and --version also end up here.
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCode.ok : exitCode.usage;
     if (error instanceof FolioError) {
-      process.stderr.write(`${sentenceOf(error)}\n`);
+      process.stderr.write(`${formatError(error)}\n`);
       return exitCodeOf(error.code);
     }
     if (error instanceof CommandFailure) {
@@ -47,8 +47,11 @@ export async function runProgram(program: Command, parameters: readonly string[]
   }
 }
 
-/** Names the code, the field where the sentence does not, and the request id to search for in the node's logs. */
-function sentenceOf(error: FolioError): string {
+/**
+ * Formats an error with its code, its field unless the message names it, and the request id to search the node's logs
+ * for.
+ */
+function formatError(error: FolioError): string {
   const field = error.field === "" || error.message.includes(error.field) ? "" : `${error.field}: `;
   const hint = error.code === "UNAUTHENTICATED" ? "; set FOLIO_API_KEY to your key" : "";
   const sentence = `folio: ${error.code}: ${field}${oneLine(error.message)}${hint}`;

@@ -52,7 +52,7 @@ interface KeyQuestion {
   readonly answer: (key: string | undefined) => void;
 }
 
-/** Asks for a key where one is missing, and does again what was refused. */
+/** Prompts for a key when a call needs one, and retries the call. */
 function useKeys(connection: Connection) {
   const [question, setQuestion] = useState<KeyQuestion>();
   const withKey = useCallback(
@@ -110,7 +110,8 @@ export function App({ connection }: { readonly connection: Connection }) {
     document.title = [item, title, "Folio"].filter((part) => part !== undefined).join(" · ");
   }, [current, item]);
   const served = PAGES.filter(({ isServed }) => isServed === undefined || (cluster !== undefined && isServed(cluster)));
-  // On a phone the row of pages is longer than the screen, and longer still once it is known which ones are served.
+  // Keep the current link in view. On a phone the navigation is wider than the screen, and grows once the served pages
+  // are known.
   useEffect(() => {
     const link = document.querySelector<HTMLElement>("header [aria-current]");
     // scrollIntoView would move the whole page, too.

@@ -5,7 +5,7 @@ import { visibleText } from "../lib/escape-invisible.js";
 export function showHiddenCharacters(): void {
   const before = options.vnode;
   options.vnode = (vnode) => {
-    // What is between the tags has no type, and its text in the place of properties.
+    // A text node has no type, and keeps its text in `props`.
     const text: unknown = vnode.props;
     if (typeof text === "string") vnode.props = visibleText(text) as unknown as typeof vnode.props;
     before?.(vnode);

@@ -6,12 +6,12 @@ export function count(value: number): string {
   return number.format(value);
 }
 
-/** 1 number, 2 numbers */
+/** Formats a count with its noun: "1 number", "2 numbers". */
 export function countOf(value: number, one: string, many = `${one}s`): string {
   return `${count(value)} ${value === 1 ? one : many}`;
 }
 
-/** 2026-12-18 07:05:24, by the reader's clock. */
+/** Formats a timestamp as 2026-12-18 07:05:24, in the browser's time zone. */
 export function instant(text: string): string {
   const date = new Date(text);
   return Number.isNaN(date.getTime()) ? text : `${day.format(date)} ${time.format(date)}`;
@@ -23,7 +23,7 @@ export function clock(date: Date): string {
 
 const price = new Intl.NumberFormat("en", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
 
-/** Prices have no currency here: it is the application's. */
+/** Formats a price without a currency, which only the application knows. */
 export function money(value: number): string {
   return price.format(value);
 }
@@ -32,7 +32,7 @@ export function capitalised(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
-/** A capital first letter, and a full stop. */
+/** Capitalises the text and adds a full stop. */
 export function sentence(text: string): string {
   return `${capitalised(text)}.`;
 }
@@ -43,18 +43,18 @@ const UNITS = [
   { unit: "minute", seconds: 60 },
 ] as const;
 
-/** 900: 15 minutes */
+/** Formats seconds in the largest whole unit: 900 is "15 minutes". */
 export function span(seconds: number): string {
   const fitting = UNITS.find((one) => seconds >= one.seconds && seconds % one.seconds === 0);
   return fitting === undefined ? countOf(seconds, "second") : countOf(seconds / fitting.seconds, fitting.unit);
 }
 
-/** document_type: document type */
+/** Turns a field name into words: document_type is "document type". */
 export function wordOf(name: string): string {
   return name.replaceAll("_", " ");
 }
 
-/** Callers without a name are known to the API by a piece of their key's hash. */
+/** Names the caller of an audit record. The API identifies an unnamed key by part of its hash. */
 export function whoIs({
   generated_by: person,
   principal,

@@ -1,4 +1,4 @@
-// First, so that a plugin's styles override them.
+// Imported first, so that a plugin's styles can override these.
 import "./style/base.css";
 import "./style/frame.css";
 import "./style/content.css";
@@ -12,7 +12,7 @@ import { showHiddenCharacters } from "./escape-invisible.js";
 import { keepKeyForTab } from "./session-key.js";
 
 showHiddenCharacters();
-// The page stands at …/console/: the API is beside it, below whatever path a proxy has put the node.
+// The page is at …/console/ and the API is next to it, under whatever path a proxy mounts the node.
 const connection = new Connection(new URL("..", location.href).href);
 keepKeyForTab(connection);
 render(<App connection={connection} />, document.body);

@@ -4,10 +4,10 @@ import type { Address } from "./router.js";
 
 /** An entry of the navigation: the console's own, or a plugin's. */
 export interface Page {
-  /** The first part of its address. */
+  /** The first segment of the page's route. */
   readonly name: string;
   readonly title: string;
-  /** Absent: every node serves it. */
+  /** Whether the cluster serves this page. Defaults to always. */
   readonly isServed?: (cluster: Cluster) => boolean;
   readonly view: (address: Address) => ComponentChild;
 }

@@ -1,8 +1,8 @@
 import { useEffect, useState } from "preact/hooks";
 
-/** Where one is: behind the # of the address, so that every view can be linked to, below any path. */
+/** The current route, kept in the URL fragment so that every view can be linked to under any base path. */
 export interface Address {
-  /** "sequences", "INV" of #/sequences/INV */
+  /** ["sequences", "INV"] for #/sequences/INV. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
 }
@@ -12,7 +12,7 @@ function read(): Address {
   return { path: path.split("/").filter(Boolean).map(decoded), query: new URLSearchParams(query) };
 }
 
-/** Addresses are also typed: a lone % is no reason to show nothing. */
+/** Decodes a path segment, tolerating a stray % in a typed URL. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

@@ -1,4 +1,4 @@
-/** As if the link to it was pressed: browsers save files in no other way. */
+/** Saves a file by clicking a temporary download link, the only way that all browsers support. */
 export function saveAs(file: Blob, name: string): void {
   const url = URL.createObjectURL(file);
   const link = document.createElement("a");

@@ -3,14 +3,14 @@ import { useCallback, useContext, useEffect, useRef, useState } from "preact/hoo
 import type { Connection } from "./api/connection.js";
 import type { Cluster } from "./api/types.js";
 
-/** What every page may use. */
+/** The context that all pages share. */
 export interface Shared {
   readonly connection: Connection;
-  /** Undefined: no node has answered yet. */
+  /** Undefined until a node has responded. */
   readonly cluster: Cluster | undefined;
-  /** Runs what needs an administrator's key; asks for one, and runs it again, where it is refused. */
+  /** Runs an action. If it is rejected for lack of a key, prompts for one and retries. */
   readonly withKey: <Value>(action: () => Promise<Value>) => Promise<Value>;
-  /** A sentence at the edge of the page, for a while. */
+  /** Shows a toast. */
   readonly tell: (text: string, kind?: "good" | "bad") => void;
 }
 
@@ -23,16 +23,16 @@ export function useShared(): Shared {
 }
 
 export interface Loaded<Value> {
-  /** The last that came; it stays while a later attempt fails. */
+  /** The last successful result, kept while later attempts fail. */
   readonly value: Value | undefined;
   readonly error: Error | undefined;
   readonly reload: () => void;
 }
 
 /**
- * Loads again and again while the page is looked at, one call at a time.
- * @param subject what is loaded; another one begins anew
- * @param everyMs undefined: once
+ * Loads data and polls while the page is visible, one call at a time.
+ * @param subject identifies the data; changing it discards the old value
+ * @param everyMs the polling interval; omit it to load once
  */
 export function useLoaded<Value>(
   load: (signal: AbortSignal) => Promise<Value>,
@@ -73,7 +73,7 @@ async function repeat(action: () => Promise<void>, everyMs: number | undefined, 
   } while (everyMs !== undefined && !signal.aborted);
 }
 
-/** A value that has stopped changing: for what follows typing. */
+/** Debounces a value, such as the text of a search field. */
 export function useSettled<Value>(value: Value, afterMs = 250): Value {
   const [settled, setSettled] = useState(value);
   useEffect(() => {

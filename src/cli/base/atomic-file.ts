@@ -7,12 +7,12 @@ import { exitCode } from "../../admin/exit-code.js";
 import { syncDirectory } from "../../raft/storage/durable-directory.js";
 import { endBy, stopSignals } from "./signals.js";
 
-/** A file system without hard links. */
+/** Error codes of file systems that have no hard links. */
 const NO_LINKS: readonly unknown[] = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK"];
 
 /**
- * A file that gets its name only when it is whole. Until then it has one that no other run can have: two runs into one
- * file would else write into each other's, and either would call it good.
+ * A backup file that gets its final name only once it is complete. Until then it has a random name, so that two runs
+ * with the same target can't write into each other's file and both report success.
  */
 export class BackupTarget {
   readonly file: FileHandle;
@@ -20,9 +20,9 @@ export class BackupTarget {
   readonly #partial: string;
   readonly #replaces: boolean;
   /** An interrupted backup must leave no partial file. */
-  readonly #signalled = (signal: NodeJS.Signals): void => {
+  readonly #onSignal = (signal: NodeJS.Signals): void => {
     rmSync(this.#partial, { force: true });
-    this.#forgetSignals();
+    this.#removeSignalHandlers();
     endBy(signal);
   };
 
@@ -31,17 +31,17 @@ export class BackupTarget {
     this.#path = at.path;
     this.#partial = at.partial;
     this.#replaces = at.replaces;
-    for (const signal of stopSignals) process.on(signal, this.#signalled);
+    for (const signal of stopSignals) process.on(signal, this.#onSignal);
   }
 
   /**
-   * Finds out what stands against it before anything is asked of a node.
+   * Checks that the file can be written, before any node is contacted.
    *
-   * @param replaces whether a file that is there may be
+   * @param replaces whether an existing file may be overwritten
    * @throws CommandFailure
    */
   static async open(path: string, replaces: boolean): Promise<BackupTarget> {
-    await requireFree(path, replaces);
+    await requireWritablePath(path, replaces);
     const partial = `${path}.${randomBytes(6).toString("hex")}.partial`;
     const file = await open(partial, "wx", 0o600).catch((error: NodeJS.ErrnoException) => {
       throw new CommandFailure(exitCode.usage, `${path} cannot be written: ${error.message}`);
@@ -49,24 +49,27 @@ export class BackupTarget {
     return new BackupTarget(file, { path, partial, replaces });
   }
 
-  /** Durably, under its name or another in that folder. @throws CommandFailure if another file has it by now, which stays */
+  /**
+   * Syncs the file and gives it its final name, or another one in the same folder.
+   * @throws CommandFailure if a file with that name has appeared meanwhile; that file is kept
+   */
   async keep(path = this.#path): Promise<void> {
     await this.file.sync();
     await this.file.close();
     if (this.#replaces) await rename(this.#partial, path);
     else await this.#takeName(path);
-    this.#forgetSignals();
+    this.#removeSignalHandlers();
     await syncDirectory(dirname(path));
   }
 
-  /** Leaves nothing behind. */
+  /** Deletes the partial file. */
   async discard(): Promise<void> {
     await this.file.close().catch(() => undefined);
     await rm(this.#partial, { force: true });
-    this.#forgetSignals();
+    this.#removeSignalHandlers();
   }
 
-  /** A rename would overwrite a file created in the meantime. */
+  /** Links the file to its name, because a rename would overwrite a file created in the meantime. */
   async #takeName(path: string): Promise<void> {
     try {
       await link(this.#partial, path).catch(async (error: NodeJS.ErrnoException) => {
@@ -76,14 +79,14 @@ export class BackupTarget {
         await rename(this.#partial, path);
       });
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "EEXIST") throw exists(path);
+      if ((error as NodeJS.ErrnoException).code === "EEXIST") throw alreadyExists(path);
       throw error;
     }
     await rm(this.#partial, { force: true });
   }
 
-  #forgetSignals(): void {
-    for (const signal of stopSignals) process.off(signal, this.#signalled);
+  #removeSignalHandlers(): void {
+    for (const signal of stopSignals) process.off(signal, this.#onSignal);
   }
 }
 
@@ -92,32 +95,32 @@ const NO_STDOUT =
   "- is not the name of a file, and a backup is not written to stdout: it is verified before it counts. " +
   "GET /api/v1/cluster/backup streams the same bytes; ./- is a file of that name";
 
-async function requireFree(path: string, replaces: boolean): Promise<void> {
-  if (path === "") throw unusable("the name of the file is empty: say where the backup goes");
-  if (path === "-") throw unusable(NO_STDOUT);
-  const target = await found(stat(path));
+async function requireWritablePath(path: string, replaces: boolean): Promise<void> {
+  if (path === "") throw usageError("the name of the file is empty: say where the backup goes");
+  if (path === "-") throw usageError(NO_STDOUT);
+  const target = await ifExists(stat(path));
   if (target?.isDirectory() === true || [sep, "/"].some((end) => path.endsWith(end)))
-    throw unusable(`${path} is a folder, not a file`);
+    throw usageError(`${path} is a folder, not a file`);
   const folder = dirname(path);
-  const above = await found(stat(folder));
-  if (above?.isDirectory() !== true) throw unusable(`there is no folder ${folder}: ${path} cannot be written`);
-  if ((await found(lstat(path))) === undefined) return;
-  if (!replaces) throw exists(path);
-  if (target?.isFile() === false) throw unusable(`${path} is no file that could be replaced`);
+  const above = await ifExists(stat(folder));
+  if (above?.isDirectory() !== true) throw usageError(`there is no folder ${folder}: ${path} cannot be written`);
+  if ((await ifExists(lstat(path))) === undefined) return;
+  if (!replaces) throw alreadyExists(path);
+  if (target?.isFile() === false) throw usageError(`${path} is not a regular file, so it can't be replaced`);
 }
 
-/** undefined: there is nothing of that name. */
-function found(looking: Promise<Stats>): Promise<Stats | undefined> {
-  return looking.catch((error: NodeJS.ErrnoException) => {
+/** Resolves to undefined if the path doesn't exist. */
+function ifExists(stats: Promise<Stats>): Promise<Stats | undefined> {
+  return stats.catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT" || error.code === "ENOTDIR") return undefined;
     throw error;
   });
 }
 
-function unusable(sentence: string): CommandFailure {
+function usageError(sentence: string): CommandFailure {
   return new CommandFailure(exitCode.usage, sentence);
 }
 
-function exists(path: string): CommandFailure {
+function alreadyExists(path: string): CommandFailure {
   return new CommandFailure(exitCode.conflict, `${path} exists: choose another name, or replace it with --force`);
 }

@@ -12,25 +12,25 @@ import { milliseconds } from "./option-values.js";
 
 /** The options of every command that talks to a node. */
 export interface ConnectionOptions {
-  /** undefined: the local cluster's. */
+  /** Defaults to the local cluster. */
   readonly server?: string;
   readonly apiKey?: string;
   readonly ca?: string;
-  /** undefined: as long as calls take, but none waits for a node to come up. */
+  /** If omitted, the default deadline applies and calls don't wait for a node to start. */
   readonly deadline?: number;
   readonly output: OutputFormat;
 }
 
 /**
- * Adds the options and, below the command's help, its examples and the exit codes.
- * @param variable that names servers where the command does not
+ * Adds the connection options, and appends the examples and exit codes to the command's help.
+ * @param variable the environment variable that --server falls back to
  */
 export function talksToServer(command: Command, examples: readonly string[], variable = "FOLIO_SERVER"): Command {
   takesKey(command)
     .addOption(
       new Option(
         "--server <addresses>",
-        `REST addresses of nodes, comma-separated: all are tried; default: the local cluster that runs on ${CLUSTER_FOLDER}, or http://127.0.0.1:8080 to 8082`,
+        `the nodes' REST addresses, comma-separated; default: the local cluster in ${CLUSTER_FOLDER}, or http://127.0.0.1:8080 to 8082`,
       ).env(variable),
     )
     .addOption(
@@ -39,28 +39,28 @@ export function talksToServer(command: Command, examples: readonly string[], var
     .addOption(
       new Option(
         "--deadline <ms>",
-        `how long the call may take with all its retries; default ${defaultRetryLimits.deadlineMs}, or at once where no node can be reached`,
+        `the timeout, including retries; default: ${defaultRetryLimits.deadlineMs}, but fails at once if no node is reachable`,
       ).argParser(milliseconds),
     );
-  return choosesOutput(command, "the server's answer as it is", ["table", "json", "csv"]).addHelpText(
+  return choosesOutput(command, "the server's response, unchanged", ["table", "json", "csv"]).addHelpText(
     "after",
     `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`,
   );
 }
 
-/** Nodes that the caller names, or those of the local cluster. */
+/** The nodes given by --server, or those of the local cluster. */
 export interface NamedNodes {
   readonly servers: readonly string[];
-  /** The authority of their certificates, in PEM; undefined: those that Node knows. */
+  /** The CA certificate in PEM; undefined uses Node's built-in ones. */
   readonly ca: string | undefined;
 }
 
 /** @throws FolioError VALIDATION_ERROR */
 export function namedNodes(options: Pick<ConnectionOptions, "server" | "ca">): NamedNodes {
   const { servers, ca = options.ca } =
-    options.server === undefined ? localServers() : { servers: serversIn(options.server) };
-  if (servers.length === 0) throw new FolioError("VALIDATION_ERROR", "--server names no server", { field: "server" });
-  return { servers, ca: ca === undefined ? undefined : authorityIn(ca) };
+    options.server === undefined ? localServers() : { servers: parseServers(options.server) };
+  if (servers.length === 0) throw new FolioError("VALIDATION_ERROR", "--server is empty", { field: "server" });
+  return { servers, ca: ca === undefined ? undefined : readCertificate(ca) };
 }
 
 /** @param presetMs the timeout if the user sets none */
@@ -75,21 +75,21 @@ export function connect(options: ConnectionOptions, presetMs: number = defaultRe
   });
 }
 
-/** How a node of an earlier version answers a call or a field that it doesn't have yet. */
+/** Whether the error is how an older node rejects a call or field that it doesn't support. */
 export function isUnknownCall(error: unknown): boolean {
   return error instanceof FolioError && (error.code === "NOT_FOUND" || error.code === "VALIDATION_ERROR");
 }
 
-function serversIn(text: string): readonly string[] {
+function parseServers(text: string): readonly string[] {
   return plainList(plainText(text)).filter((server) => server !== "");
 }
 
-function authorityIn(path: string): string {
+function readCertificate(path: string): string {
   try {
     const text = readFileSync(path, "utf8");
     if (text.includes("-----BEGIN CERTIFICATE-----")) return text;
   } catch (error) {
     throw new FolioError("VALIDATION_ERROR", `--ca: ${(error as Error).message}`, { field: "ca" });
   }
-  throw new FolioError("VALIDATION_ERROR", `--ca: ${path} holds no certificate in PEM`, { field: "ca" });
+  throw new FolioError("VALIDATION_ERROR", `--ca: ${path} contains no PEM certificate`, { field: "ca" });
 }

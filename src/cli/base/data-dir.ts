@@ -9,7 +9,7 @@ import { fileStamp } from "../../node/data-dir/timestamp.js";
 import { syncDirectory } from "../../raft/storage/durable-directory.js";
 import { isLevelLocked } from "../../raft/storage/leveldb/lock.js";
 
-/** Entries of a folder; none if it is missing, or no folder. */
+/** Lists a folder. Returns nothing if the path is missing or not a folder. */
 async function entriesOf(folder: string): Promise<readonly string[]> {
   try {
     return await readdir(folder);
@@ -20,7 +20,7 @@ async function entriesOf(folder: string): Promise<readonly string[]> {
   }
 }
 
-/** @throws CommandFailure if there is anything of a node's in the folder */
+/** @throws CommandFailure if the folder contains any of a node's files */
 export async function requireEmpty(dataDir: string): Promise<void> {
   if (ownNames(await entriesOf(dataDir)).length === 0) return;
   throw new CommandFailure(
@@ -42,15 +42,15 @@ export async function requireFolder(dataDir: string): Promise<void> {
   );
 }
 
-/** @throws CommandFailure if the folder holds no stores of a node */
+/** @throws CommandFailure if the folder has no Raft log */
 export async function requireStores(dataDir: string): Promise<void> {
   if ((await entriesOf(dataDir)).includes("log")) return;
   throw new CommandFailure(exitCode.usage, `${dataDir} holds no data of a node: there is no log in it`);
 }
 
 /**
- * @throws CommandFailure if a process has the stores open. Looks at LevelDB's lock and at nothing else: what may be
- * damaged stays as it is.
+ * Only tests LevelDB's lock, so that damaged files stay untouched.
+ * @throws CommandFailure if a process has the stores open
  */
 export async function requireUnused(dataDir: string): Promise<void> {
   for (const name of (await entriesOf(dataDir)).filter(isStoreName)) {
@@ -63,8 +63,9 @@ export async function requireUnused(dataDir: string): Promise<void> {
 }
 
 /**
- * The log goes late: whatever interrupts this, a state without its log is refused, and never taken for a new node's. A mark
- * goes last: without it, a log that is not whole would be started from.
+ * The order in which a node's files are moved aside, safe against interruption. The log moves late, because a state
+ * without its log is rejected and never mistaken for a new node. Marker files move last, because without them a node
+ * would start from an incomplete log.
  */
 export function asideOrder(names: readonly string[]): readonly string[] {
   const rank = (name: string) => (MARKS.includes(name) ? 2 : name === "log" ? 1 : 0);
@@ -72,8 +73,8 @@ export function asideOrder(names: readonly string[]): readonly string[] {
 }
 
 /**
- * Moves what a node has in the folder into a folder of its own inside it, which works for the root of a volume, too.
- * @returns where it is now; undefined if there was nothing
+ * Moves a node's files into a subfolder, which also works at the root of a volume.
+ * @returns the subfolder, or undefined if there was nothing to move
  */
 export async function setAside(dataDir: string, now: Date): Promise<string | undefined> {
   const entries = ownNames(await entriesOf(dataDir)).filter((name) => !name.startsWith(SET_ASIDE));

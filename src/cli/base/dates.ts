@@ -8,8 +8,8 @@ import {
 } from "../../sequence/definition/civil-date.js";
 
 /**
- * Days and times as people write them. What can be read in two ways is refused, with both; what has a zone goes to the server as it
- * is, and all else is meant as this machine's clock shows it.
+ * Parses days and times as people type them. Ambiguous input is rejected, naming both readings. A time with a zone goes
+ * to the server unchanged; anything else is in this machine's time zone.
  */
 
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"] as const;
@@ -24,7 +24,7 @@ const DAY_AND_NAME = /^(\d{1,2})\.? ([a-z]{3,9})\.?,? (\d{4})$/;
 const NAME_AND_DAY = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})$/;
 const WITH_TIME = /^(.+?)(?:t| +)(\d{1,2}):(\d{2})(?::(\d{2}))?$/;
 const WITH_ZONE = /^\d{4}-\d{2}-\d{2}t.*(?:z|[+-]\d{2}:\d{2})$/;
-/** As answers name it, 2026-Q4 and 2026-W47 too; "": none. */
+/** A period as the API names it, including 2026-Q4 and 2026-W47, or "" for none. */
 const PERIOD = /^(?:\d{4}(?:-[QW]?\d{1,2}(?:-\d{2})?)?)?$/;
 const MONTH_AND_YEAR = /^(\d{1,2})[./](\d{4})$/;
 
@@ -32,20 +32,20 @@ const DAY_EXPECTED = "Write a day as 2026-12-18, 18.12.2026 or 18/12/2026, or ye
 
 /** @returns YYYY-MM-DD */
 export function day(text: string): string {
-  return formatCivilDate(dayOf(text));
+  return formatCivilDate(parseDay(text));
 }
 
-/** The beginning of what is named, RFC 3339. */
+/** The start of the given day or time, in RFC 3339. */
 export function from(text: string): string {
   return instant(text, 0);
 }
 
-/** The end of what is named: a day belongs to what is asked for. */
+/** The end of a range, in RFC 3339. A day without a time is included in full. */
 export function until(text: string): string {
   return instant(text, 1);
 }
 
-/** As answers name it: 2026, 2026-12 or 2026-12-18. */
+/** Parses a period into the API's form: 2026, 2026-12 or 2026-12-18. */
 export function period(text: string): string {
   if (PERIOD.test(text)) return text;
   const [, month, year] = MONTH_AND_YEAR.exec(text) ?? [];
@@ -53,12 +53,12 @@ export function period(text: string): string {
   return `${year}-${month.padStart(2, "0")}`;
 }
 
-function instant(text: string, daysOn: 0 | 1): string {
+function instant(text: string, dayOffset: 0 | 1): string {
   const written = plain(text);
   if (WITH_ZONE.test(written)) return text.trim();
   const [, date = written, hours, minutes, seconds = "0"] = WITH_TIME.exec(written) ?? [];
-  const { year, month, day } = dayOf(date);
-  if (hours === undefined) return local(year, month, day + daysOn);
+  const { year, month, day } = parseDay(date);
+  if (hours === undefined) return local(year, month, day + dayOffset);
   if (Number(hours) > 23 || Number(minutes) > 59 || Number(seconds) > 59) {
     throw new InvalidArgumentError("Write a time as 14:30 or 14:30:15.");
   }
@@ -67,7 +67,7 @@ function instant(text: string, daysOn: 0 | 1): string {
 
 function local(year: number, month: number, day: number, ...time: number[]): string {
   const date = new Date(2000, 0, 1, ...time);
-  // The constructor takes years below 100 for those of the last century.
+  // The Date constructor maps years below 100 to the 1900s.
   date.setFullYear(year, month - 1, day);
   return date.toISOString();
 }
@@ -76,18 +76,18 @@ function plain(text: string): string {
   return text.trim().toLowerCase().replace(/\s+/g, " ");
 }
 
-function dayOf(text: string): CivilDate {
+function parseDay(text: string): CivilDate {
   const written = plain(text);
-  const daysOn = RELATIVE.get(written);
-  if (daysOn !== undefined) return civilFromDays(daysFromCivil(today()) + daysOn);
-  const readings = readingsOf(written);
+  const dayOffset = RELATIVE.get(written);
+  if (dayOffset !== undefined) return civilFromDays(daysFromCivil(today()) + dayOffset);
+  const readings = possibleDates(written);
   const [one, other] = readings.filter(isCivilDate);
   if (one === undefined) {
     throw new InvalidArgumentError(readings.length === 0 ? DAY_EXPECTED : `There is no such day. ${DAY_EXPECTED}`);
   }
   if (other === undefined) return one;
   throw new InvalidArgumentError(
-    `It may be ${formatCivilDate(one)} or ${formatCivilDate(other)}: write the one that you mean.`,
+    `It may be ${formatCivilDate(one)} or ${formatCivilDate(other)}: write the one you mean.`,
   );
 }
 
@@ -96,15 +96,15 @@ function today(): CivilDate {
   return { year: now.getFullYear(), month: now.getMonth() + 1, day: now.getDate() };
 }
 
-/** Every way to read it, whether or not there is such a day. */
-function readingsOf(text: string): readonly CivilDate[] {
+/** Every possible reading of a date, including days that don't exist. */
+function possibleDates(text: string): readonly CivilDate[] {
   const yearFirst = YEAR_FIRST.exec(text);
   if (yearFirst !== null) return [civil(yearFirst[1], yearFirst[3], yearFirst[4])];
   const yearLast = YEAR_LAST.exec(text);
   if (yearLast !== null) {
     const [, first, separator, second, year] = yearLast;
     const dayFirst = civil(year, second, first);
-    // With dots the day comes first wherever people write so.
+    // Every country that separates with dots puts the day first.
     return separator === "." || first === second ? [dayFirst] : [dayFirst, civil(year, first, second)];
   }
   const [, day, name, year] = DAY_AND_NAME.exec(text) ?? reordered(NAME_AND_DAY.exec(text));

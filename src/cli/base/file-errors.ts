@@ -5,7 +5,7 @@ import { FolderFailure } from "../../raft/storage/durable-directory.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { SnapshotDamaged } from "../../raft/storage/snapshot/errors.js";
 
-/** What was wrong with a file that the command was given: its name, and what was found or what the system said. */
+/** Turns an error from reading a user's file into a failure that names the file. */
 export function aboutFile(path: string, error: unknown): unknown {
   if (error instanceof SnapshotDamaged) {
     const finding = `${error.message.charAt(0).toLowerCase()}${error.message.slice(1)}`;
@@ -17,7 +17,7 @@ export function aboutFile(path: string, error: unknown): unknown {
   return error;
 }
 
-/** What the stores, a backup or the file system said, as a failure of the command; anything else as it is. */
+/** Turns storage, backup and file system errors into command failures. Other errors pass through. */
 export function asCommandFailure(error: unknown): unknown {
   if (error instanceof RecoveryRefused) return new CommandFailure(exitCode.conflict, error.message);
   if (error instanceof FolderFailure) return new CommandFailure(exitCode.usage, error.message);
@@ -29,6 +29,6 @@ export function asCommandFailure(error: unknown): unknown {
   }
   if (!(error instanceof Error)) return error;
   const { code, syscall, message } = error as NodeJS.ErrnoException;
-  // What the system says already names the call and the file.
+  // A system error's message already names the call and the file.
   return code !== undefined && syscall !== undefined ? new CommandFailure(exitCode.unexpected, message) : error;
 }

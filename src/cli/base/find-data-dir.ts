@@ -3,14 +3,14 @@ import { ConfigError, quoted } from "../../node/config/parsers.js";
 import { ownNames } from "../../node/data-dir/known-files.js";
 
 /** Only a shell expands ~, $HOME and %APPDATA% or strips comments, and invisible characters are never intended. */
-const MEANT_OTHERWISE = /^~|\$\{?\w|%\w+%|\s#|^["'“‘]|["'”’]$|\p{C}/u;
+const SHELL_SYNTAX = /^~|\$\{?\w|%\w+%|\s#|^["'“‘]|["'”’]$|\p{C}/u;
 
 /**
- * Where a node's data are. A folder of another spelling that has data wins over an empty one: Folio 0.1 once took each
- * character of DATA_DIR as part of the name, and a node that began anew would hand out its numbers again.
+ * Finds a node's data folder. A differently spelled folder with data wins over an empty one: Folio 0.1 treated quotes
+ * and spaces in DATA_DIR as part of the name, and a node that started empty would issue its numbers again.
  *
- * @param meant DATA_DIR without the quotes and blanks around it
- * @param written DATA_DIR as it is in the environment
+ * @param meant DATA_DIR without surrounding quotes and spaces
+ * @param written DATA_DIR exactly as set in the environment
  * @throws ConfigError
  */
 export function nodeFolder(meant: string, written = meant): string {
@@ -20,14 +20,14 @@ export function nodeFolder(meant: string, written = meant): string {
   if (found !== undefined && other !== undefined) {
     throw new ConfigError(
       "DATA_DIR",
-      `DATA_DIR is ${quoted(written)}, and both ${quoted(found)} and ${quoted(other)} hold data of a node; ` +
-        "expected one of them: move the folder away whose numbers are the older ones.",
+      `DATA_DIR is ${quoted(written)}, and both ${quoted(found)} and ${quoted(other)} contain a node's data; ` +
+        "expected one of them: move the folder with the older numbers away.",
     );
   }
-  if (found === undefined && MEANT_OTHERWISE.test(meant)) {
+  if (found === undefined && SHELL_SYNTAX.test(meant)) {
     throw new ConfigError(
       "DATA_DIR",
-      `DATA_DIR is ${quoted(meant)}; expected a folder as the system knows it, without ~, variables, quotes or comments.`,
+      `DATA_DIR is ${quoted(meant)}; expected a plain path, without ~, variables, quotes or comments.`,
     );
   }
   return found ?? meant;

@@ -5,23 +5,22 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { plainText } from "../../node/config/unquote.js";
 
-/** Stands for a key that is asked for, or comes from a file: `--api-key - < key.txt`. */
-const ASKED = "-";
-const HELP =
-  "sent as X-API-Key; better set FOLIO_API_KEY, or give - to be asked: others on this machine can see a command's options";
+/** The value that makes the command prompt for the key, or read it from stdin: `--api-key - < key.txt`. */
+const FROM_STDIN = "-";
+const HELP = "sent as X-API-Key; other users can see a command's options, so prefer FOLIO_API_KEY, or - to be prompted";
 
-/** @param preset the key, unless one is given */
+/** Adds --api-key. @param preset the default key */
 export function takesKey(command: Command, preset?: string): Command {
   const option = new Option("--api-key <key>", HELP).env("FOLIO_API_KEY").argParser(plainText);
   return command
     .addOption(preset === undefined ? option : option.default(preset))
     .hook("preAction", async (_command, action) => {
-      if (action.opts()["apiKey"] === ASKED) action.setOptionValue("apiKey", await askedKey());
+      if (action.opts()["apiKey"] === FROM_STDIN) action.setOptionValue("apiKey", await promptForKey());
     });
 }
 
-/** Without showing it. @throws CommandFailure where none comes */
-async function askedKey(): Promise<string> {
+/** Reads the key from stdin without echoing it. @throws CommandFailure if it is empty */
+async function promptForKey(): Promise<string> {
   const { stdin, stderr } = process;
   const isTerminal = stdin.isTTY === true;
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
@@ -34,6 +33,6 @@ async function askedKey(): Promise<string> {
   if (isTerminal) stderr.write("\n");
   const key = plainText(line);
   if (key === "")
-    throw new CommandFailure(exitCode.usage, "--api-key - reads the key from standard input, and none came");
+    throw new CommandFailure(exitCode.usage, "--api-key - reads the key from standard input, which was empty");
   return key;
 }

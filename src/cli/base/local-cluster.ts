@@ -8,7 +8,7 @@ import { localPorts } from "../../../cluster/ports.js";
 /** The default data folder of `folio cluster`. */
 export const CLUSTER_FOLDER = "./data/cluster";
 
-/** REST addresses of the cluster that runs on that folder, with whatever ports it was started; else those of a cluster without an offset. */
+/** The REST addresses of the cluster running in that folder, or the default ports if none is running. */
 export function localServers(folder = CLUSTER_FOLDER): LocalServers {
   const { ids, portOffset, ca } = runningIn(folder) ?? { ids: [1, 2, 3], portOffset: 0 };
   const scheme = ca === undefined ? "http" : "https";
@@ -17,7 +17,7 @@ export function localServers(folder = CLUSTER_FOLDER): LocalServers {
 
 interface LocalServers {
   readonly servers: readonly string[];
-  /** A file with the authority of their certificates; undefined: they speak without TLS. */
+  /** The path of the CA certificate; undefined without TLS. */
   readonly ca?: string | undefined;
 }
 
@@ -27,7 +27,7 @@ function runningIn(folder: string) {
     const founded = foundingIn(folder);
     return founded && { ...founded, ca: authorityOf(folder) };
   } catch (error) {
-    // Damaged: `folio cluster` says so.
+    // The folder is damaged, which `folio cluster` reports.
     if (error instanceof LaunchError) return undefined;
     throw error;
   }

@@ -39,10 +39,10 @@ export function safetyDistance(text: string): number {
 }
 
 const PERIOD_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
-/** As long as a timer can wait. */
+/** The longest delay that setTimeout supports. */
 const PERIOD_DAYS_MAX = 24;
 
-/** Such as 30m, 24h or 7d. @returns ms */
+/** Parses a duration such as 30m, 24h or 7d into milliseconds. */
 export function period(text: string): number {
   const [, count, unit = ""] = /^([1-9]\d{0,4})([mhd])$/.exec(text) ?? [];
   const value = Number(count) * (PERIOD_MS[unit] ?? Number.NaN);
@@ -50,7 +50,7 @@ export function period(text: string): number {
   throw new InvalidArgumentError(`It must be a time such as 30m, 24h or 7d, at most ${PERIOD_DAYS_MAX}d.`);
 }
 
-/** Number() would take "", "1e3" and "0x10", too. */
+/** Stricter than Number(), which also accepts "", "1e3" and "0x10". */
 function integer(text: string, least: number, most: number): number {
   const value = /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(value) && value >= least && value <= most) return value;

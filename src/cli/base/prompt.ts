@@ -2,7 +2,7 @@ import { createInterface } from "node:readline";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 
-/** A person types and reads. Scripts, pipes and `$(folio …)` are never asked anything. */
+/** Whether a person is at the terminal. Scripts, pipes and `$(folio …)` are never prompted. */
 export function isInteractive(): boolean {
   return process.stdin.isTTY === true && process.stdout.isTTY === true;
 }

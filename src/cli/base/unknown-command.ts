@@ -1,7 +1,9 @@
 import type { Command } from "commander";
 import { PROGRAM_NAME } from "./program-name.js";
 
-/** Commander takes it for a parameter of the command that runs where none is named, and speaks of too many. */
+/**
+ * Reports an unknown subcommand, which Commander would pass to the default command and reject as "too many arguments".
+ */
 export function refuseUnknown(group: Command): void {
   const [name] = group.args;
   const names = group.commands.map((command) => command.name());
@@ -15,8 +17,8 @@ const DRAW = ["to draw a number", "next PREFIX"] as const;
 const DEFINE = ["to define a sequence", "config set --help"] as const;
 const START = ["to start three nodes on this machine", "cluster"] as const;
 const HISTORY = ["to see who drew what, and when", "audit PREFIX"] as const;
-/** What people try first, and what they mean. */
-const TRIED: Readonly<Record<string, readonly [purpose: string, command: string]>> = {
+/** Command names that users guess, with the real command for each. */
+const GUESSES: Readonly<Record<string, readonly [purpose: string, command: string]>> = {
   ...{ list: LIST, ls: LIST, sequences: LIST, sequence: LIST, prefixes: LIST },
   ...{ draw: DRAW, get: DRAW, number: DRAW, generate: DRAW, issue: DRAW, take: DRAW },
   ...{ new: DEFINE, create: DEFINE, add: DEFINE, define: DEFINE, set: DEFINE, init: DEFINE },
@@ -26,11 +28,11 @@ const TRIED: Readonly<Record<string, readonly [purpose: string, command: string]
   nodes: ["to see the nodes", "members"],
 };
 
-/** Says which command does what the user had in mind, instead of one that is only spelt like it. */
+/** Suggests the command that the user meant, instead of one that is only spelled similarly. */
 export function withHint(message: string): string {
   const [, name = ""] = /^error: unknown command '(.*?)'/.exec(message) ?? [];
-  if (!Object.hasOwn(TRIED, name)) return message;
-  const [purpose, command] = TRIED[name] ?? [];
+  if (!Object.hasOwn(GUESSES, name)) return message;
+  const [purpose, command] = GUESSES[name] ?? [];
   return `error: there is no command '${name}'; ${purpose}: ${PROGRAM_NAME} ${command}\n`;
 }
 

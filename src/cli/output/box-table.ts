@@ -2,20 +2,20 @@ import stringWidth from "string-width";
 
 const PRINTABLE_ASCII = /^[ -~]*$/;
 
-/** In characters of a terminal. */
+/** The width of the text in terminal columns. */
 export function widthOf(text: string): number {
   return PRINTABLE_ASCII.test(text) ? text.length : stringWidth(text);
 }
 
 export interface TableParts {
-  /** Wide enough for what is not to be cut. */
+  /** The width of each column. Longer cells are truncated. */
   readonly widths: readonly number[];
   readonly headings?: readonly string[];
-  /** How headings, or the first cell where there are none, are shown: it adds no width. */
+  /** Highlights the headings, or each row's first cell if there are none. Must not change the width. */
   readonly emphasized: (text: string) => string;
 }
 
-/** A line at a time: there may be hundreds of thousands. */
+/** Yields a table line by line, since it may have hundreds of thousands of rows. */
 export function* tableLines(
   rows: readonly (readonly string[])[],
   { widths, headings, emphasized }: TableParts,
@@ -40,7 +40,7 @@ function cut(text: string, width: number): string {
   return widthOf(text) <= width ? text : `${beginning(text, width - 1)}…`;
 }
 
-/** @param width for at least one character @returns pieces that are no wider */
+/** Splits text into lines of at most this width, which must fit at least one character. */
 export function wrapped(text: string, width: number): readonly string[] {
   if (widthOf(text) <= width) return [text];
   const pieces: string[] = [];

@@ -1,30 +1,30 @@
-/** Numbers, times and names are whole at this width; only longer texts are cut. */
-const WHOLE = 24;
-/** A blank on both sides and a border. */
-const AROUND = 3;
+/** Numbers, times and names fit in this width, so only longer texts are truncated. */
+const UNTRUNCATED_WIDTH = 24;
+/** A cell's padding and border. */
+const CELL_FRAME = 3;
 
 export interface FittedColumns {
-  /** By place. */
+  /** The width of each column that is shown, by index. */
   readonly widths: ReadonlyMap<number, number>;
-  /** Places of columns that hold something and have no room. */
+  /** The indexes of non-empty columns that don't fit. */
   readonly leftOut: readonly number[];
 }
 
 /**
- * Makes a table as narrow as the terminal: first columns without content go, then the longest texts are cut, and then the last
- * columns go, until one is left.
+ * Fits a table to the terminal: drops empty columns, then truncates the longest texts, then drops columns from the
+ * right until one is left.
  *
- * @param natural how wide the contents are
+ * @param natural the width of each column's content
  * @param available the terminal's width
  */
 export function fitColumns(natural: readonly number[], isFilled: readonly boolean[], available: number): FittedColumns {
   const all = [...natural.keys()];
   const needed = (places: readonly number[], most: number) =>
-    places.reduce((sum, place) => sum + Math.min(natural[place] ?? 0, most) + AROUND, 1);
+    places.reduce((sum, place) => sum + Math.min(natural[place] ?? 0, most) + CELL_FRAME, 1);
   let kept = all;
   if (needed(kept, Number.POSITIVE_INFINITY) > available) kept = all.filter((place) => isFilled[place]);
   const filled = kept;
-  while (kept.length > 1 && needed(kept, WHOLE) > available) kept = kept.slice(0, -1);
+  while (kept.length > 1 && needed(kept, UNTRUNCATED_WIDTH) > available) kept = kept.slice(0, -1);
   let most = Math.max(1, ...kept.map((place) => natural[place] ?? 0));
   while (most > 1 && needed(kept, most) > available) most--;
   return {

@@ -6,10 +6,10 @@ import { type Column, writeProperties, writeRows } from "./tables.js";
 
 export type OutputFormat = "table" | "json" | "csv";
 
-/** Adds the option that every command has which prints more than a line. */
+/** Adds --output, which every command has that prints more than one line. */
 export function choosesOutput(
   command: Command,
-  json = "the report by names that stay",
+  json = "the report, with stable field names",
   formats: readonly OutputFormat[] = ["table", "json"],
 ): Command {
   const isTerminal = process.stdout.isTTY;
@@ -29,7 +29,7 @@ export function writeLine(text: string): void {
   process.stdout.write(`${visibleText(text)}\n`);
 }
 
-/** One object. @param without what a table leaves out: lists that say nothing new */
+/** Writes one object. @param without properties to leave out of tables and CSV, such as redundant lists */
 export function writeRecord(output: OutputFormat, body: unknown, without: readonly string[] = []): void {
   const names = Object.keys(Object(body)).filter((name) => !without.includes(name));
   if (output === "json") writeJson(body);
@@ -37,7 +37,7 @@ export function writeRecord(output: OutputFormat, body: unknown, without: readon
   else writeProperties(body, names);
 }
 
-/** A column of full numbers, for a spreadsheet. */
+/** Writes full numbers as a one-column CSV. */
 export function writeNumbers(fullNumbers: readonly unknown[]): void {
   writeCsv(
     fullNumbers.map((number) => ({ full_number: number })),
@@ -45,15 +45,15 @@ export function writeNumbers(fullNumbers: readonly unknown[]): void {
   );
 }
 
-/** A list of objects that the body holds under a name. */
+/** Describes how to print an array in a response body. */
 export interface Listing {
   readonly list: string;
-  /** What an empty list has none of; default: the list's name. */
+  /** The noun in "No …" for an empty list. Defaults to the list's name. */
   readonly what?: string;
   readonly columns: readonly Column[];
-  /** What a spreadsheet gets, if that is more than what fits a terminal. */
+  /** The properties for CSV, if they are more than the terminal's columns. */
   readonly names?: readonly string[];
-  /** Of a file, the beginning is written. */
+  /** Whether an earlier page has already been written. */
   readonly goesOn?: boolean;
 }
 
@@ -82,12 +82,12 @@ interface PageQuery {
   readonly after: string | undefined;
 }
 
-/** What the server lists at once. */
+/** The server's largest page size. */
 const PAGE_LIMIT_MAX = 1000;
 
 /**
- * Writes a page and where the next one begins: on a terminal below the rows, but not among the rows of a file. With `all` it goes on to the
- * end, and so it does for a spreadsheet, unless a part was asked for.
+ * Writes one page and the cursor of the next, which goes to stderr for CSV. Writes all pages with --all, and for CSV
+ * without --limit.
  */
 export async function writePages(
   { output, all, limit, after: first }: PageOptions,

@@ -7,11 +7,14 @@ interface ProgressOptions {
   readonly title: string;
   /** The expected total; absent if unknown. */
   readonly bytesTotal?: number;
-  /** Where no bytes are counted but document numbers. */
+  /** The expected total, for progress measured in document numbers instead of bytes. */
   readonly numbersTotal?: number;
 }
 
-/** How far a long transfer is, how fast, and how long it takes still: on stderr, one line that changes on a terminal, else a line now and then. */
+/**
+ * Prints the progress, rate and remaining time of a long transfer to stderr: one updating line on a terminal, otherwise
+ * a line every few seconds.
+ */
 export class Progress {
   readonly #title: string;
   readonly #total: number | undefined;
@@ -20,7 +23,7 @@ export class Progress {
   readonly #startedAt = performance.now();
   #printedAt = performance.now();
   #hasPrinted = false;
-  /** Bytes, or numbers. */
+  /** The bytes or numbers transferred so far. */
   #count = 0;
   #rows = 0;
   #share: number | undefined;
@@ -51,12 +54,12 @@ export class Progress {
     this.#rows += count;
   }
 
-  /** For when the total size is unknown. @param share an estimate from 0 to 1 */
+  /** Sets the progress when the total size is unknown. @param share an estimate from 0 to 1 */
   reached(share: number): void {
     this.#share = share;
   }
 
-  /** @param isResult what came is worth a line even if it took no time */
+  /** @param isResult print the final line even if the transfer was too short to show progress */
   done({ isResult }: { readonly isResult: boolean }): void {
     this.#share = 1;
     if (isResult || this.#hasPrinted) this.#print();
@@ -77,7 +80,7 @@ export class Progress {
         : [`${Math.floor(share * 100)} %`, `${durationText((seconds * (1 - share)) / share)} left`]),
     ];
     const line = `${this.#title}: ${parts.join(", ")}`;
-    // Clears what a longer line left.
+    // The escape sequence clears the rest of a longer previous line.
     process.stderr.write(this.#isTerminal ? `\r${line}\u001b[K` : `${line}\n`);
   }
 }
@@ -86,7 +89,7 @@ function mebibytes(bytes: number): string {
   return (bytes / MEBIBYTE).toFixed(1);
 }
 
-/** 45 s, 3 min 20 s */
+/** Formats a duration as "45 s" or "3 min 20 s". */
 function durationText(seconds: number): string {
   const whole = Math.ceil(seconds);
   return whole < MINUTE_S ? `${whole} s` : `${Math.floor(whole / MINUTE_S)} min ${whole % MINUTE_S} s`;

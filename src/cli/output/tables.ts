@@ -8,12 +8,12 @@ import { fitColumns } from "./column-widths.js";
 export type Column = readonly [heading: string, property: string, show?: (value: unknown, row: unknown) => unknown];
 
 /** Below this width, a table without some of its columns is harder to read than lines of text with everything. */
-const TABLE_WIDTH_LEAST = 80;
-/** Blanks and borders of two columns. */
-const AROUND_TWO = 7;
-const ROOM_LEAST = 10;
+const TABLE_WIDTH_MIN = 80;
+/** The padding and borders of a two-column table. */
+const TWO_COLUMN_FRAME = 7;
+const VALUE_WIDTH_MIN = 10;
 
-/** One row per element, in the given columns. On a terminal what is too long or too much is cut; elsewhere nothing is. */
+/** Writes a table with one row per element. Only a terminal gets truncated cells and dropped columns. */
 export function writeRows(rows: readonly unknown[], columns: readonly Column[], ifEmpty = "Nothing to list.\n"): void {
   if (rows.length === 0 && process.stdout.isTTY) {
     process.stdout.write(ifEmpty);
@@ -36,8 +36,8 @@ export function writeRows(rows: readonly unknown[], columns: readonly Column[], 
   }
   const isFilled = headings.map((_, place) => cells.some((row) => row[place] !== ""));
   const { widths, leftOut } = fitColumns(natural, isFilled, available);
-  if (leftOut.length > 0 && available < TABLE_WIDTH_LEAST) {
-    for (const row of cells) process.stdout.write(paragraphOf(headings, row, available));
+  if (leftOut.length > 0 && available < TABLE_WIDTH_MIN) {
+    for (const row of cells) process.stdout.write(formatParagraph(headings, row, available));
     return;
   }
   const kept = [...widths.keys()];
@@ -54,8 +54,8 @@ function writeTable(rows: readonly (readonly string[])[], parts: Omit<TableParts
   for (const line of tableLines(rows, { ...parts, emphasized })) process.stdout.write(`${line}\n`);
 }
 
-/** The first value, and below it the others with their headings, as many in a line as fit. */
-function paragraphOf(headings: readonly string[], row: readonly string[], available: number): string {
+/** Formats a row for a narrow terminal: its first value, then the others with their headings, wrapped. */
+function formatParagraph(headings: readonly string[], row: readonly string[], available: number): string {
   const [first = "", ...others] = row;
   const lines = [emphasized(first)];
   let line = "";
@@ -71,31 +71,31 @@ function paragraphOf(headings: readonly string[], row: readonly string[], availa
   return `${lines.join("\n")}\n`;
 }
 
-/** The named properties of one object, a line each; lists and nested objects in JSON. */
+/** Writes the named properties of one object, one per line. Arrays and nested objects are shown as JSON. */
 export function writeProperties(body: unknown, names = Object.keys(Object(body))): void {
   const values = names.map((name) => shown(property(body, name)));
   const [longest, natural] = [names, values].map((texts) => Math.max(0, ...texts.map(widthOf))) as [number, number];
-  const room = process.stdout.isTTY ? process.stdout.columns - longest - AROUND_TWO : natural;
-  // Here the rest goes on in the next line: nothing else shows it.
-  const width = room > ROOM_LEAST ? Math.min(natural, room) : natural;
+  const room = process.stdout.isTTY ? process.stdout.columns - longest - TWO_COLUMN_FRAME : natural;
+  // Long values are wrapped, not truncated, because no other view shows them.
+  const width = room > VALUE_WIDTH_MIN ? Math.min(natural, room) : natural;
   const rows = names.flatMap((name, place) =>
     wrapped(values[place] ?? "", width).map((piece, line) => [line === 0 ? name : "", piece]),
   );
   writeTable(rows, { widths: [longest, width] });
 }
 
-/** A line of what does not wait for the rest of its table. */
+/** Writes one unaligned row, for streams that can't wait for the whole table. */
 export function writeCells(values: readonly unknown[]): void {
   process.stdout.write(`${values.map(shown).join("  ").trimEnd()}\n`);
 }
 
-/** Only on a colour terminal, and not with NO_COLOR. */
+/** Makes text bold on a colour terminal, unless NO_COLOR is set. */
 function emphasized(text: string): string {
   const { isTTY } = process.stdout;
   return isTTY && !process.env["NO_COLOR"] && process.stdout.hasColors() ? styleText("bold", text) : text;
 }
 
-/** Control characters of stored texts must not reach a terminal. */
+/** Formats a value for a cell, replacing control characters so that stored text can't control the terminal. */
 export function shown(value: unknown): string {
   if (value === undefined || value === null) return "";
   const text = typeof value === "object" ? JSON.stringify(value) : String(value);

@@ -1,6 +1,6 @@
 import { countOf, span, whoIs, wordOf } from "../format.js";
 
-/** What the journal tells of one command. */
+/** The audit record of one command. */
 export interface TrailRecord {
   readonly message_id: string;
   readonly kind: string;
@@ -30,14 +30,14 @@ export interface TrailRecord {
   readonly change?: Readonly<Record<string, unknown>>;
 }
 
-const KEYS_DONE: Readonly<Record<string, string>> = {
+const KEY_ACTIONS: Readonly<Record<string, string>> = {
   make: "created",
   rotate: "replaced",
   change: "changed",
   end: "revoked",
 };
-/** Recorded when it begins: it may yet fail. */
-const MEMBERS_BEGUN: Readonly<Record<string, string>> = {
+/** A membership change is recorded when it starts, and may still fail. */
+const MEMBER_ACTIONS: Readonly<Record<string, string>> = {
   add: "was asked to join",
   promote: "was asked to become a voter",
   remove: "was asked to leave",
@@ -49,7 +49,7 @@ const CLOSED: Readonly<Record<string, string>> = {
   open: "opened again",
 };
 
-/** What happened, in words that follow the numbers it happened to. */
+/** Describes what happened, as a phrase that follows the affected numbers. */
 export function happened(record: TrailRecord): string {
   const { kind, action = "", name, node_id: node, first_day: from, last_day: to, mode = "" } = record;
   switch (kind) {
@@ -66,9 +66,9 @@ export function happened(record: TrailRecord): string {
     case "periodClosed":
       return `${from === to ? from : `${from} to ${to}`} ${CLOSED[mode] ?? mode}`;
     case "keyChanged":
-      return `key of ${name} ${KEYS_DONE[action] ?? action}`;
+      return `key of ${name} ${KEY_ACTIONS[action] ?? action}`;
     case "memberChanged":
-      return `node ${node} ${MEMBERS_BEGUN[action] ?? action}`;
+      return `node ${node} ${MEMBER_ACTIONS[action] ?? action}`;
     case "clockSetBack":
       return "clock set back";
     default:
@@ -82,7 +82,7 @@ function settingsChanged({ change = {}, version }: TrailRecord): string {
   return names.length === 0 ? "saved without changes" : `settings changed: ${names.join(", ")}`;
 }
 
-/** The numbers it was about: in full where the record has them, by their counters elsewhere. */
+/** Names the affected numbers: in full if the record has them, otherwise by their counters. */
 export function numbersOf({ ranges = [], period = "", count = 0, ...record }: TrailRecord): string {
   const { first_full_number: first, last_full_number: last } = record;
   if (first !== undefined) return count > 1 ? `${first} to ${last} (${countOf(count, "number")})` : first;
@@ -91,7 +91,7 @@ export function numbersOf({ ranges = [], period = "", count = 0, ...record }: Tr
   return `no. ${counters.join(", ")}${period === "" ? "" : ` of ${period}`}`;
 }
 
-/** In a sentence: what, by whom, for which document, and why. */
+/** Describes a record in one sentence: what happened, who did it, for which document, and why. */
 export function recordText(record: TrailRecord): string {
   const { prefix, document_ref: document = "", reason = "" } = record;
   const subject = numbersOf(record) || prefix;

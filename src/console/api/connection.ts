@@ -1,19 +1,19 @@
 import type { Cluster, ProblemAnswer } from "./types.js";
 
-/** How long one node may take before another is asked. */
+/** How long to wait for one node before trying the next. */
 const READ_TIMEOUT_MS = 4000;
 const CHANGE_TIMEOUT_MS = 12_000;
 const FILE_TIMEOUT_MS = 300_000;
-/** A node that gave no answer is asked last, for as long. */
-const REST_MS = 5000;
+/** How long an unresponsive node stays at the end of the list. */
+const COOLDOWN_MS = 5000;
 
-/** UNAUTHORIZED is what the calls for users and orders say. */
+/** Error codes that call for a key. The user and order endpoints use UNAUTHORIZED. */
 const LOCKED: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "UNAUTHORIZED", "FORBIDDEN"]);
 
 export class CallFailure extends Error {
   readonly code: string;
   readonly status: number;
-  /** What is wrong with which field, where the API says so. */
+  /** The API's validation messages, by field. */
   readonly fields: ReadonlyMap<string, string>;
 
   constructor(status: number, problem: ProblemAnswer) {
@@ -23,7 +23,7 @@ export class CallFailure extends Error {
     this.fields = new Map((problem.errors ?? []).map(({ field, message }) => [field, message]));
   }
 
-  /** The call needs a key, or a better one. */
+  /** Whether the call needs a key, or one with more permissions. */
   get isLocked(): boolean {
     return LOCKED.has(this.code);
   }
@@ -32,24 +32,24 @@ export class CallFailure extends Error {
 export interface CallOptions {
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body?: unknown;
-  /** A call that may be sent again to another node without doing anything twice; reading always may. */
+  /** An idempotency key, which allows a retry on another node. Reads are always retried. */
   readonly key?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
-  /** For what takes long. */
+  /** Overrides the default timeout for slow calls. */
   readonly timeoutMs?: number;
 }
 
 type Listener = (key: string) => void;
 
 /**
- * The page's way to the cluster. It begins with the node that served the page; once that one has named the others, a call
- * that finds no answer goes on to them, so that the page outlives its node. Behind a proxy the others are the proxy's matter.
+ * The console's REST client. It starts with the node that served the page, learns the other members from it, and fails
+ * over to them, so the page outlives its node. Behind a proxy, failover is left to the proxy.
  */
 export class Connection {
   readonly #home: string;
   readonly #listeners = new Set<Listener>();
-  readonly #restingUntil = new Map<string, number>();
+  readonly #coolingUntil = new Map<string, number>();
   #bases: readonly string[];
   #apiKey = "";
 
@@ -72,7 +72,7 @@ export class Connection {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Whom to ask when this node is gone. */
+  /** Remembers the other members, for failover. */
   learn({ nodes }: Cluster): void {
     const { protocol, host } = new URL(this.#home);
     const served = nodes.map((node) => node.rest_address);
@@ -81,57 +81,57 @@ export class Connection {
     this.#bases = [this.#home, ...others.map((address) => `${protocol}//${address}/`)];
   }
 
-  async get<Answer>(path: string, options: CallOptions = {}): Promise<Answer> {
-    return (await this.#call("GET", path, options, options.timeoutMs ?? READ_TIMEOUT_MS)).json() as Promise<Answer>;
+  async get<Body>(path: string, options: CallOptions = {}): Promise<Body> {
+    return (await this.#call("GET", path, options, options.timeoutMs ?? READ_TIMEOUT_MS)).json() as Promise<Body>;
   }
 
   /** Also returns the version, for a later If-Match. */
-  async versioned<Answer>(path: string, options: CallOptions = {}): Promise<Answer & { readonly etag: string }> {
+  async versioned<Body>(path: string, options: CallOptions = {}): Promise<Body & { readonly etag: string }> {
     const response = await this.#call("GET", path, options, READ_TIMEOUT_MS);
-    return { ...((await response.json()) as Answer), etag: response.headers.get("etag") ?? "*" };
+    return { ...((await response.json()) as Body), etag: response.headers.get("etag") ?? "*" };
   }
 
-  /** Of this very node, whatever it says. */
+  /** Sends a GET to one specific node, and returns the response whatever its status. */
   answerOf(base: string, path: string): Promise<Response> {
     return this.#send(base, "GET", path, {}, READ_TIMEOUT_MS);
   }
 
   async textOf(base: string, path: string): Promise<string> {
     const response = await this.answerOf(base, path);
-    if (!response.ok) throw new CallFailure(response.status, await problemOf(response));
+    if (!response.ok) throw new CallFailure(response.status, await readProblem(response));
     return response.text();
   }
 
-  /** With `replayed` where the answer repeats an earlier one. */
-  async post<Answer extends object>(
+  /** Adds `replayed` to the result if the response repeats an earlier one. */
+  async post<Body extends object>(
     path: string,
     options: CallOptions = {},
-  ): Promise<Answer & { readonly replayed?: boolean }> {
+  ): Promise<Body & { readonly replayed?: boolean }> {
     const response = await this.#call("POST", path, options, options.timeoutMs ?? CHANGE_TIMEOUT_MS);
-    const answer = (await response.json()) as Answer;
-    return response.headers.get("idempotency-replayed") === "true" ? { ...answer, replayed: true } : answer;
+    const body = (await response.json()) as Body;
+    return response.headers.get("idempotency-replayed") === "true" ? { ...body, replayed: true } : body;
   }
 
-  /** @param etag only if this version is still there */
-  async put<Answer>(path: string, body: unknown, etag?: string): Promise<Answer> {
+  /** @param etag makes the write conditional on this version */
+  async put<Body>(path: string, body: unknown, etag?: string): Promise<Body> {
     const options = { body, headers: etag === undefined ? {} : { "if-match": etag } };
-    return (await this.#call("PUT", path, options, CHANGE_TIMEOUT_MS)).json() as Promise<Answer>;
+    return (await this.#call("PUT", path, options, CHANGE_TIMEOUT_MS)).json() as Promise<Body>;
   }
 
-  /** As large as it may be. */
+  /** Downloads a file of any size. */
   async file(path: string, query: Readonly<Record<string, string>>, accept = "*/*"): Promise<Blob> {
     return (await this.#call("GET", path, { query, headers: { accept } }, FILE_TIMEOUT_MS)).blob();
   }
 
-  async delete<Answer>(path: string): Promise<Answer> {
-    return (await this.#call("DELETE", path, {}, CHANGE_TIMEOUT_MS)).json() as Promise<Answer>;
+  async delete<Body>(path: string): Promise<Body> {
+    return (await this.#call("DELETE", path, {}, CHANGE_TIMEOUT_MS)).json() as Promise<Body>;
   }
 
-  /** Where the others listen, this node first. */
+  /** The base URLs of all nodes: the page's own first, unresponsive ones last. */
   get bases(): readonly string[] {
     const now = Date.now();
-    const rests = (base: string) => (this.#restingUntil.get(base) ?? 0) > now;
-    return [...this.#bases.filter((base) => !rests(base)), ...this.#bases.filter(rests)];
+    const isCooling = (base: string) => (this.#coolingUntil.get(base) ?? 0) > now;
+    return [...this.#bases.filter((base) => !isCooling(base)), ...this.#bases.filter(isCooling)];
   }
 
   async #call(method: string, path: string, options: CallOptions, timeoutMs: number): Promise<Response> {
@@ -141,17 +141,17 @@ export class Connection {
       try {
         const response = await this.#send(base, method, path, options, timeoutMs);
         if (response.ok) return response;
-        const problem = new CallFailure(response.status, await problemOf(response));
-        // 503: certainly not done, so another node may do it.
+        const problem = new CallFailure(response.status, await readProblem(response));
+        // A 503 guarantees that nothing was executed, so another node can be tried.
         if (response.status !== 503 && !(response.status === 504 && mayRepeat)) throw problem;
         failure = problem;
       } catch (error) {
         if (error instanceof CallFailure || options.signal?.aborted === true) throw error;
-        this.#restingUntil.set(base, Date.now() + REST_MS);
+        this.#coolingUntil.set(base, Date.now() + COOLDOWN_MS);
         failure = error;
         if (!mayRepeat) {
           throw new CallFailure(0, {
-            detail: "The connection broke off. Look whether it was done before you do it again.",
+            detail: "The connection was lost. Check whether the change went through before you try again.",
           });
         }
       }
@@ -182,7 +182,7 @@ export class Connection {
   }
 }
 
-/** AbortSignal.any is younger than the browsers that the console is for. */
+/** Replaces AbortSignal.any, which some supported browsers lack. */
 function anySignal(...signals: readonly AbortSignal[]): AbortSignal {
   const controller = new AbortController();
   for (const signal of signals) {
@@ -192,17 +192,17 @@ function anySignal(...signals: readonly AbortSignal[]): AbortSignal {
   return controller.signal;
 }
 
-async function problemOf(response: Response): Promise<ProblemAnswer> {
+async function readProblem(response: Response): Promise<ProblemAnswer> {
   try {
-    const answer = (await response.json()) as ProblemAnswer & { readonly error?: { code: string; message: string } };
-    // The calls for users and orders have errors of their own form.
-    return answer.error === undefined ? answer : { code: answer.error.code, detail: answer.error.message };
+    const body = (await response.json()) as ProblemAnswer & { readonly error?: { code: string; message: string } };
+    // The user and order endpoints have their own error format.
+    return body.error === undefined ? body : { code: body.error.code, detail: body.error.message };
   } catch {
     return {};
   }
 }
 
-/** The page came from this machine, as that of a local cluster does. */
+/** Whether the page was served from this machine, as by a local cluster. */
 export function isLocal(): boolean {
   return LOOPBACK.has(location.hostname);
 }

@@ -1,7 +1,7 @@
 /** How much a node has drawn since it started, read from its metrics. */
 export interface DrawnSoFar {
   readonly numbers: number;
-  /** Calls that drew, and what they took together. */
+  /** The number of draw calls; `seconds` is their total duration. */
   readonly calls: number;
   readonly seconds: number;
 }
@@ -20,7 +20,7 @@ export function drawnSoFar(text: string): DrawnSoFar {
   return sums;
 }
 
-/** What was drawn between two looks at one node; one that was started again begins at nothing. */
+/** The difference between two samples of one node. After a restart its counters begin at zero. */
 export function drawnSince(before: DrawnSoFar, now: DrawnSoFar): DrawnSoFar {
   if (now.calls < before.calls || now.numbers < before.numbers) return now;
   return {

@@ -13,7 +13,7 @@ interface ChartProps {
 const HEIGHT = 180;
 const DARK = "(prefers-color-scheme: dark)";
 
-/** Whether the page is dark; it may change while one looks. */
+/** Tracks the colour scheme, which may change while the page is open. */
 function useIsDark(): boolean {
   const [isDark, setDark] = useState(() => matchMedia(DARK).matches);
   useEffect(() => {
@@ -25,12 +25,12 @@ function useIsDark(): boolean {
   return isDark;
 }
 
-/** A line over time, in the page's colours. */
+/** A line chart over time, in the page's colours. */
 export function Chart({ label, times, values }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);
   const chart = useRef<UPlot>(undefined);
   const isDark = useIsDark();
-  // null: the node that served the page is gone.
+  // null means that the library failed to load, because the node that served the page is down.
   const [library, setLibrary] = useState<typeof import("./plot.js") | null>();
   useEffect(() => {
     import("./plot.js").then(setLibrary, () => setLibrary(null));

@@ -7,7 +7,7 @@ interface DialogButtonProps extends Omit<FormDialogProps, "onClose"> {
   readonly isDisabled?: boolean;
 }
 
-/** A button that asks for some fields before it does anything. */
+/** A button that opens a form dialog. */
 export function DialogButton({ label, class: kind, isDisabled = false, ...dialog }: DialogButtonProps) {
   const [isOpen, setOpen] = useState(false);
   return (

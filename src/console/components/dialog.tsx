@@ -7,7 +7,10 @@ interface DialogProps {
   readonly children: ComponentChildren;
 }
 
-/** The browser's own dialog keeps the keyboard inside and closes by Escape. The focus goes back to what opened it. */
+/**
+ * A native modal dialog, which traps the focus and closes on Escape. The focus then returns to the element that opened
+ * it.
+ */
 export function Dialog({ title, onClose, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   useEffect(() => {
@@ -16,7 +19,7 @@ export function Dialog({ title, onClose, children }: DialogProps) {
     dialog?.showModal();
     return () => {
       dialog?.close();
-      // What opened it may be gone: a number that was released has no button for it any more.
+      // The opener may be gone: a released number no longer has a Release button.
       const isThere = opener instanceof HTMLElement && opener !== document.body && opener.isConnected;
       (isThere ? opener : document.querySelector("main"))?.focus();
     };
@@ -31,7 +34,7 @@ export function Dialog({ title, onClose, children }: DialogProps) {
 
 interface ConfirmProps {
   readonly title: string;
-  /** What will happen. */
+  /** Describes what confirming will do. */
   readonly children: ComponentChildren;
   readonly action: string;
   readonly isDangerous?: boolean;

@@ -2,14 +2,14 @@ import type { ComponentChildren } from "preact";
 import { CallFailure } from "../api/connection.js";
 import { useShared } from "../state.js";
 
-/** Why there is nothing to see, or why it may be old. */
+/** Shows why data is missing or stale, with a sign-in button if a key is needed. */
 export function Failure({ error, onRetry }: { readonly error: Error | undefined; readonly onRetry?: () => void }) {
   const { withKey } = useShared();
   if (error === undefined) return null;
   const isLocked = error instanceof CallFailure && error.isLocked;
   const signIn = async (): Promise<void> => {
     let isRefused = true;
-    // A key is asked for once; whether it is good, the retry tells.
+    // Prompt for a key once. The retry shows whether it is valid.
     const answered = withKey(async () => {
       if (!isRefused) return;
       isRefused = false;

@@ -4,7 +4,7 @@ import type { Definition } from "../api/types.js";
 interface FieldProps {
   readonly label: string;
   readonly name: string;
-  /** Below the field, and read out with it. */
+  /** Shown below the field, and announced with it by screen readers. */
   readonly hint?: ComponentChildren;
   readonly type?: "text" | "search" | "number" | "date" | "email";
   readonly required?: boolean;
@@ -43,7 +43,7 @@ export function Field({ label, hint, type = "text", ...input }: FieldProps) {
 interface ChoiceProps {
   readonly label: string;
   readonly name: string;
-  /** Each with what people read. */
+  /** Each option's value and label. */
   readonly choices: readonly (readonly [value: string, text: string])[];
   readonly chosen?: string;
   readonly onChoice?: (value: string) => void;
@@ -75,7 +75,7 @@ const SCOPE_FIELDS = [
   ["document_type", "Document type", "{TYPE}"],
 ] as const;
 
-/** Only those that the sequence counts by or prints. */
+/** Shows the site, partition and type fields that the sequence counts by or prints. */
 export function ScopeFields({ definition: { scope, format_template: format } }: { readonly definition: Definition }) {
   const used = SCOPE_FIELDS.filter(([name, , token]) => name === scope || format.includes(token));
   return (

@@ -8,16 +8,16 @@ export interface FormDialogProps {
   readonly title: string;
   readonly action: string;
   readonly isDangerous?: boolean;
-  /** What the other button says; default: Cancel. */
+  /** The label of the dismiss button. Defaults to "Cancel". */
   readonly dismissal?: string;
-  /** What it rejects with is shown, and the dialog stays. */
+  /** Submits the fields. If it rejects, the dialog stays open and shows the error. */
   readonly save: (fields: Readonly<Record<string, string>>) => Promise<void>;
   readonly onClose: () => void;
-  /** Fields by their names. */
+  /** The form's inputs, which `save` receives by name. */
   readonly children: ComponentChildren;
 }
 
-/** Asks for some fields, and closes once they are taken. */
+/** A dialog with a form that closes once it is saved. */
 export function FormDialog({
   title,
   action,

@@ -1,13 +1,13 @@
 import type { ComponentChildren } from "preact";
 
 interface MarkedProps {
-  /** With `code`, **strong** and [links](elsewhere.md), as the documentation writes them. */
+  /** Markdown with `code`, **strong** and [links](elsewhere.md). */
   readonly text: string;
 }
 
 const MARKS = /`([^`]+)`|\*\*([^*]+)\*\*|\[([^\]]+)\]\(([^)]+)\)/g;
 
-/** A line of the documentation. Its links lead to files that no node serves, so the file is named. */
+/** Renders one line of the manual. Nodes don't serve the linked files, so a link becomes the file's name. */
 export function Marked({ text }: MarkedProps) {
   const parts: ComponentChildren[] = [];
   let end = 0;

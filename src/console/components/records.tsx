@@ -1,7 +1,7 @@
 import { recordText, type TrailRecord } from "../api/audit-record.js";
 import { instant } from "../format.js";
 
-/** What the journal tells, a line each. */
+/** Lists audit records, one per line. */
 export function Records({ records }: { readonly records: readonly TrailRecord[] }) {
   return (
     <ol class="log">

@@ -1,13 +1,13 @@
 import type { Cluster } from "../api/types.js";
 import { useShared } from "../state.js";
 
-/** Whose key the tab holds, as the cluster sees it. */
+/** Shows who is signed in, according to the cluster. */
 export function SignedIn() {
   const { connection, cluster } = useShared();
   if (!connection.hasKey) return null;
   const signOut = (): void => {
     connection.setKey("");
-    // Nothing that was read with the key stays on the page.
+    // Reload, so that nothing that was read with the key stays on the page.
     location.reload();
   };
   return (

@@ -1,6 +1,6 @@
 interface SparkProps {
   readonly values: readonly number[];
-  /** What the bars say, for those who do not see them. */
+  /** The text alternative for screen readers. */
   readonly label: string;
 }
 

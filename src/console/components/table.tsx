@@ -4,19 +4,19 @@ import { useState } from "preact/hooks";
 export interface Column<Row> {
   readonly title: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** What rows are sorted by when its title is pressed; absent: they are not. */
+  /** The sort key. Without it, the column can't be sorted. */
   readonly by?: (row: Row) => string | number;
-  /** The style knows "number", "full-number", "short" for what stays on one line, and "wide" for what phones leave out. */
+  /** A CSS class: "number", "full-number", "short" (never wraps) or "wide" (hidden on phones). */
   readonly class?: string;
 }
 
 interface TableProps<Row> {
-  /** What the rows are, for those who do not see the heading above. */
+  /** The table's name for screen readers. */
   readonly label: string;
   readonly rows: readonly Row[];
   readonly columns: readonly Column<Row>[];
   readonly keyOf: (row: Row) => string | number;
-  /** More rows are left out: a browser draws hundreds of thousands for minutes. */
+  /** The maximum number of rows to render. Hundreds of thousands would take a browser minutes. */
   readonly most?: number;
 }
 
@@ -25,7 +25,7 @@ interface Order {
   readonly isDescending: boolean;
 }
 
-/** Rows as they come, until the user presses a column's title. On a phone each row becomes a block with its titles. */
+/** A table that sorts when the user clicks a heading. On a phone each row becomes a block with its headings. */
 export function Table<Row>({ label, rows, columns, keyOf, most }: TableProps<Row>) {
   const [order, setOrder] = useState<Order>();
   const sort = (title: string): void =>
@@ -62,7 +62,7 @@ export function Table<Row>({ label, rows, columns, keyOf, most }: TableProps<Row
   );
 }
 
-/** Phones leave out what is empty. */
+/** A table cell. Empty ones are hidden on phones. */
 function Cell<Row>({
   column: { title, cell, class: kind = "" },
   row,

@@ -35,11 +35,7 @@ t.test("a node does not guess which of two folders it is to go on in", (t) => {
 
 t.test("what only a shell replaces names no new folder, and an old one only where it has data", (t) => {
   for (const text of ["~/d", "$HOME/d", "%APPDATA%\\folio", "./d # numbers", '"./d', "./d\u200b"]) {
-    t.throws(
-      () => nodeFolder(text),
-      { variable: "DATA_DIR", message: /expected a folder as the system knows it/ },
-      text,
-    );
+    t.throws(() => nodeFolder(text), { variable: "DATA_DIR", message: /expected a plain path/ }, text);
   }
   for (const text of ["/data", "./it's/d", "C:\\folio data", "./données", "./a#1"]) t.equal(nodeFolder(text), text);
   const at = withData(t, "$HOME");
