@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { Command, Option } from "commander";
 import { segment } from "../../client/rest/path-segment.js";
+import { visibleText } from "../../lib/escape-invisible.js";
 import { BackupTarget } from "../base/atomic-file.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { from, period, until } from "../base/dates.js";
@@ -64,6 +65,10 @@ export function exportCommand(): Command {
     } catch (error) {
       await target.discard();
       throw asCommandFailure(error);
+    }
+    if (format !== "ndjson") {
+      const hint = `\`folio verify\` only checks NDJSON: folio export ${prefix} ${prefix}.ndjson`;
+      process.stderr.write(`${visibleText(path)} is a table for spreadsheets. ${hint}\n`);
     }
   });
 }

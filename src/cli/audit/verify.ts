@@ -37,7 +37,10 @@ export function verifyCommand(): Command {
       for (const file of options.checkpoint) checkpoints.push(...(await checkpointsIn(file, options.key)));
       if (await isBackup(path)) return verifyBackup(path, checkpoints, options.output);
       const report = await check(path, new ExportCheck(checkpoints, options.part === true));
-      if (report.prefix === "") throw new CommandFailure(exitCode.usage, `${path} has no records of an export`);
+      if (report.prefix === "") {
+        const hint = "Only NDJSON exports can be verified, not CSV or xlsx: folio export PREFIX FILE.ndjson";
+        throw new CommandFailure(exitCode.usage, `${path} has no records of an export. ${hint}`);
+      }
       if (checkpoints.length > 0 && !checkpoints.some(({ prefix }) => prefix === report.prefix)) {
         throw new CommandFailure(exitCode.usage, `none of the checkpoints is of ${report.prefix}`);
       }

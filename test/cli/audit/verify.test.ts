@@ -28,7 +28,11 @@ t.test("an export is verified offline, and each way to tamper with it is found",
   const checkpoints = await folio("checkpoints INV -o json", env);
   await writeFile(kept, checkpoints.stdout);
   const exported = await folio(["export", "INV", file], env);
-  t.equal(exported.code, 0, exported.stderr);
+  t.same([exported.code, exported.stderr], [0, ""]);
+  for (const table of ["x.csv", "x.xlsx"].map((name) => join(folder, name))) {
+    t.match(await folio(["export", "INV", table], env), { code: 0, stderr: /folio export INV INV\.ndjson/ });
+    t.match(await folio(["verify", table]), { code: 2, stderr: /Only NDJSON exports can be verified/ });
+  }
 
   const verify = async (path: string) => {
     const { code, stdout, stderr } = await folio(["verify", path, "--checkpoint", kept, "-o", "json"]);
