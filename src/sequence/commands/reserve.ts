@@ -1,7 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { periodOf } from "../definition/period.js";
 import { EMPTY_SCOPE, givenScope, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { profiledReserveProblem } from "../definition-checks/profiles.js";
 import {
@@ -12,7 +11,7 @@ import {
   planAllocation,
   takeNumbers,
 } from "../draws/allocate.js";
-import { endedInPart } from "../draws/earlier-draw.js";
+import { type Earlier, endedInPart, replay } from "../draws/earlier-draw.js";
 import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/idempotency-keys.js";
 import { callUnderKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/idempotent-call.js";
 import { dateOf } from "../draws/select-series.js";
@@ -164,7 +163,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   if (earlier !== undefined) {
     if (!isSameReserve(earlier.memo, fingerprint, context.level)) return usedOtherwise(context.level);
     const ended = context.level < HELD_KEYS_LEVEL ? undefined : endedInPart(state, prefix, earlier, "idempotencyKey");
-    return ended ?? reservedBefore(state, { ...given, scope }, earlier.memo);
+    return ended ?? replayReservation(state, given, earlier);
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
   const taking = planAllocation(state, wanted, given, context);
@@ -206,20 +205,11 @@ function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, level: n
   return earlier.call === "reserve" && compared(earlier.fingerprint) === compared(fingerprint);
 }
 
-/** The answer of an earlier call under the same key, which still has its numbers. */
-function reservedBefore(
-  state: SequenceState,
-  { prefix, count, late, limitMs, scope, documentDate }: Reserve,
-  { definitionVersion, place, epoch, ranges }: IdempotencyRecord,
-): Reserved {
-  const definition = state.definitionVersion(prefix, definitionVersion);
-  const { time } = place;
-  const date = dateOf(definition, documentDate, time);
-  invariant(date !== undefined, "numbers that were reserved have a date");
-  const period = late ? "" : periodOf(date, definition);
-  const what = { prefix, definition, period, epoch, date, scope, ranges, count, late };
-  const when = { time, expiresAt: time + limitMs, messageId: messageIdOf(place) };
-  return { kind: "reserved", ...what, ...when, replayed: true, created: false };
+/** The result of an earlier call under the same key, which still has its numbers. */
+function replayReservation(state: SequenceState, reserve: Reserve, earlier: Earlier): Reserved {
+  const { late, limitMs } = reserve;
+  const drawn = replay(state, reserve, earlier);
+  return { ...drawn, kind: "reserved", period: late ? "" : drawn.period, late, expiresAt: drawn.time + limitMs };
 }
 
 function reserveProblem({ count, documentDate, late, limitMs, ...rest }: Reserve): Refused | undefined {

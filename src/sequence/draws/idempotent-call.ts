@@ -1,5 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import { earlierNames } from "../principal-aliases.js";
+import { isSamePlace } from "../slots/slots.js";
 import type { Draw } from "../state/draw-request.js";
 import { askedFor, type IdempotencyRecord, keyFingerprint, messageIdOf } from "../state/idempotency-record.js";
 import type { SequenceState } from "../state/state.js";
@@ -11,6 +12,8 @@ import { type KeyedCall, memosUnder } from "./idempotency-keys.js";
  * the time for which they are held is no part of the request.
  */
 export const HELD_KEYS_LEVEL = 6;
+/** Below this level, a key whose document had lost its numbers looked for them in the period of the retry's date. */
+const KEYS_FOLLOW_DOCUMENTS_LEVEL = 7;
 
 /** A draw, a reservation or a release with an idempotency key. */
 export type KeyedNumbers = KeyedCall & Named;
@@ -26,13 +29,34 @@ export function callUnderKey(
   document?: Earlier,
 ): Earlier | undefined {
   for (const memo of memosUnder(state, call, context)) {
-    // The document knows what it was drawn for first; the key may have been given to a later call for it.
-    const isOfDocument = document !== undefined && messageIdOf(document.memo.place) === messageIdOf(memo.place);
+    const origin = findOrigin(state, call.prefix, memo, document?.memo, context.level);
+    if (origin === undefined) continue;
     const heldAt = memo.call === "reserve" && context.level >= HELD_KEYS_LEVEL ? context.steadyTime : undefined;
-    const earlier = { memo, asked: isOfDocument ? document.asked : askedFor(memo.fingerprint), heldAt };
+    const earlier = { memo, asked: askedFor(origin.fingerprint), heldAt };
     if (!isFree(state, call, earlier, context)) return earlier;
   }
   return undefined;
+}
+
+/**
+ * The record that was written when the key's numbers were drawn. Only that record names their series: a key that was sent
+ * with a document may belong to a retry with another date, so it leads to the document's record.
+ * @param current the record of the document that the current call names, under whichever spelling
+ * @returns undefined if the document has drawn again since, which means that it had lost the key's numbers
+ */
+function findOrigin(
+  state: SequenceState,
+  prefix: string,
+  keyed: IdempotencyRecord,
+  current: IdempotencyRecord | undefined,
+  level: number,
+): IdempotencyRecord | undefined {
+  if (current !== undefined && isSamePlace(current.place, keyed.place)) return current;
+  if (level < KEYS_FOLLOW_DOCUMENTS_LEVEL || keyed.call === "release") return keyed;
+  const { documentRef } = askedFor(keyed.fingerprint);
+  if (documentRef === "") return keyed;
+  const document = state.documentDraw(prefix, documentRef);
+  return document !== undefined && isSamePlace(document.place, keyed.place) ? document : undefined;
 }
 
 /** The same for a draw, whose caller may have been renamed since. */

@@ -58,6 +58,8 @@ export function documentFingerprint(draw: Pick<Draw, "count" | "scope" | "docume
 export interface AskedFor {
   readonly scope: ScopeValues;
   readonly documentDate: string;
+  /** Only in the fingerprint of a draw's key; "" otherwise. */
+  readonly documentRef: string;
   /** As the fingerprint has it: the number of numbers, and how they were to be drawn. */
   readonly size: string;
 }
@@ -65,12 +67,12 @@ export interface AskedFor {
 /** Reads it from a fingerprint of either kind. */
 export function askedFor(fingerprint: string): AskedFor {
   const end = fingerprint.indexOf("[");
-  if (end === -1) return { scope: EMPTY_SCOPE, documentDate: "", size: fingerprint };
+  if (end === -1) return { scope: EMPTY_SCOPE, documentDate: "", documentRef: "", size: fingerprint };
   // Both kinds begin with these.
-  const [site = "", partition = "", documentType = "", documentDate = ""] = JSON.parse(
+  const [site = "", partition = "", documentType = "", documentDate = "", documentRef = ""] = JSON.parse(
     fingerprint.slice(end),
   ) as string[];
-  return { scope: { site, partition, documentType }, documentDate, size: fingerprint.slice(0, end) };
+  return { scope: { site, partition, documentType }, documentDate, documentRef, size: fingerprint.slice(0, end) };
 }
 
 /** "" when all are empty; begins with a bracket otherwise, so that nothing runs together. */

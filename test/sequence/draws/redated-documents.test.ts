@@ -1,0 +1,52 @@
+import t from "tap";
+import { batch, draw, reserve, voided, World } from "../world.js";
+
+const JANUARY = { documentDate: "2026-01-05" };
+const RETRY = { ...JANUARY, documentRef: "x", idempotencyKey: "k" };
+
+/** The document x has A2025-2, and was asked for again with a key and a date in 2026. Then its number was voided. */
+function redatedAndVoided(level: number): World {
+  const world = new World();
+  const newest = world.level;
+  world.level = level;
+  world.configured("A", { template: "{PREFIX}{YYYY}-{SEQ}", resetRule: "yearly" });
+  world.number("A", { documentDate: "2025-12-30" });
+  world.number("A", { documentRef: "x", documentDate: "2025-12-31" });
+  world.number("A", { ...JANUARY, documentRef: "y" });
+  t.equal(world.number("A", RETRY), "A2025-2");
+  t.equal(world.number("A", RETRY), "A2025-2");
+  world.apply(voided("A", 2, { period: "2025" }));
+  world.level = newest;
+  return world;
+}
+
+for (const level of [3, 6, 7]) {
+  t.test(`a key from level ${level} never returns another document's number`, async (t) => {
+    const world = redatedAndVoided(level);
+    t.equal(world.number("A", { ...JANUARY, documentRef: "z" }), "A2026-2");
+    await world.restart();
+    t.equal(world.number("A", RETRY), "A2026-3");
+    t.equal(world.number("A", RETRY), "A2026-3");
+  });
+
+  t.test(`a key from level ${level} draws anew when the new year has not reached its counter`, async (t) => {
+    const world = redatedAndVoided(level);
+    world.apply(voided("A", 1, { period: "2026" }));
+    t.equal(world.number("A", RETRY), "A2026-2");
+  });
+
+  t.test(`a key from level ${level} follows its document to a new number, or is free for any call`, async (t) => {
+    const world = redatedAndVoided(level);
+    t.equal(world.number("A", { ...JANUARY, documentRef: "x" }), "A2026-2");
+    t.equal(world.number("A", RETRY), "A2026-2");
+    for (const other of [draw("A", { idempotencyKey: "k" }), batch("A", 2, RETRY), reserve("A", 9, RETRY)]) {
+      t.match(redatedAndVoided(level).apply(other), { replayed: false });
+    }
+  });
+}
+
+t.test("entries of level 6 are replayed by the rule they were decided by", async (t) => {
+  const world = redatedAndVoided(6);
+  world.level = 6;
+  t.match(world.apply(draw("A", RETRY)), { replayed: true, period: "2026" });
+});
