@@ -231,7 +231,7 @@ function enterNumbers(
   const series = state.series(prefix, place.period, place.scopeKey);
   invariant(series !== undefined, "a series exists from its first number on");
   for (const fill of fresh === undefined ? added : parts.skipped) {
-    enterFill(state, series, fill, index);
+    enterFill(state, series, fill, context);
     enterDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
     enterAudit(state, sequence, index);
   }

@@ -168,7 +168,7 @@ function enterReuse(
 ): void {
   for (const { first, last } of reused) {
     const step = runOf(state, series, first)?.step ?? 1;
-    takeFromPool(state, series, { first, last, step });
+    takeFromPool(state, series, { first, last, step }, context.level);
     beginLife(state, taking, series, { first, last, step }, context, standing ?? ISSUED);
   }
   series.issued += count;
@@ -188,7 +188,12 @@ function beginLife(
   const slots = { first, last, step, freeAt: standing.freeAt };
   markSlots(state, series, { ...slots, state: standing.state, life, change: life });
   if (standing.state !== "reserved") return;
-  putIntoPool(state, series, { ...slots, stays: definition.gapPolicy !== "reuse", day: pooledDay(place.day, level) });
+  putIntoPool(
+    state,
+    series,
+    { ...slots, stays: definition.gapPolicy !== "reuse", day: pooledDay(place.day, level) },
+    level,
+  );
 }
 
 /** What was released first, then what is new; one range where they meet. */

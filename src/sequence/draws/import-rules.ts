@@ -59,10 +59,10 @@ function knownProblem(
   old: OldNumbers,
   series: Series,
   known: SlotRange,
-  { steadyTime }: CommandContext,
+  { steadyTime, level }: CommandContext,
 ): Refused | undefined {
   const { first, last } = known;
-  if (runOf(state, series, first) === undefined) {
+  if (runOf(state, series, first, level) === undefined) {
     return refused("CONFLICT", "first", `${written(old, first)} lies between two steps of the sequence`);
   }
   const fill = fillFrom(state, series, first);
@@ -154,7 +154,7 @@ function fillProblem(
     const detail = `${written(old, first)} may have been issued before ${given.prefix} was redefined or reset by force`;
     return refused("CONFLICT", "first", detail);
   }
-  if (hasRoomFor(state, found, fills)) return undefined;
+  if (hasRoomFor(state, found, fills, level)) return undefined;
   return refused("CONFLICT", "first", `imports can fill at most ${FILLS_MAX} separate ranges of one series`);
 }
 
@@ -169,7 +169,9 @@ function behindProblem(state: SequenceState, old: OldNumbers, level: number): Re
     return refused("CONFLICT", "first", `${written(old, first)} follows ${written(old, behind)}: numbers must ascend`);
   }
   const isThere =
-    level < FILL_LEVEL ? found?.current === behind : found !== undefined && runOf(state, found, behind) !== undefined;
+    level < FILL_LEVEL
+      ? found?.current === behind
+      : found !== undefined && runOf(state, found, behind, level) !== undefined;
   if (isThere) return undefined;
   return refused("CONFLICT", "behind", `${written(old, behind)} is to be taken over before ${written(old, first)}`);
 }

@@ -36,7 +36,7 @@ export function settleNumber(
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
   const name = named.fullNumber === "" ? `number ${counter} of ${prefix}` : named.fullNumber;
   const series = state.series(prefix, period, scopeKey);
-  const run = series && runOf(state, series, counter);
+  const run = series && runOf(state, series, counter, context.level);
   if (series === undefined || run === undefined)
     return refused("NOT_FOUND", "counter", neverDrawn(name, series, counter));
   const stretches = [...stretchesOf(state, series, { first: counter, last: counter, step: run.step })];

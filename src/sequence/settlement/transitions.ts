@@ -66,11 +66,11 @@ export function settleSlots(
     earlier.push({ first, last, ...(mark?.change ?? FIRST_DRAW) });
     if (mark?.state === "reserved" || mark?.state === "released") {
       // What was released and is in no pool stayed a gap.
-      series.gaps -= sizeOf(slots) - takeFromPool(state, series, slots);
+      series.gaps -= sizeOf(slots) - takeFromPool(state, series, slots, level);
     }
     if (to === "released") {
       if (isReusable && first > limits.floor) {
-        putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, level) });
+        putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, level) }, level);
       } else series.gaps += sizeOf(slots);
     }
     markSlots(state, series, { ...slots, state: to, life: mark?.life ?? FIRST_DRAW, change, freeAt: 0 });

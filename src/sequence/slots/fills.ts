@@ -1,7 +1,8 @@
+import type { CommandContext } from "../apply-context.js";
 import type { Series } from "../state/series.js";
 import { placeFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { runFrom } from "./slots.js";
+import { OFF_STEP_LEVEL, runFrom } from "./slots.js";
 
 /** From this level on an import may fill skipped slots. */
 export const FILL_LEVEL = 6;
@@ -43,30 +44,35 @@ export function isOfEpoch(state: SequenceState, series: Series, counter: number,
   return counter >= start && state.fills.isSlotIndexed(series, start);
 }
 
-/** A run only grows at its end: its marks are stored by their distance from its first slot. */
-function continues(run: SlotRange | undefined, { first, step }: SlotRange): boolean {
-  return run?.step === step && run.last + step === first;
+/**
+ * Whether the fill extends the one before it. A run only grows at its end, because its marks are stored by their distance
+ * from its first slot, and never across another run.
+ */
+function extendsFill(state: SequenceState, series: Series, { first, step }: SlotRange, level: number): boolean {
+  const fills = state.fills.of(series);
+  const before = fills[placeFrom(fills, first) - 1];
+  if (before?.step !== step || before.last + step !== first) return false;
+  return level < OFF_STEP_LEVEL || (runFrom(state, series, before.last + 1)?.first ?? first) >= first;
 }
 
 /** Whether the series stays within FILLS_MAX. Fills that extend a run take no room. */
-export function hasRoomFor(state: SequenceState, series: Series, fills: readonly SlotRange[]): boolean {
-  const runs = state.fills.of(series);
-  const added = fills.filter((fill) => !continues(runs[placeFrom(runs, fill.first) - 1], fill));
-  return runs.length + added.length <= FILLS_MAX;
+export function hasRoomFor(state: SequenceState, series: Series, fills: readonly SlotRange[], level: number): boolean {
+  const added = fills.filter((fill) => !extendsFill(state, series, fill, level));
+  return state.fills.of(series).length + added.length <= FILLS_MAX;
 }
 
 /** Issues slots that no run has. The caller puts the series. */
-export function enterFill(state: SequenceState, series: Series, fill: SlotRange, entry: number): void {
+export function enterFill(state: SequenceState, series: Series, fill: SlotRange, context: CommandContext): void {
   const { first, last, step } = fill;
   const fills = state.fills.of(series);
   const place = placeFrom(fills, first);
   const before = fills[place - 1];
-  if (before !== undefined && continues(before, fill)) fills[place - 1] = { ...before, last };
+  if (before !== undefined && extendsFill(state, series, fill, context.level)) fills[place - 1] = { ...before, last };
   else fills.splice(place, 0, { first, last, step });
   series.hasFills = true;
   series.current = Math.max(series.current, last);
   series.guard = Math.max(series.guard, last);
   series.issued += sizeOf(fill);
   state.fills.put(series, fills);
-  state.fills.index(series, first, entry);
+  state.fills.index(series, first, context.index);
 }

@@ -3,7 +3,7 @@ import type { ChangePlace, LastChange, Pool, PoolRange } from "../state/slot-mar
 import { placeFrom, replaceSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { closeSameDays, isClosedDay, NO_REUSE_LIMITS, type ReuseLimits } from "./reuse-limits.js";
-import { stretchesOf } from "./slots.js";
+import { OFF_STEP_LEVEL, stretchesOf } from "./slots.js";
 
 export type { Pool, PoolRange } from "../state/slot-mark.js";
 
@@ -102,14 +102,14 @@ function addRanges(ranges: SlotRange[], { first, last, step }: SlotRange, stepIn
 }
 
 /** Slots that are in no pool go into it. */
-export function putIntoPool(state: SequenceState, series: Series, range: PoolRange): void {
-  changePool(state, series, range, range);
+export function putIntoPool(state: SequenceState, series: Series, range: PoolRange, level: number): void {
+  changePool(state, series, range, range, level);
 }
 
 /** @returns how many of the slots were there */
-export function takeFromPool(state: SequenceState, series: Series, range: SlotRange): number {
+export function takeFromPool(state: SequenceState, series: Series, range: SlotRange, level: number): number {
   if (series.pooled === 0) return 0;
-  return changePool(state, series, range, undefined).reduce((count, taken) => count + sizeOf(taken), 0);
+  return changePool(state, series, range, undefined, level).reduce((count, taken) => count + sizeOf(taken), 0);
 }
 
 function changePool(
@@ -117,8 +117,10 @@ function changePool(
   series: Series,
   range: SlotRange,
   by: PoolRange | undefined,
+  level: number,
 ): readonly PoolRange[] {
   const pool = state.pool(series);
+  if (level >= OFF_STEP_LEVEL) splitAround(pool.ranges, range.first);
   const taken = replaceSlots(pool.ranges, range, by, areAlike);
   const { earliest } = pool;
   if (by !== undefined && !by.stays && earliest !== undefined && by.first < earliest.counter) {
@@ -126,6 +128,16 @@ function changePool(
   }
   putPool(state, series, pool);
   return taken;
+}
+
+/** Splits the range that spans the counter without containing it, if there is one. */
+function splitAround(ranges: PoolRange[], counter: number): void {
+  const place = placeFrom(ranges, counter);
+  const range = ranges[place];
+  if (range === undefined || range.first >= counter) return;
+  const offset = (counter - range.first) % range.step;
+  if (offset === 0) return;
+  ranges.splice(place, 1, { ...range, last: counter - offset }, { ...range, first: counter - offset + range.step });
 }
 
 function putPool(state: SequenceState, series: Series, pool: Pool): void {

@@ -19,11 +19,26 @@ const SLOTS_PER_ROW = 1024;
 
 type Runs = Pick<SequenceState, "sealedSegment"> & { readonly fills: Pick<Fills, "of"> };
 
-/** The run of this epoch that the number was drawn or imported in; undefined: neither happened. */
-export function runOf(state: Runs, series: Series, counter: number): Segment | undefined {
+/**
+ * With a step above 1, a number can lie between two others that are one step apart. Below this level, fills and pool ranges
+ * were joined across such a number and hid it.
+ */
+export const OFF_STEP_LEVEL = 7;
+
+/**
+ * The run of this epoch in which the number was drawn or imported; undefined if it is in none.
+ * @param level given where the result decides a command, so that old entries replay unchanged
+ */
+export function runOf(state: Runs, series: Series, counter: number, level = OFF_STEP_LEVEL): Segment | undefined {
   const run = runFrom(state, series, counter);
-  if (run === undefined || counter < run.first || (counter - run.first) % run.step !== 0) return undefined;
-  return run;
+  if (hasSlot(run, counter)) return run;
+  if (!series.hasFills || level < OFF_STEP_LEVEL) return undefined;
+  const hidden = countedRunFrom(state, series, counter);
+  return hasSlot(hidden, counter) ? hidden : undefined;
+}
+
+function hasSlot(run: Segment | undefined, counter: number): boolean {
+  return run !== undefined && counter >= run.first && (counter - run.first) % run.step === 0;
 }
 
 /** The first run that ends at the counter or later, fills included. */

@@ -116,3 +116,35 @@ t.test("at the limit of filled ranges, only an import that adds a range is refus
   t.match(world.apply(takeOver("A", 1, { count: 4 })), { count: 2 }, "2 and 4 extend the ranges before them");
   t.equal(world.number("A"), "A-100001");
 });
+
+for (const level of [6, 7]) {
+  t.test(`a drawn number between two that were imported at level ${level} keeps its document`, async (t) => {
+    const world = new World();
+    world.level = level;
+    world.configured("A", { ...PLAIN, start: 10, step: 10 });
+    world.reset("A", 15);
+    t.equal(world.number("A", { documentRef: "a" }), "A-25");
+    world.reset("A", 100);
+    for (const first of [20, 30]) t.match(world.apply(takeOver("A", first)), { repeated: false });
+    if (level === 6) t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "as it was decided then");
+    world.level = 7;
+    world.apply(voided("A", 30));
+    t.equal(world.number("A", { documentRef: "a" }), "A-25");
+    t.match(world.apply(voided("A", 25)), { kind: "voided" });
+    t.equal(world.number("A", { documentRef: "a" }), "A-110");
+    if (level === 6) return;
+    const validation = await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 });
+    t.same(validation.kind === "validation" && validation.series[0]?.problems, []);
+  });
+}
+
+t.test("a released number between two others that are one step apart leaves them in the pool", async (t) => {
+  const world = new World();
+  world.configured("A", { ...PLAIN, start: 10, step: 10, gapPolicy: "reuse" });
+  for (const first of [10, 15, 20, 30]) world.apply(takeOver("A", first));
+  for (const counter of [10, 20, 30, 15]) world.apply(release({ prefix: "A", counter }));
+  t.same(
+    [1, 2, 3, 4, 5].map(() => world.number("A")),
+    ["A-10", "A-15", "A-20", "A-30", "A-40"],
+  );
+});
