@@ -29,7 +29,7 @@ t.test("a folder that is named as it is stays, whatever lies beside it", (t) => 
 
 t.test("a node does not guess which of two folders it is to go on in", (t) => {
   const at = withData(t, "d", "d\r");
-  t.throws(() => nodeFolder(at("d"), at("d\r")), { variable: "DATA_DIR", message: /both .*d\\r" hold data/ });
+  t.throws(() => nodeFolder(at("d"), at("d\r")), { variable: "DATA_DIR", message: /both .*d\\r" contain a node/ });
   t.end();
 });
 
