@@ -73,7 +73,8 @@ records:
   NodeHealth: { of: HealthResponse, fields: serving message details }
 
 # What calls take. `!`: callers must give it. A language's name has what is different there; `in`: only there; `plain`: no
-# options of a call.
+# options of a call. TypeScript rejects unknown options, but accepts `who` in every call, and the fields of the records under
+# `results`, which callers pass back in.
 options:
   ScopeOptions: { of: GetNextRequest, fields: where, in: typescript python, plain: true }
   CallerOptions: { of: GetNextRequest, fields: client_id correlation_id, in: python }
@@ -94,6 +95,7 @@ options:
     typescript: prefix! counter full_number period where message_id
     in: typescript go
     plain: true
+    results: DrawnNumber Reservation SettledNumbers Gap
   NumberOptions: { of: VoidRequest, fields: reason! who prefix counter full_number period where message_id, in: python }
   ConfirmOptions:
     of: ConfirmRequest
@@ -132,6 +134,7 @@ options:
       any_date days_ahead days_back chronological valid_from valid_until suppressed_seconds series_code gap_policy profile description
       document_required
     plain: true
+    results: SequenceConfig
   UpdateOptions: { of: UpdateConfigRequest, fields: allow_overlap expected_version client_id correlation_id }
 
 # The only words that an option may be, where the compiler can tell.

@@ -127,7 +127,11 @@ export function options(language) {
       };
     });
     const all = [...(known.get(entry.extends)?.all ?? []), ...fields];
-    known.set(name, { name, base: entry.extends, isPlain: entry.plain === true, fields, all });
+    const results = records(language).filter((record) => entry.results?.split(" ").includes(record.name));
+    const ignored = entry.plain
+      ? results.flatMap((record) => record.fields.map((field) => field.name))
+      : namesIn("who");
+    known.set(name, { name, base: entry.extends, isPlain: entry.plain === true, fields, all, ignored });
   }
   return known;
 }

@@ -8,8 +8,9 @@ export interface Turn<Node> {
 
 /** Spreads calls over the nodes in turn, and sends draws to the leader; a node that failed rests for a moment. */
 export class LoadBalancer<Node> {
-  /** For error messages; empty if the node runs in this program. */
-  readonly addresses: readonly string[];
+  /** Says why no node could be reached, from the transport's message. Absent if the node runs in this program. */
+  readonly explain: ((message: string) => string) | undefined;
+  hasReachedNode = false;
   readonly #nodes: readonly Node[];
   /** performance.now() until which the node rests. */
   readonly #restingUntil: number[];
@@ -19,11 +20,11 @@ export class LoadBalancer<Node> {
   #leader: Turn<Node> | undefined;
   #closed = false;
 
-  constructor(nodes: readonly Node[], addresses: readonly string[] = []) {
+  constructor(nodes: readonly Node[], explain?: (message: string) => string) {
     if (nodes.length === 0) throw new TypeError("at least one address is needed");
     this.#nodes = nodes;
     this.#restingUntil = nodes.map(() => 0);
-    this.addresses = addresses;
+    this.explain = explain;
     const first = Math.floor(Math.random() * nodes.length);
     this.#positions = { draws: first, others: first };
   }

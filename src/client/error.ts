@@ -96,11 +96,6 @@ function withAdvice(error: unknown, guard: string, details: FolioErrorDetails): 
   return new FolioError(error.code, error.message + advice, { requestId, field, ...details, cause: error });
 }
 
-/** For a call that reached no node. The transport's own message becomes the second line. */
-export function withStartHint(
-  { code, message, requestId, cause }: FolioError,
-  addresses: readonly string[],
-): FolioError {
-  const hint = `No Folio node answers at ${addresses.join(", ")}. To start one, run "npx folio-numbers cluster".`;
-  return new FolioError(code, `${hint}\n${message}`, { requestId, isUnreached: true, cause });
+export function startHint(addresses: readonly string[]): string {
+  return `No Folio node answers at ${addresses.join(", ")}. To start one, run "npx folio-numbers cluster".`;
 }

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { checkValue, invalid } from "./arguments.js";
 import type { LoadBalancer, Turn } from "./balancer.js";
-import { FolioError, isLateTurn, withStartHint } from "./error.js";
+import { FolioError, isLateTurn } from "./error.js";
 
 /**
  * Whether a call can be retried after an unknown outcome.
@@ -13,21 +14,27 @@ export type Repeatability = "read" | "keyed" | "once";
 export interface RetryLimits {
   /** For the whole call, all attempts and pauses included. */
   readonly deadlineMs: number;
+  /** Unlimited by default: a call is retried until its deadline. */
   readonly attemptsMax: number;
   /** The pause after every node was tried once; doubles with each round, drawn at random from zero to that. */
   readonly backoffFirstMs: number;
   readonly backoffMaxMs: number;
-  /** Whether a call waits for a node to come up where none can be reached; default true. */
+  /**
+   * Whether a call keeps trying while no node can be reached. By default it does once the client has reached a node: before that, the
+   * addresses are more likely wrong than the cluster down.
+   */
   readonly waitsForNodes?: boolean;
 }
 
 export const defaultRetryLimits: RetryLimits = {
   deadlineMs: 15_000,
-  attemptsMax: 12,
+  attemptsMax: Number.POSITIVE_INFINITY,
   backoffFirstMs: 50,
   backoffMaxMs: 1000,
 };
 
+/** How often a client that has never reached a node tries to connect. */
+const FIRST_CONTACT_ATTEMPTS = 12;
 /** A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline. */
 const REPEATABLE_ATTEMPTS_IN_DEADLINE = 3;
 /**
@@ -38,15 +45,19 @@ const ATTEMPT_MIN_MS = 1000;
 /** For the same reason none begins with less than this left, or a quarter of the deadline if that is shorter. */
 const LAST_ATTEMPT_MIN_MS = 1000;
 
-/**
- * Infinity is a deadline, too.
- * @throws FolioError VALIDATION_ERROR
- */
-export function requireDeadline(deadlineMs: number): void {
-  if (deadlineMs > 0) return;
-  throw new FolioError("VALIDATION_ERROR", `deadline_ms must be more than 0, not ${deadlineMs}`, {
-    field: "deadline_ms",
-  });
+/** @throws FolioError VALIDATION_ERROR */
+export function retryLimits(options: {
+  readonly deadlineMs?: number;
+  readonly retry?: Partial<RetryLimits>;
+}): RetryLimits {
+  const deadlineMs = checkValue(options.deadlineMs ?? defaultRetryLimits.deadlineMs, "number", "deadlineMs");
+  requireDeadline(deadlineMs);
+  return { ...defaultRetryLimits, ...options.retry, deadlineMs };
+}
+
+/** Infinity is allowed. */
+function requireDeadline(deadlineMs: number): void {
+  if (!(deadlineMs > 0)) throw invalid("deadlineMs", `must be more than 0, not ${deadlineMs}`);
 }
 
 /**
@@ -64,7 +75,6 @@ export async function withFailover<Node, Result>(
   const lastBeginsAt = endsAt - Math.min(LAST_ATTEMPT_MIN_MS, limits.deadlineMs / 4);
   const share = repeatability === "once" ? 1 : REPEATABLE_ATTEMPTS_IN_DEADLINE;
   const attemptMs = Math.max(Math.min(ATTEMPT_MIN_MS, limits.deadlineMs / 2), limits.deadlineMs / share);
-  const unreachedMax = limits.waitsForNodes === false ? rotation.size : Number.POSITIVE_INFINITY;
   let unknown: FolioError | undefined;
   let unreached = 0;
   for (let count = 1; ; count += 1) {
@@ -78,7 +88,7 @@ export async function withFailover<Node, Result>(
     unreached = error.isUnreached ? unreached + 1 : 0;
     const over =
       rotation.closed ||
-      unreached >= unreachedMax ||
+      unreached >= unreachedMax(rotation, limits) ||
       count >= limits.attemptsMax ||
       performance.now() + delayMs >= lastBeginsAt;
     if (over || !mayRepeat(error, repeatability)) {
@@ -86,6 +96,13 @@ export async function withFailover<Node, Result>(
     }
     if (delayMs > 0) await pause(delayMs);
   }
+}
+
+/** How many connection failures in a row end a call. */
+function unreachedMax({ size, hasReachedNode }: LoadBalancer<unknown>, limits: RetryLimits): number {
+  if (limits.waitsForNodes === false) return size;
+  const waits = limits.waitsForNodes === true || hasReachedNode || Number.isFinite(limits.attemptsMax);
+  return waits ? Number.POSITIVE_INFINITY : Math.max(size, FIRST_CONTACT_ATTEMPTS);
 }
 
 type Outcome<Result> =
@@ -99,10 +116,12 @@ async function attemptOnce<Node, Result>(
 ): Promise<Outcome<Result>> {
   try {
     const result = await attempt();
+    rotation.hasReachedNode = true;
     rotation.succeeded(turn, atLeaderOf(result));
     return { ok: true, result };
   } catch (error) {
     if (!(error instanceof FolioError)) throw error;
+    if (!error.isUnreached) rotation.hasReachedNode = true;
     if (isAboutNode(error)) rotation.failed(turn);
     return { ok: false, error };
   }
@@ -112,8 +131,10 @@ function atLeaderOf(response: unknown): boolean | undefined {
   return (response as { readonly atLeader?: boolean } | undefined)?.atLeader;
 }
 
-function unreachedError(last: FolioError, { addresses, closed }: LoadBalancer<unknown>): FolioError {
-  return closed || addresses.length === 0 ? last : withStartHint(last, addresses);
+function unreachedError(last: FolioError, { explain, closed }: LoadBalancer<unknown>): FolioError {
+  if (closed || explain === undefined) return last;
+  const { code, message, requestId, cause } = last;
+  return new FolioError(code, `${explain(message)}\n${message}`, { requestId, isUnreached: true, cause });
 }
 
 /** Whether this attempt may have been executed. */
@@ -134,7 +155,7 @@ function mayRepeat(error: FolioError, repeatability: Repeatability): boolean {
 function pauseBefore(attempts: number, nodes: number, limits: RetryLimits, error: FolioError): number {
   if (attempts % nodes !== 0) return 0;
   const round = Math.floor(attempts / nodes) - 1;
-  const ceilingMs = Math.min(limits.backoffMaxMs, limits.backoffFirstMs * 2 ** round);
+  const ceilingMs = Math.min(limits.backoffMaxMs, limits.backoffFirstMs * 2 ** Math.min(round, 30));
   const askedMs = Math.min(error.retryAfterMs ?? 0, limits.backoffMaxMs);
   return Math.max(askedMs, Math.random() * ceilingMs);
 }

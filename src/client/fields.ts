@@ -1,3 +1,4 @@
+import { invalid } from "./arguments.js";
 import { FolioError } from "./error.js";
 
 /** Numbers are bigint on the wire, and callers have safe integers. What cannot be one never leaves the client, in either direction. */
@@ -15,13 +16,13 @@ export function optionalCounterOf(value: bigint | undefined, field: string): num
 export function optionalInt64(value: number | undefined, field: string): bigint | undefined {
   if (value === undefined) return undefined;
   if (Number.isSafeInteger(value)) return BigInt(value);
-  throw new FolioError("VALIDATION_ERROR", `${field} must be an integer of at most 2^53-1`, { field });
+  throw invalid(field, "must be an integer of at most 2^53-1");
 }
 
 /** The node checks the range. This only checks that the value fits the field. */
 export function optionalInt32(value: number | undefined, field: string): number | undefined {
   if (value === undefined || (Number.isInteger(value) && Math.abs(value) < 2 ** 31)) return value;
-  throw new FolioError("VALIDATION_ERROR", `${field} must be an integer of at most 2^31-1`, { field });
+  throw invalid(field, "must be an integer of at most 2^31-1");
 }
 
 /** A part that no answer is without. */
@@ -38,7 +39,6 @@ export function requireUnicode(request: object): void {
   for (const [name, value] of Object.entries(request)) {
     if (typeof value === "object" && value !== null) requireUnicode(value);
     if (typeof value !== "string" || !/\p{Surrogate}/u.test(value)) continue;
-    const field = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    throw new FolioError("VALIDATION_ERROR", `${field} must be Unicode text, without half surrogate pairs`, { field });
+    throw invalid(name, "must be Unicode text, without half surrogate pairs");
   }
 }

@@ -1,4 +1,4 @@
-import { randomBytes, randomUUID } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { FolioError, isLateTurn, withDocument, withKey } from "./error.js";
 import type { DrawGuard } from "./transport.js";
 
@@ -53,8 +53,8 @@ export class Lanes {
   ): Promise<Response> {
     const endsAt = performance.now() + deadlineMs;
     const lane = this.#take();
-    // A UUID is the cheapest source of random characters.
-    const idempotencyKey = `~${lane.name}~${lane.turn}~${randomUUID().slice(-12)}`;
+    // Not randomUUID(): it caches its entropy, so two copies of a process would send the same key and get the same number.
+    const idempotencyKey = `~${lane.name}~${lane.turn}~${randomBytes(6).toString("hex")}`;
     try {
       const response = await send({ ...request, idempotencyKey }, deadlineMs);
       lane.turn += 1;

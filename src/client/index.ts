@@ -19,7 +19,6 @@ export {
   type User,
 } from "../shop/client/folio-orders.js";
 export { FolioError, type FolioErrorCode, type FolioErrorDetails } from "./error.js";
-export type { EventsOptions } from "./events.js";
 export type { RetryLimits } from "./failover.js";
 export { FolioClient } from "./folio-client.js";
 export type {
@@ -75,4 +74,5 @@ export type {
 export type { TlsOptions } from "./grpc/tls.js";
 export type { FolioClientOptions } from "./grpc/transport.js";
 export type { FolioRestClientOptions } from "./rest/client.js";
+export type { EventsOptions } from "./streams.js";
 export type { CallOptions } from "./transport.js";

@@ -42,17 +42,3 @@ export interface Transport {
   ): Promise<Responses<ResponseOf<Name>>>;
   close(): void;
 }
-
-export function drawing(
-  options: CallOptions & { readonly idempotencyKey?: string | undefined; readonly documentRef?: string | undefined },
-): Call {
-  const { idempotencyKey: key, documentRef } = options;
-  if (key !== undefined && key !== null)
-    return { repeatability: key === "" ? "once" : "keyed", draw: { key }, options };
-  return { repeatability: "keyed", draw: namesDocument(documentRef) ? "document" : "lane", options };
-}
-
-/** Nodes trim a document's id, so a blank one protects no retry. */
-export function namesDocument(documentRef: string | undefined): boolean {
-  return /\S/.test(documentRef ?? "");
-}

@@ -49,13 +49,13 @@ export function typescriptDriver(t: Test): Driver {
     if (call === "reserve" && rest["count"] !== undefined) Object.assign(others, { count: rest["count"] });
     // Elsewhere it is one of the options.
     const period = call === "close_period" ? others["period"] : undefined;
-    const options = renamed(others, camelCase) as Fields;
+    const options = renamed(period === undefined ? others : { ...others, period: undefined }, camelCase) as Fields;
     if (call === "client") {
       client = opened(options);
       return null;
     }
     if (call === "events") {
-      const events = client?.events(renamed(fields, camelCase) as EventsOptions);
+      const events = client?.events(renamed({ ...fields, take: undefined }, camelCase) as EventsOptions);
       return renamed(await taken(events, Number(fields["take"])), snakeCase);
     }
     // There, too, the prefix is an option.

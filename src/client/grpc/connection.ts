@@ -22,6 +22,8 @@ export interface NodeConnectionOptions {
   readonly credentials: ChannelCredentials;
   /** Of streams. */
   readonly metadata: () => Metadata;
+  /** Called when the connection is replaced because nothing has arrived on it since the given time. */
+  readonly onSilence?: (since: number) => void;
 }
 
 /**
@@ -61,8 +63,7 @@ export class NodeConnection {
   async attempt<Result>(run: () => Promise<Result>): Promise<Result> {
     const began = performance.now();
     const channel = this.#channel;
-    const wasConnected =
-      !this.#isClosed && channel.getChannel().getConnectivityState(false) === connectivityState.READY;
+    const wasConnected = this.#isConnected();
     try {
       const result = await run();
       this.#heardAt = performance.now();
@@ -70,9 +71,20 @@ export class NodeConnection {
     } catch (error) {
       if (!(error instanceof FolioError) || error.isUnreached) throw error;
       if (!error.isUnanswered) this.#heardAt = performance.now();
-      else if (wasConnected && channel === this.#channel && this.#heardAt < began) this.#renew();
+      else if (wasConnected && channel === this.#channel && this.#heardAt < began) {
+        this.#renew();
+        this.#options.onSilence?.(began);
+      }
       throw error;
     }
+  }
+
+  reconnectIfSilent(since: number): void {
+    if (this.#heardAt < since && this.#isConnected()) this.#renew();
+  }
+
+  #isConnected(): boolean {
+    return !this.#isClosed && this.#channel.getChannel().getConnectivityState(false) === connectivityState.READY;
   }
 
   /** Calls under way still get their answer. */

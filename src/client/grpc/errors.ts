@@ -1,5 +1,5 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
-import { FolioError, type FolioErrorCode, isFolioErrorCode } from "../error.js";
+import { FolioError, type FolioErrorCode, isFolioErrorCode, startHint } from "../error.js";
 import { readStatusDetails } from "./status-details.js";
 
 /**
@@ -41,7 +41,7 @@ export function folioErrorOf(
       cause: error,
     });
   }
-  const sentence = `${address}: ${error.details}`;
+  const sentence = `${address}: ${error.details.replace(/ Last error: (undefined|null)\.?| Resolution note: $/g, "")}`;
   if (error.code === status.UNAVAILABLE && NEVER_SENT.test(error.details)) {
     return new FolioError("NOT_EXECUTED", sentence, { requestId, isUnreached: true, cause: error });
   }
@@ -51,4 +51,26 @@ export function folioErrorOf(
     isUnanswered,
     cause: error,
   });
+}
+
+/** Names the likely cause when no node could be reached. @param message what gRPC said of the last attempt */
+export function explainUnreached(addresses: readonly string[], usesTls: boolean, message: string): string {
+  const nobody = `No Folio node answers at ${addresses.join(", ")}.`;
+  const proxy = proxyVariable(addresses);
+  if (proxy !== undefined)
+    return `${nobody} gRPC uses the proxy in ${proxy}: to connect directly, add the host to no_proxy.`;
+  if (/ECONNREFUSED/.test(message)) return startHint(addresses);
+  if (/Name resolution|UNREACH|ETIMEDOUT/.test(message)) return `${nobody} Check the address and the network.`;
+  if (/certificate/i.test(message)) return `${nobody} A certificate was rejected: check the tls option.`;
+  const cause = usesTls ? "does not use TLS: remove the tls option" : "requires TLS: set the tls option";
+  return `${nobody} Either this is not the gRPC port (9090 by default; 8080 is REST), or the node ${cause}.`;
+}
+
+/** The environment variable that makes gRPC use a proxy for one of the addresses, if any. */
+function proxyVariable(addresses: readonly string[]): string | undefined {
+  const { env } = process;
+  const exempt = (env["no_grpc_proxy"] || env["no_proxy"] || "").split(",").map((host) => host.trim());
+  const isExempt = (address: string) =>
+    exempt.some((host) => host !== "" && address.replace(/:\d+$/, "").endsWith(host));
+  return addresses.every(isExempt) ? undefined : ["grpc_proxy", "https_proxy", "http_proxy"].find((name) => env[name]);
 }

@@ -5,14 +5,15 @@ import {
   type GetNextResponse,
   SequentialIDServiceService as rpcs,
 } from "../../generated/sequentialid/sequential_id.js";
+import { checkValue, invalid } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
 import { FolioError } from "../error.js";
-import { defaultRetryLimits, type RetryLimits, requireDeadline, withFailover } from "../failover.js";
+import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
 import { Lanes } from "../idempotency-lanes.js";
 import type { Call, CallOptions, RequestOf, ResponseOf, Responses, RpcName, Transport } from "../transport.js";
 import { NodeConnection } from "./connection.js";
-import { folioErrorOf } from "./errors.js";
+import { explainUnreached, folioErrorOf } from "./errors.js";
 import { ResponseStream } from "./response-stream.js";
 import { credentialsOf, type TlsOptions } from "./tls.js";
 
@@ -53,19 +54,20 @@ export class GrpcTransport implements Transport {
   readonly #apiKey: string | undefined;
 
   constructor(options: FolioClientOptions) {
-    this.#limits = {
-      ...defaultRetryLimits,
-      ...options.retry,
-      deadlineMs: options.deadlineMs ?? defaultRetryLimits.deadlineMs,
-    };
-    requireDeadline(this.#limits.deadlineMs);
+    this.#limits = retryLimits(options);
+    if (!Array.isArray(options.addresses)) throw invalid("addresses", 'must be an array of "host:port"');
     for (const address of options.addresses) requireAddress(address);
-    this.#apiKey = options.apiKey;
+    this.#apiKey = checkValue(options.apiKey, "text", "apiKey");
     const credentials = options.channelCredentials ?? credentialsOf(options.tls ?? false);
-    this.#nodes = options.addresses.map(
-      (address) => new NodeConnection({ address, credentials, metadata: () => this.#metadata() }),
+    const metadata = () => this.#metadata();
+    // A firewall that forgot one connection has usually forgotten all, and a deadline is too short to find out one by one.
+    const onSilence = (since: number) => {
+      for (const node of this.#nodes) node.reconnectIfSilent(since);
+    };
+    this.#nodes = options.addresses.map((address) => new NodeConnection({ address, credentials, metadata, onSilence }));
+    this.#rotation = new LoadBalancer(this.#nodes, (message) =>
+      explainUnreached(options.addresses, credentials._isSecure(), message),
     );
-    this.#rotation = new LoadBalancer(this.#nodes, options.addresses);
   }
 
   close(): void {
@@ -122,15 +124,12 @@ export class GrpcTransport implements Transport {
 /** A REST URL would otherwise fail with a confusing name resolution error. */
 function requireAddress(address: string): void {
   if (!/^(https?:|$)/i.test(address)) return;
-  const message = `addresses must be gRPC addresses, as host:port, not "${address}"`;
-  throw new FolioError("VALIDATION_ERROR", message, { field: "addresses" });
+  throw invalid("addresses", `must be gRPC addresses, as host:port, not "${address}"`);
 }
 
 /** Metadata takes printable ASCII only, and throws a nameless error for anything else. */
 function setText(metadata: Metadata, name: string, value: string): void {
-  if (!/^[\x20-\x7e]+$/.test(value)) {
-    throw new FolioError("VALIDATION_ERROR", `${name} must be printable ASCII characters`, { field: name });
-  }
+  if (!/^[\x20-\x7e]+$/.test(value)) throw invalid(name, "must be printable ASCII characters");
   metadata.set(name, value);
 }
 

@@ -1,10 +1,11 @@
 import { randomUUID } from "node:crypto";
+import { checkIdentifier, checkValue } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
-import { FolioError, withDocument, withKey } from "../error.js";
-import { defaultRetryLimits, type Repeatability, type RetryLimits, withFailover } from "../failover.js";
-import { namesDocument } from "../transport.js";
+import { namesDocument } from "../call-rules.js";
+import { FolioError, startHint, withDocument, withKey } from "../error.js";
+import { type Repeatability, type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { type Download, download } from "./download.js";
-import { folioErrorOfAnswer, folioErrorOfFetch } from "./errors.js";
+import { folioErrorOfAnswer, folioErrorOfFetch, parseBody } from "./errors.js";
 import { type Fetch, trustedFetch } from "./fetch.js";
 
 export interface FolioRestClientOptions {
@@ -52,17 +53,10 @@ export class FolioRestClient {
   /** @throws FolioError VALIDATION_ERROR for a server that is no URL */
   constructor(options: FolioRestClientOptions) {
     const origins = options.servers.map(originOf);
-    this.#rotation = new LoadBalancer(
-      origins,
-      origins.map(({ host }) => host),
-    );
+    this.#rotation = new LoadBalancer(origins, () => startHint(origins.map(({ host }) => host)));
     this.#apiKey = options.apiKey;
     this.#fetch = trustedFetch(options.ca);
-    this.#limits = {
-      ...defaultRetryLimits,
-      ...options.retry,
-      deadlineMs: options.deadlineMs ?? defaultRetryLimits.deadlineMs,
-    };
+    this.#limits = retryLimits(options);
   }
 
   /** @returns the parsed body of a successful answer, with `replayed` where the node says that it repeats an earlier one */
@@ -72,10 +66,12 @@ export class FolioRestClient {
   }
 
   /** As the node gave it, with its headers. */
-  answer(call: RestCall): Promise<RestAnswer> {
+  async answer(call: RestCall): Promise<RestAnswer> {
     const requestId = randomUUID();
-    const byDocument = call.idempotencyKey === undefined && drawsForDocument(call);
-    const key = call.repeatability === "keyed" && !byDocument ? (call.idempotencyKey ?? randomUUID()) : undefined;
+    const ownKey = checkValue(call.idempotencyKey, "text", "key");
+    checkIdentifier(ownKey, "key");
+    const byDocument = ownKey === undefined && drawsForDocument(call);
+    const key = call.repeatability === "keyed" && !byDocument ? (ownKey ?? generateKey()) : undefined;
     const headers = this.#headers(call, requestId, key);
     const answered = withFailover(this.#rotation, this.#limits, call, (origin, timeoutMs) =>
       attempt(origin, call, headers, { requestId, timeoutMs, fetch: this.#fetch }),
@@ -122,6 +118,11 @@ export function originOf(server: string): URL {
   return url;
 }
 
+/** Cached entropy would give two copies of a process the same key. */
+function generateKey(): string {
+  return randomUUID({ disableEntropyCache: true });
+}
+
 /** Such a draw is safe to retry without a key. */
 function drawsForDocument({ path, body }: RestCall): boolean {
   return (path === "/next" || path === "/batch") && namesDocument(String(body?.["document_ref"] ?? ""));
@@ -144,7 +145,7 @@ interface Attempt {
 async function attempt(origin: URL, call: RestCall, headers: Headers, options: Attempt): Promise<RestAnswer> {
   const { requestId } = options;
   const answer = await exchange(origin, call, headers, options);
-  const body = parsed(answer.text);
+  const body = parseBody(answer.text);
   if (!answer.response.ok) throw folioErrorOfAnswer(answer.response, body, origin.host, requestId);
   if (body === undefined) {
     throw new FolioError("OUTCOME_UNKNOWN", `${origin.host} answered something that is not JSON`, { requestId });
@@ -180,13 +181,4 @@ async function exchange(
  */
 function waitMs(timeoutMs: number): number {
   return timeoutMs - Math.min(Math.max(500, 100 + timeoutMs / 8), timeoutMs / 2, 1000);
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

@@ -1,5 +1,5 @@
 import { FolioError } from "../error.js";
-import { folioErrorOfAnswer, folioErrorOfFetch } from "./errors.js";
+import { folioErrorOfAnswer, folioErrorOfFetch, parseBody } from "./errors.js";
 import type { Fetch } from "./fetch.js";
 
 /** A server that sends nothing for so long has gone, or hangs. */
@@ -26,7 +26,7 @@ export async function download(
   const alarm = new Alarm(timeoutMs);
   try {
     const response = await fetch(url, { headers, redirect: "manual", signal: alarm.signal });
-    if (!response.ok) throw folioErrorOfAnswer(response, parsed(await response.text()), url.host, requestId);
+    if (!response.ok) throw folioErrorOfAnswer(response, parseBody(await response.text()), url.host, requestId);
     alarm.reset(SILENCE_MS);
     return { server: url.host, chunks: chunksOf(response, alarm, { server: url.host, requestId }) };
   } catch (error) {
@@ -56,15 +56,6 @@ async function* chunksOf(
   } finally {
     alarm.off();
     await reader?.cancel().catch(() => undefined);
-  }
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
   }
 }
 

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { LoadBalancer } from "../../client/balancer.js";
 import { FolioError } from "../../client/error.js";
-import { defaultRetryLimits, requireDeadline, withFailover } from "../../client/failover.js";
+import { defaultRetryLimits, withFailover } from "../../client/failover.js";
 import { requireUnicode } from "../../client/fields.js";
 import { Lanes } from "../../client/idempotency-lanes.js";
 import type {
@@ -14,6 +14,9 @@ import type {
   Transport,
 } from "../../client/transport.js";
 import type { Attempt, Failure } from "./in-process-rpcs.js";
+
+/** A node that has ended never comes back. */
+const LIMITS = { ...defaultRetryLimits, waitsForNodes: false };
 
 /** How calls reach the node: in this thread, or in another one. Both throw a Failure, or a FolioError. */
 export interface Channel {
@@ -36,9 +39,8 @@ export class InProcessTransport implements Transport {
   async run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = defaultRetryLimits.deadlineMs } = call.options;
-    requireDeadline(deadlineMs);
     const answered = this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
-      withFailover(this.#rotation, { ...defaultRetryLimits, deadlineMs: leftMs }, call, (way, timeoutMs) =>
+      withFailover(this.#rotation, { ...LIMITS, deadlineMs: leftMs }, call, (way, timeoutMs) =>
         way
           .run(rpc, keyed, { requestId, timeoutMs })
           .catch((error: unknown) => Promise.reject(callerError(error, requestId))),

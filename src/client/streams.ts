@@ -12,7 +12,7 @@ export interface EventsOptions extends EventFilter {
 }
 
 /** Before a stream that broke off without any event is opened again. */
-export const REOPEN_MS = 100;
+const REOPEN_MS = 100;
 
 /**
  * One event after the other, however often the stream breaks off, until the signal is aborted.
@@ -45,5 +45,31 @@ export async function* followEvents(
     }
   } catch (error) {
     if (signal?.aborted !== true) throw error;
+  }
+}
+
+/**
+ * One record after the other, however often the stream breaks off.
+ * @param open opens it at some node, behind the given place
+ */
+export async function* exportedRecords(
+  open: (after: string) => Promise<Responses<wire.ExportRecordsResponse>>,
+): AsyncGenerator<string, void, undefined> {
+  for (let reached = ""; ; ) {
+    const begun = reached;
+    const stream = await open(reached);
+    try {
+      for await (const { records, next } of stream.responses()) {
+        reached = next;
+        yield* records;
+        if (next === "") return;
+      }
+    } catch (error) {
+      // The node failed: continue with another. Any other error shows up again in `open`.
+      if (!(error instanceof FolioError)) throw error;
+    } finally {
+      stream.close();
+    }
+    if (reached === begun) await pause(REOPEN_MS);
   }
 }

@@ -1,0 +1,87 @@
+import { FolioError } from "./error.js";
+
+// Checks of what callers pass. JavaScript has no compiler to do it, and protobuf would turn any value into text: a forgotten `await`
+// would give every invoice the document "[object Promise]", and so the same number.
+
+type Type = "text" | "flag" | "number" | "signal";
+/** `!` marks a required value. An `ignored` field is accepted and dropped, so that callers can pass a result back in. */
+export type Kind = Type | `${Type}!` | "ignored";
+export type Shape = Readonly<Record<string, Kind>>;
+
+const TYPES: Readonly<Record<string, readonly [expected: string, accepts: (value: unknown) => boolean]>> = {
+  // Integer primary keys are common document ids, and their text is unambiguous.
+  text: ["a string", (value) => typeof value === "string" || typeof value === "bigint" || Number.isSafeInteger(value)],
+  flag: ["true or false", (value) => typeof value === "boolean"],
+  number: ["a number", (value) => typeof value === "number" && !Number.isNaN(value)],
+  signal: ["an AbortSignal", (value) => typeof Object(value).throwIfAborted === "function"],
+};
+
+/**
+ * @returns the value, an integer as text where text is expected, or undefined for an absent value
+ * @throws FolioError VALIDATION_ERROR
+ */
+export function checkValue<Value>(value: Value, kind: Kind, name: string): Value {
+  if (kind === "text" && typeof value === "string") return value;
+  // An absent number is a default, such as "the whole reservation". A null is too easily a lookup that failed.
+  const isAbsent = value === undefined || (value === null && kind !== "number");
+  if (kind === "ignored" || (isAbsent && !kind.endsWith("!"))) return undefined as Value;
+  const type = kind.replace("!", "");
+  const [expected, accepts] = TYPES[type] ?? [];
+  if (accepts?.(value) !== true) throw wrongType(name, String(expected), value);
+  return type === "text" ? (String(value) as Value) : value;
+}
+
+/**
+ * @param name of the argument
+ * @param path what precedes the names of its fields in errors
+ * @returns a copy with checked values
+ * @throws FolioError VALIDATION_ERROR for an unknown field or a wrong type
+ */
+export function checkObject<Fields>(fields: Fields, shape: Shape, name: string, path = ""): Fields {
+  if (tagOf(fields) !== "Object" || typeof Object(fields).then === "function")
+    throw wrongType(name, "an object", fields);
+  const values = fields as Readonly<Record<string, unknown>>;
+  for (const field of Object.keys(values)) {
+    if (!Object.hasOwn(shape, field) && values[field] !== undefined) throw unknownField(path + field, field, shape);
+  }
+  const checked: Record<string, unknown> = {};
+  for (const field in shape) {
+    const value = checkValue(values[field], shape[field] as Kind, path + field);
+    if (value !== undefined) checked[field] = value;
+  }
+  return checked as Fields;
+}
+
+export function checkList<Item>(items: readonly Item[], shape: Shape, name: string): readonly Item[] {
+  if (!Array.isArray(items)) throw wrongType(name, "an array", items);
+  return Array.from(items, (item, index) => checkObject(item, shape, `${name}/${index}`, `${name}/${index}/`));
+}
+
+/** Catches the same mistake inside a template, such as `invoice-${promise}`. */
+export function checkIdentifier(text: string | undefined, name: string): void {
+  const [placeholder] = /\[object (Promise|Object)\]/.exec(text ?? "") ?? [];
+  if (placeholder === undefined) return;
+  throw invalid(name, `contains "${placeholder}", so it would be the same for every document. Is an await missing?`);
+}
+
+export function invalid(name: string, problem: string): FolioError {
+  const field = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  return new FolioError("VALIDATION_ERROR", `${field} ${problem}`, { field });
+}
+
+function wrongType(name: string, expected: string, value: unknown): FolioError {
+  const tag = tagOf(value);
+  const found = value === undefined || value === null || tag === "Number" ? String(value) : `a value of type ${tag}`;
+  return invalid(name, `must be ${expected}, not ${found}${tag === "Promise" ? ". Is an await missing?" : ""}`);
+}
+
+function unknownField(path: string, field: string, shape: Shape): FolioError {
+  const valid = Object.keys(shape).filter((name) => shape[name] !== "ignored");
+  const meant = valid.find((name) => name.toLowerCase() === field.replace(/[_-]/g, "").toLowerCase());
+  const advice = meant === undefined ? `The valid ones are ${valid.join(", ")}.` : `Did you mean ${meant}?`;
+  return new FolioError("VALIDATION_ERROR", `${path} is not a known option. ${advice}`, { field: path });
+}
+
+function tagOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}

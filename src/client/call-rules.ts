@@ -1,0 +1,47 @@
+import { checkIdentifier, invalid } from "./arguments.js";
+import { FolioError } from "./error.js";
+import type { ConfirmOptions, DrawOptions, NumberName } from "./generated/options.js";
+import type { Call } from "./transport.js";
+
+/** The target of a confirm, release or void: numbers of a reservation, or a single number. */
+export type NamedNumber = Partial<NumberName> & { readonly reservationId?: string };
+
+/**
+ * @param number a reservation's id, or a single number
+ * @param part one number of the reservation; if absent, all that are still reserved
+ */
+export function namedNumber(
+  number: string | NumberName,
+  { counter, fullNumber = "" }: { readonly counter?: number; readonly fullNumber?: string },
+): NamedNumber {
+  if (typeof number !== "string") {
+    if (counter === undefined && fullNumber === "") return number;
+    throw new FolioError("VALIDATION_ERROR", "counter and full_number are options of a reservation only", {
+      field: "full_number",
+    });
+  }
+  // The node would read an empty id as "no reservation", and could settle a different number.
+  if (number === "") throw invalid("reservationId", "must not be empty");
+  return { reservationId: number, fullNumber, ...(counter === undefined ? {} : { counter }) };
+}
+
+/** A retried confirm, release or void gets the original response, so it is safe unless it could affect another caller's number. */
+export function settleCall(number: string | NumberName, options: ConfirmOptions): Call {
+  checkIdentifier(options.documentRef, "documentRef");
+  const isOwn = typeof number === "string" || Boolean(number.messageId);
+  return { repeatability: isOwn ? "read" : "once", options };
+}
+
+/** Picks what makes a draw safe to retry: the caller's key, its document, or a generated key. An empty key turns retries off. */
+export function drawCall(options: DrawOptions): Call {
+  const { idempotencyKey: key, documentRef } = options;
+  checkIdentifier(documentRef, "documentRef");
+  checkIdentifier(key, "idempotencyKey");
+  if (key !== undefined) return { repeatability: key === "" ? "once" : "keyed", draw: { key }, options };
+  return { repeatability: "keyed", draw: namesDocument(documentRef) ? "document" : "lane", options };
+}
+
+/** Nodes trim a document's id, so a blank one doesn't make a retry safe. */
+export function namesDocument(documentRef: string | undefined): boolean {
+  return /\S/.test(documentRef ?? "");
+}

@@ -1,0 +1,152 @@
+import crypto from "node:crypto";
+import { syncBuiltinESMExports } from "node:module";
+import { mock } from "node:test";
+import t from "tap";
+import type { Shape } from "../../src/client/arguments.js";
+import { FolioError } from "../../src/client/error.js";
+import { FolioCalls } from "../../src/client/folio-calls.js";
+import { PlainCalls } from "../../src/client/generated/calls.js";
+import { shapes } from "../../src/client/generated/shapes.js";
+import { Lanes } from "../../src/client/idempotency-lanes.js";
+import { TestFolio } from "../../src/node/embedded/testing.js";
+import { FolioOrders } from "../../src/shop/client/folio-orders.js";
+
+const SENT = new Error("a request was sent");
+
+class Unconnected extends FolioCalls {
+  constructor() {
+    super({ run: () => Promise.reject(SENT), open: () => Promise.reject(SENT), close: () => undefined });
+  }
+}
+
+/** A type, an object of a shape, or a list of such objects. */
+type Parameter = string | Shape | readonly [Shape];
+
+const CALLS: Readonly<Record<string, readonly Parameter[]>> = {
+  next: ["text!", shapes.DrawOptions],
+  nextBatch: ["text!", "number!", shapes.BatchOptions],
+  reserve: ["text!", shapes.ReserveOptions],
+  confirm: [shapes.NumberName, shapes.ConfirmOptions],
+  release: [shapes.NumberName, shapes.ReleaseOptions],
+  void: [shapes.NumberName, shapes.VoidOptions],
+  gaps: ["text!", shapes.GapOptions],
+  validate: ["text", shapes.ValidateOptions],
+  status: ["text!", shapes.StatusOptions],
+  getConfig: ["text!", shapes.CallOptions],
+  updateConfig: ["text!", shapes.ConfigChange, shapes.UpdateOptions],
+  reset: ["text!", "number!", shapes.ResetOptions],
+  deleteSequence: ["text!", shapes.DeleteOptions],
+  closePeriod: ["text!", "text!", shapes.ClosingOptions],
+  explain: ["text!", shapes.ExplainOptions],
+  closings: ["text!", shapes.CallOptions],
+  checkpoints: [shapes.CheckpointOptions],
+  audit: [shapes.AuditOptions],
+  health: [shapes.CallOptions],
+  importNumbers: ["text!", [shapes.OldNumber], shapes.ImportOptions],
+  exportRecords: ["text!", shapes.ExportOptions],
+  events: [shapes.EventsOptions],
+};
+
+const NEVER_VALID = [
+  Promise.resolve("a"),
+  new Date(0),
+  new Map(),
+  () => "a",
+  Symbol("a"),
+  Number.NaN,
+  Buffer.from("a"),
+];
+const WRONG: Readonly<Record<string, readonly unknown[]>> = {
+  text: [true, 1.5, 2 ** 53, Number.POSITIVE_INFINITY, {}, ["a"], Object.create(null)],
+  flag: ["false", 0, 1, 1n, {}, []],
+  number: ["1", true, 1n, null, {}, [1]],
+  signal: ["a", 1, true, {}, new AbortController()],
+};
+
+function valid(parameter: Parameter): unknown {
+  if (typeof parameter === "string") return parameter.startsWith("text") ? "a" : 1;
+  if (Array.isArray(parameter)) return parameter.map(valid);
+  const required = Object.entries(parameter as Shape).filter(([, kind]) => kind.endsWith("!"));
+  return Object.fromEntries(required.map(([name, kind]) => [name, valid(kind)]));
+}
+
+/** Every way to get one thing wrong in an argument. */
+function mistakes(parameter: Parameter): readonly unknown[] {
+  if (parameter === "ignored") return [];
+  if (typeof parameter === "string") {
+    const absent = parameter.endsWith("!") ? [undefined, null] : [];
+    return [...NEVER_VALID, ...(WRONG[parameter.replace("!", "")] ?? []), ...absent];
+  }
+  if (Array.isArray(parameter)) return [...NEVER_VALID, "a", {}, ...mistakes(parameter[0]).map((item) => [item])];
+  const rest = valid(parameter) as object;
+  const fields = Object.entries(parameter as Shape).flatMap(([name, kind]) =>
+    mistakes(kind).map((value) => ({ ...rest, [name]: value })),
+  );
+  const unknown = ["document_ref", "documentId", "toString"].map((name) => ({ ...rest, [name]: "a" }));
+  // A string in place of a number is a reservation's id.
+  const text = parameter === shapes.NumberName ? [] : ["a"];
+  return [...NEVER_VALID, ...text, 1, true, null, [], ...fields, ...unknown];
+}
+
+async function outcomeOf(folio: FolioCalls, call: string, values: readonly unknown[]): Promise<unknown> {
+  const result: Promise<unknown> | AsyncGenerator = Reflect.apply(Reflect.get(folio, call), folio, values);
+  return (Symbol.asyncIterator in result ? result.next() : result).catch((error: unknown) => error);
+}
+
+t.test("a wrong type or an unknown option, anywhere in any call, is rejected before anything is sent", async (t) => {
+  const methods = [PlainCalls, FolioCalls].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
+  t.same(new Set(methods), new Set([...Object.keys(CALLS), "constructor", "close"]), "the test knows every call");
+  const folio = new Unconnected();
+  for (const [call, parameters] of Object.entries(CALLS)) {
+    const values = parameters.map(valid);
+    t.equal(await outcomeOf(folio, call, values), SENT, `${call} sends valid arguments`);
+    const accepted: unknown[] = [];
+    for (const [index, parameter] of parameters.entries()) {
+      for (const mistake of mistakes(parameter)) {
+        const wrong = values.map((value, at) => (at === index ? mistake : value));
+        const error = await outcomeOf(folio, call, wrong);
+        if (!(error instanceof FolioError && error.code === "VALIDATION_ERROR" && error.field !== ""))
+          accepted.push(wrong);
+      }
+    }
+    t.same(accepted, [], call);
+  }
+});
+
+t.test("the error says what to change", async (t) => {
+  const folio = new TestFolio();
+  const id = Promise.resolve("4711");
+  const next = (options: unknown) => outcomeOf(folio, "next", ["INV", options]);
+  t.match(await next({ documentRef: id }), { field: "document_ref", message: /must be a string.*await missing/ });
+  t.match(await next({ documentRef: `invoice-${id}` }), { field: "document_ref", message: /await missing/ });
+  t.match(await next({ document_ref: "a" }), {
+    message: "document_ref is not a known option. Did you mean documentRef?",
+  });
+  t.match(await next("a"), { message: "options must be an object, not a value of type String" });
+  const orders = new FolioOrders({ servers: ["127.0.0.1:1"] });
+  await t.rejects(orders.credit(1, { key: id as unknown as string }), { code: "VALIDATION_ERROR", field: "key" });
+});
+
+t.test("integer ids, nulls and results that are passed back in keep working", async (t) => {
+  const folio = new TestFolio();
+  const drawn = await folio.next("INV", { documentRef: "4711" });
+  for (const documentRef of [4711, 4711n]) {
+    t.match(await outcomeOf(folio, "next", ["INV", { documentRef, site: null }]), { counter: 1, replayed: true });
+  }
+  t.match(await folio.confirm({ ...drawn, fullNumber: "" }), { state: "confirmed" });
+  t.match(await folio.updateConfig("INV", { ...(await folio.getConfig("INV")), description: "a" }), {
+    description: "a",
+  });
+});
+
+t.test("generated keys don't come from the cached entropy that a copy of the process would share", async (t) => {
+  mock.method(crypto, "randomUUID", () => "00000000-0000-4000-8000-000000000000");
+  syncBuiltinESMExports();
+  t.teardown(() => {
+    mock.restoreAll();
+    syncBuiltinESMExports();
+  });
+  const nonce = () =>
+    new Lanes().run("lane", { idempotencyKey: "" }, 1000, async (sent) => sent.idempotencyKey.split("~").at(-1));
+  t.not(await nonce(), await nonce());
+});
