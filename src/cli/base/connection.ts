@@ -69,7 +69,7 @@ export function connect(options: ConnectionOptions, presetMs: number = defaultRe
   return new FolioRestClient({
     servers,
     deadlineMs: options.deadline ?? presetMs,
-    ...(options.deadline === undefined ? { retry: { waitsForNodes: false } } : {}),
+    retry: { waitsForNodes: options.deadline !== undefined },
     ...(options.apiKey === undefined ? {} : { apiKey: options.apiKey }),
     ...(ca === undefined ? {} : { ca }),
   });
