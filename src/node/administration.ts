@@ -4,6 +4,7 @@ import { OperatingFailure } from "../lib/errors.js";
 import type { Configuration } from "../raft/core/types.js";
 import { isDisplaced } from "../raft/replica/membership/identities.js";
 import { snapshotFile } from "../raft/storage/snapshot/file.js";
+import { markedStale } from "../raft/storage/snapshot/stream.js";
 import {
   type Asker,
   type ChangeMembersReply,
@@ -180,17 +181,20 @@ export class NodeAdministration implements Administration {
   };
 
   async *backup(consistency?: Consistency): AsyncIterable<Uint8Array> {
+    let mayBeStale = consistency === "local";
     try {
       // A follower may lack numbers that callers already have.
       if (consistency !== "local") await this.#node.caughtUp(CATCH_UP_MS);
     } catch (error) {
       // Without a majority, its own state is the best backup there is.
       if (consistency === "linearizable") throw error;
+      mayBeStale = true;
     }
     const answer = await new Promise<SnapshotAnswer>((resolve) => this.#node.openSnapshot(resolve));
     if ("refusal" in answer) throw new OperatingFailure("NOT_EXECUTED", `No backup now: ${answer.refusal}.`, 1000);
     try {
-      yield* snapshotFile(chunksOf(answer.source));
+      const chunks = chunksOf(answer.source);
+      yield* snapshotFile(mayBeStale ? markedStale(chunks) : chunks);
     } finally {
       answer.source.close();
     }

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { copyFile, mkdtemp, readdir, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
@@ -86,17 +86,22 @@ t.test("a backup comes from a node that is up to date, or says that it may be st
   // Two backups within a second would have the same name.
   const earlier = "folio-20200103T000000Z.backup";
   await rename(JSON.parse(good.stdout).file, join(folder, earlier));
-  const expired = [
-    "folio-20200102T000000Z.stale.backup",
-    "folio-20200101T000000Z.backup",
-    "folio-20190101T000000Z.backup",
-  ];
-  for (const name of expired) await writeFile(join(folder, name), "");
+  for (const name of ["folio-20200102T000000Z.stale.backup", "folio-20200101T000000Z.backup"]) {
+    await copyFile(join(folder, earlier), join(folder, name));
+  }
 
   const stale = await backUp(cutOff.rest(1), 3000);
   t.equal(stale.code, 0, stale.stderr);
   t.has(JSON.parse(stale.stdout), { may_be_stale: true, removed: 0 });
   t.match(stale.stderr, "this backup may be stale");
+  const renamed = join(folder, "renamed");
+  await copyFile(JSON.parse(stale.stdout).file, renamed);
+  const place = ["--data-dir", join(folder, "restored"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+  const { backup, warning } = JSON.parse((await folio(["restore", renamed, ...place])).stdout);
+  t.equal(backup.may_be_stale, true, "the file knows it, whatever its name");
+  t.ok(backup.newest_entry_at < backup.taken_at);
+  t.match(warning, `could not confirm that it was up to date. Numbers drawn after ${backup.newest_entry_at}`);
+  for (const name of ["renamed", "restored"]) await rm(join(folder, name), { recursive: true });
 
   const next = await backUp(current.rest(1), 60_000);
   const names = [stale, next].map(({ stdout }) => basename(JSON.parse(stdout).file));

@@ -2,8 +2,10 @@ import type { FileHandle } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
 import { FolioError } from "../../client/error.js";
+import { invariant } from "../../lib/assert.js";
 import { shareRead } from "../../raft/state-machine/journal.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
+import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import { BackupTarget } from "../base/atomic-file.js";
 import { type ConnectionOptions, connect, isUnknownCall, talksToServer } from "../base/connection.js";
 import { asCommandFailure } from "../base/file-errors.js";
@@ -11,7 +13,8 @@ import { count, period } from "../base/option-values.js";
 import { endBy, stopSignals } from "../base/signals.js";
 import { writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
-import { BackupSeries } from "./retention.js";
+import { backupPaths, pruneBackups, sweepPartials } from "./backup-folder.js";
+import { notice } from "./new-cluster.js";
 
 const PATH = "/cluster/backup";
 
@@ -33,16 +36,16 @@ export function backupCommand(): Command {
     )
     .option("--force", "replace an existing file")
     .option("--every <period>", "keep running and make a backup every period: 30m, 24h, 7d", period)
-    .option("--keep <count>", "keep only this many backups in the folder", count);
+    .option("--keep <count>", "keep only this many of this cluster's backups in the folder", count);
   return talksToServer(command, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio backup folio-$(date +%F).backup',
     "folio backup /backups/folio.backup --force --server 10.0.0.2:8080",
     "folio backup /backups --every 24h --keep 7",
   ]).action(async (file: string, options: BackupOptions) => {
     const { every, keep } = options;
-    if (every !== undefined) await backUpFor(file, every, options);
+    if (every !== undefined) await backUpRepeatedly(file, every, options);
     else if (keep !== undefined) await backUpInto(file, options);
-    else writeRecord(options.output, await backup(file, options).catch(asFailure));
+    else writeRecord(options.output, (await backUp(file, options).catch(asFailure)).report);
   });
 }
 
@@ -50,24 +53,26 @@ function asFailure(error: unknown): never {
   throw asCommandFailure(error);
 }
 
-/** One more backup in the folder; older ones go only once it is good. */
+/** Adds a backup to the folder, and deletes older ones only if the new one is good. */
 async function backUpInto(folder: string, options: BackupOptions): Promise<void> {
-  const series = new BackupSeries(folder);
-  const { good, stale } = series.pathsAt(Date.now());
-  const report = await backup(good, options, stale).catch(asFailure);
-  const keep = report["may_be_stale"] === true ? undefined : options.keep;
-  const removed = keep === undefined ? [] : await series.keepNewest(keep).catch(asFailure);
-  writeRecord(options.output, { ...report, removed: removed.length });
+  const { good, stale } = backupPaths(folder, Date.now());
+  // First, because they may be what fills the disk. The backup itself reports a folder that can't be used.
+  await sweepPartials(folder).catch(() => undefined);
+  const { report, header, mayBeStale } = await backUp(good, options, stale).catch(asFailure);
+  const { keep } = options;
+  const removed =
+    keep === undefined || mayBeStale ? 0 : await pruneBackups(folder, { path: good, header }, keep).catch(asFailure);
+  writeRecord(options.output, { ...report, removed });
 }
 
-/** Until it is stopped. The first one must succeed: what is wrong from the start will not mend itself. */
-async function backUpFor(folder: string, everyMs: number, options: BackupOptions): Promise<never> {
+/** Runs until it is stopped. The first backup must succeed, because a wrong key or folder won't fix itself. */
+async function backUpRepeatedly(folder: string, everyMs: number, options: BackupOptions): Promise<never> {
   exitOnSignal();
   await backUpInto(folder, options);
   for (let due = performance.now() + everyMs; ; due += everyMs) {
     await pause(Math.max(0, due - performance.now()));
     await backUpInto(folder, options).catch((error: Error) => {
-      process.stderr.write(`folio: ${new Date().toISOString()}: no backup: ${error.message}\n`);
+      notice(`${new Date().toISOString()}: no backup: ${error.message}`);
     });
   }
 }
@@ -81,29 +86,28 @@ function exitOnSignal(): void {
   for (const signal of stopSignals) process.on(signal, end);
 }
 
-async function backup(
-  path: string,
-  options: BackupOptions,
-  pathIfStale = path,
-): Promise<Readonly<Record<string, unknown>>> {
+async function backUp(path: string, options: BackupOptions, pathIfStale = path) {
   const target = await BackupTarget.open(path, options.force === true);
   try {
-    const { server, chunks, mayBeStale } = await newestState(options);
-    const report = await receive(chunks, target.file, `backup from ${server}`);
+    const { server, chunks, mayBeStale } = await downloadState(options);
+    const { header, rows, bytes } = await receive(chunks, target.file, `backup from ${server}`);
+    const { clusterId, nodeId, position, time, version } = header;
     const file = mayBeStale ? pathIfStale : path;
     await target.keep(file);
     // An unreported backup leaves the alert for old backups armed.
-    if (mayBeStale) process.stderr.write(`folio: this backup may be stale: no node confirmed that it is up to date\n`);
-    else await note(report, options);
-    return { file, server, ...report, ...(mayBeStale ? { may_be_stale: true } : {}) };
+    if (mayBeStale) notice("this backup may be stale: no node confirmed that it is up to date");
+    else await reportToCluster({ index: position.index, bytes }, options);
+    const source = { cluster_id: clusterId, node_id: nodeId, ...position, time: new Date(time).toISOString(), version };
+    const report = { file, server, ...source, rows, bytes, ...(mayBeStale ? { may_be_stale: true } : {}) };
+    return { report, header, mayBeStale };
   } catch (error) {
     await target.discard();
     throw error;
   }
 }
 
-/** From a node that is up to date. After the loss of a majority there is none, and a backup matters most. */
-async function newestState(options: BackupOptions) {
+/** Prefers a node that is up to date. Without a majority there is none, just when a backup matters most. */
+async function downloadState(options: BackupOptions) {
   const client = connect(options);
   const download = (consistency: string) =>
     client.download(PATH, { consistency }).catch((error: unknown) => {
@@ -119,39 +123,34 @@ async function newestState(options: BackupOptions) {
 }
 
 /** Reports the backup, so that metrics show its age. The backup is valid even if this fails. */
-async function note({ index, bytes }: Readonly<Record<string, unknown>>, options: BackupOptions): Promise<void> {
-  const call = { method: "POST", path: "/cluster/backups", body: { index, bytes }, repeatability: "read" } as const;
+async function reportToCluster(body: { index: number; bytes: number }, options: BackupOptions): Promise<void> {
+  const call = { method: "POST", path: "/cluster/backups", body, repeatability: "read" } as const;
   await connect(options)
     .call(call)
     .catch((error: Error) => {
-      process.stderr.write(`folio: the backup is good, but could not be reported to the cluster: ${error.message}\n`);
+      notice(`the backup is good, but could not be reported to the cluster: ${error.message}`);
     });
 }
 
-/** Writes every chunk and reads it back part by part: only a whole and sound snapshot comes to its end. */
-async function receive(
-  chunks: AsyncIterable<Uint8Array>,
-  file: FileHandle,
-  title: string,
-): Promise<Readonly<Record<string, unknown>>> {
+/** Writes the chunks to the file and verifies them on the way. @throws SnapshotDamaged */
+async function receive(chunks: AsyncIterable<Uint8Array>, file: FileHandle, title: string) {
   const progress = new Progress({ title });
-  let newest = 0;
-  let report: Readonly<Record<string, unknown>> = {};
-  for await (const part of readSnapshotFile(written(chunks, file, progress))) {
-    if (part.kind === "header") {
-      newest = part.header.position.index;
-      const { clusterId, position, time, nodeId, version } = part.header;
-      report = { cluster_id: clusterId, node_id: nodeId, ...position, time: new Date(time).toISOString(), version };
-    } else if (part.kind === "rows") {
+  let header: SnapshotHeader | undefined;
+  let size = { rows: 0, bytes: 0 };
+  for await (const part of readSnapshotFile(writeThrough(chunks, file, progress))) {
+    if (part.kind === "header") header = part.header;
+    else if (part.kind === "end") size = part;
+    else {
       progress.rows(part.rows.length);
-      progress.reached(shareRead(part.rows.at(-1)?.key ?? "", newest));
-    } else report = { ...report, rows: part.rows, bytes: part.bytes };
+      progress.reached(shareRead(part.rows.at(-1)?.key ?? "", header?.position.index ?? 0));
+    }
   }
   progress.done({ isResult: true });
-  return report;
+  invariant(header !== undefined, "a snapshot begins with its header");
+  return { header, ...size };
 }
 
-async function* written(
+async function* writeThrough(
   chunks: AsyncIterable<Uint8Array>,
   file: FileHandle,
   progress: Progress,

@@ -2,17 +2,20 @@ import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { Command, Option } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
+import { invariant } from "../../lib/assert.js";
 import { fillStores, isBare } from "../../node/data-dir/fill-stores.js";
 import { isBeingFilled } from "../../node/data-dir/markers.js";
 import { type RestoreReport, restore } from "../../node/recovery/restore.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
+import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import { systemClock, systemRandomness } from "../../raft/system-clock.js";
 import { requireEmpty, requireUnused } from "../base/data-dir.js";
 import { aboutFile, asCommandFailure } from "../base/file-errors.js";
 import { nodeId, safetyDistance } from "../base/option-values.js";
-import { choosesOutput, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { choosesOutput, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { writeProperties } from "../output/tables.js";
+import { mayBeStale, newestBackup } from "./backup-folder.js";
 import { clusterReport, eventsNotice, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
 
 interface RestoreOptions {
@@ -21,6 +24,7 @@ interface RestoreOptions {
   readonly address: string;
   readonly safetyDistance: number;
   readonly keepKeys?: true;
+  readonly dryRun?: true;
   readonly output: OutputFormat;
 }
 
@@ -28,9 +32,9 @@ interface RestoreOptions {
 export function restoreCommand(): Command {
   const command = new Command("restore")
     .description("create a new cluster with one node from a backup")
-    .argument("<file>", "a file made by folio backup; it is verified first")
+    .argument("<file>", "a file made by folio backup, or a folder of them for the newest; it is verified first")
     .requiredOption("--data-dir <folder>", "the new node's folder; it must be empty or not exist")
-    .requiredOption("--node-id <id>", "of the new node", nodeId)
+    .requiredOption("--node-id <id>", "the new node's id", nodeId)
     .requiredOption("--address <host:port>", "the address of its peer port, as other nodes reach it", peerAddress)
     .addOption(
       new Option(
@@ -40,36 +44,43 @@ export function restoreCommand(): Command {
         .argParser(safetyDistance)
         .default(0),
     )
-    .option("--keep-keys", "keep the backup's API keys; without it all are revoked");
+    .option("--keep-keys", "keep the backup's API keys; without it all are revoked")
+    .option("--dry-run", "only verify the backup and describe it");
   return choosesOutput(command)
     .addHelpText("after", HELP)
-    .action(async (file: string, options: RestoreOptions) => {
-      const report = await run(file, options).catch((error: unknown) => {
+    .action((source: string, options: RestoreOptions) =>
+      run(source, options).catch((error: unknown) => {
         throw asCommandFailure(error);
-      });
-      if (options.output === "json") writeJson(reportOf(report, options));
-      else writeReport(report, options);
-    });
+      }),
+    );
+}
+
+async function run(source: string, options: RestoreOptions): Promise<void> {
+  const isFolder = (await stat(source).catch(() => undefined))?.isDirectory() === true;
+  const file = isFolder ? await newestBackup(source) : source;
+  if (options.dryRun) return writeRecord(options.output, describeBackup(file, await verify(file)));
+  const report = await restoreFile(file, options);
+  if (options.output === "json") writeJson(formatReport(file, report, options));
+  else writeReport(file, report, options);
 }
 
 const HELP = `
-The cluster that the backup is of must not be running, or callers must not reach it any more: both would hand out the
-same numbers. Its sessions are closed, and its members are not asked. When it fails, the folder is as it was before; when it is
-interrupted, nothing starts on what it left, and the next run replaces that.
+Stop the old cluster first, or both would issue the same numbers: its members are not contacted. If the command fails, the
+folder is unchanged. If it is interrupted, no node starts there until you run it again.
 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with
 ADMIN_API_KEYS to get in and create new ones. If none was revoked since, --keep-keys saves you that.
 
 Examples:
   $ folio restore folio.backup --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070
-  $ folio restore folio.backup --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance 10000
+  $ folio restore /backups --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance 10000
 ${exitCodeHelp}`;
 
-async function run(file: string, options: RestoreOptions): Promise<RestoreReport> {
+async function restoreFile(file: string, options: RestoreOptions): Promise<RestoreReport> {
   const { dataDir, nodeId, address, safetyDistance, keepKeys = false } = options;
   await requireFillable(dataDir);
-  await requireSound(file);
-  // That took a while.
+  await verify(file);
+  // Verifying may have taken minutes.
   await requireFillable(dataDir);
   return fillStores({ dataDir, nodeId, notice }, (stores) =>
     restore(stores, readSnapshotFile(readWithProgress(file, "writing the new node's data")), {
@@ -83,18 +94,24 @@ async function run(file: string, options: RestoreOptions): Promise<RestoreReport
   );
 }
 
-/** Empty; or left by a run that was interrupted, and does not run any more. */
+/** The folder must be empty, or hold only the leftovers of an interrupted restore. */
 async function requireFillable(dataDir: string): Promise<void> {
   if (await isBeingFilled(dataDir)) await requireUnused(dataDir);
   else if (!(await isBare(dataDir))) await requireEmpty(dataDir);
 }
 
-async function requireSound(file: string): Promise<void> {
+/** Reads the whole file. @throws CommandFailure if it is missing or damaged */
+async function verify(file: string): Promise<SnapshotHeader> {
+  let header: SnapshotHeader | undefined;
   try {
-    for await (const _ of readSnapshotFile(readWithProgress(file, "checking the backup")));
+    for await (const part of readSnapshotFile(readWithProgress(file, "checking the backup"))) {
+      if (part.kind === "header") header = part.header;
+    }
   } catch (error) {
     throw aboutFile(file, error);
   }
+  invariant(header !== undefined, "a snapshot begins with its header");
+  return header;
 }
 
 async function* readWithProgress(file: string, title: string): AsyncIterable<Uint8Array> {
@@ -107,30 +124,45 @@ async function* readWithProgress(file: string, title: string): AsyncIterable<Uin
 }
 
 /** Warns about the remaining ways to issue a number twice. */
-function warningOf({ backup }: RestoreReport, { safetyDistance }: RestoreOptions): string {
-  const both = `Stop the nodes of cluster ${backup.clusterId}, which the backup is of, before you start this one: both would hand out the same numbers.`;
-  if (safetyDistance > 0) return both;
-  return `${both} Those drawn after ${iso(backup.time)} are not in the backup and come again, since --safety-distance is 0.`;
+function repeatWarning({ backup, time }: RestoreReport, isStale: boolean, { safetyDistance }: RestoreOptions): string {
+  const stale = isStale ? " The backup may be stale: its node could not confirm that it was up to date." : "";
+  const missing =
+    safetyDistance > 0
+      ? `and are issued again if there were more than ${safetyDistance}`
+      : "and are issued again, since --safety-distance is 0";
+  // Not the time of the backup itself: a node that was cut off lacks draws from before then.
+  return (
+    `Stop the nodes of the old cluster ${backup.clusterId} before you start this one: both would issue the same numbers.` +
+    `${stale} Numbers drawn after ${iso(time)}, its newest entry, are not in the backup ${missing}.`
+  );
 }
 
-function reportOf(report: RestoreReport, options: RestoreOptions) {
-  const { backup, rows, bytes, time } = report;
-  const { clusterId, position, nodeId, version } = backup;
-  const taken = { cluster_id: clusterId, node_id: nodeId, ...position, version, taken_at: iso(backup.time) };
-  return {
-    ...clusterReport(report),
-    backup: { ...taken, newest_entry_at: iso(time), rows, bytes },
-    warning: warningOf(report, options),
-  };
+function describeBackup(file: string, header: SnapshotHeader) {
+  const { clusterId, position, nodeId, version, time } = header;
+  const source = { cluster_id: clusterId, node_id: nodeId, ...position, version, taken_at: iso(time) };
+  return { file, ...source, may_be_stale: mayBeStale({ path: file, header }) };
+}
+
+function formatReport(file: string, report: RestoreReport, options: RestoreOptions) {
+  const { rows, bytes, time } = report;
+  const backup = { ...describeBackup(file, report.backup), newest_entry_at: iso(time), rows, bytes };
+  return { ...clusterReport(report), backup, warning: repeatWarning(report, backup.may_be_stale, options) };
 }
 
 function iso(time: number): string {
   return new Date(time).toISOString();
 }
 
-function writeReport(report: RestoreReport, options: RestoreOptions): void {
-  const { backup, warning, series: _, revoked_keys: revoked, members: __, ...cluster } = reportOf(report, options);
-  writeLine(`Restored into ${options.dataDir}, as node ${options.nodeId} of a new cluster, what was in the backup:`);
+function writeReport(file: string, report: RestoreReport, options: RestoreOptions): void {
+  const {
+    backup,
+    warning,
+    series: _,
+    revoked_keys: revoked,
+    members: __,
+    ...cluster
+  } = formatReport(file, report, options);
+  writeLine(`Restored into ${options.dataDir}, as node ${options.nodeId} of a new cluster, from this backup:`);
   writeProperties(backup);
   writeLine("The new cluster:");
   writeProperties(cluster);
@@ -141,7 +173,6 @@ function writeReport(report: RestoreReport, options: RestoreOptions): void {
   writeLine(nextSteps(options));
 }
 
-/** How to get in again. */
 function keysAdvice(names: readonly string[]): string {
   return `The API keys of ${names.join(", ")} were revoked, since any that were revoked after the backup was taken would work again.
 To get in, start the node with ADMIN_API_KEYS=KEY, a key of your choice. Then give each caller a new key:

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
@@ -232,24 +232,6 @@ t.test("what stands against the file is said before anything is asked of the nod
   }
   t.equal((await folio(["backup", "/dev/null", "--force"], env)).code, 2);
   t.equal(asked, 0);
-});
-
-t.test("a folder keeps the newest backups, and whatever else is in it", async (t) => {
-  const { folder: above, original, env } = await backedUp(t);
-  const old = ["folio-20261101T000000Z.backup", "folio-20261102T000000Z.backup"];
-  const folder = join(above, "backups");
-  mkdirSync(folder);
-  for (const name of [...old, "folio.backup", "notes.txt"]) writeFileSync(join(folder, name), "of before");
-  const { code, stdout, stderr } = await folio(["backup", folder, "--keep", "2"], env);
-  t.equal(code, 0, stderr);
-  const { file, removed } = JSON.parse(stdout) as { readonly file: string; readonly removed: number };
-  t.match(file, /folio-\d{8}T\d{6}Z\.backup$/);
-  t.equal(removed, 1);
-  t.same(readdirSync(folder).sort(), [...old.slice(1), basename(file), "folio.backup", "notes.txt"]);
-  t.same(readFileSync(file), readFileSync(original));
-  const wrong = await folio(["backup", folder, "--every", "24"], env);
-  t.equal(wrong.code, 2);
-  t.match(wrong.stderr, /It must be a time such as 30m, 24h or 7d/);
 });
 
 t.test("backups go on until they are stopped, and older ones stay while none succeeds", async (t) => {

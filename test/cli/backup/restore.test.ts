@@ -26,7 +26,7 @@ t.test("restore makes a node of a new cluster that goes on where the backup ende
     readonly backup: { readonly cluster_id: string };
   };
   t.match(report, {
-    warning: /^Stop the nodes of cluster [0-9a-f]{32}, .* come again, since --safety-distance is 0\.$/,
+    warning: /^Stop the nodes of the old cluster [0-9a-f]{32} .* issued again, since --safety-distance is 0\.$/,
   });
   t.match(report, { members: [{ id: 1, kind: "voter", address: "127.0.0.1:7070" }], series: [] });
   t.match(report.cluster_id, /^[0-9a-f]{32}$/);
@@ -49,7 +49,7 @@ t.test("a safety distance is skipped in every series, and said on the terminal w
   t.match(stdout, /SG +│ +│ +│ skipped +│ 6 +│ 105/);
   t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
   t.match(stdout, "JOIN=127.0.0.1:7070");
-  t.match(stdout, /\n\nStop the nodes of cluster .*: both would hand out the same numbers\.\n/);
+  t.match(stdout, /\n\nStop the nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
   t.match(stdout, /\nThe API keys of erp were revoked, .*\nTo get in, start the node with ADMIN_API_KEYS=KEY/);
   const { node } = await soloNode(dataDir);
   t.same(await draw(node, "SG", 1), [106]);

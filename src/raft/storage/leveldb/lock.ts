@@ -47,7 +47,10 @@ export async function isLevelLocked(directory: string, platform: NodeJS.Platform
 
 async function takeByLevel(directory: string): Promise<LevelLock | undefined> {
   // LevelDB locks the file itself: another database whose lock is the same file cannot be opened while it is held.
-  const folder = await mkdtemp(join(tmpdir(), "folio-lock-"));
+  // In a container with a read-only root, only the data directory may be writable.
+  const folder = await mkdtemp(join(tmpdir(), "folio-lock-")).catch(() =>
+    mkdtemp(join(directory, "..", "folio-lock-")),
+  );
   try {
     await symlink(resolve(directory, "LOCK"), join(folder, "LOCK"));
     const level = await openUnlessLocked(folder);

@@ -22,6 +22,8 @@ export interface SnapshotHeader {
   readonly version: string;
   /** What apply goes by at the position (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
+  /** Set in a backup from a node that could not confirm that it was up to date. */
+  readonly mayBeStale?: true;
 }
 
 /** Raised when older code must not read what newer code writes. */
@@ -31,7 +33,7 @@ const LEVELLED_FORMAT = 2;
 
 /** One line of JSON, so that a person can identify the file. */
 export function encodeHeader({ position, configuration, ...rest }: SnapshotHeader): Uint8Array {
-  const { clusterId, currentTerm, time, nodeId, version, level } = rest;
+  const { clusterId, currentTerm, time, nodeId, version, level, mayBeStale } = rest;
   const members = Buffer.from(encodeConfiguration(configuration)).toString("base64");
   const { index, term } = position;
   return Buffer.from(
@@ -46,6 +48,7 @@ export function encodeHeader({ position, configuration, ...rest }: SnapshotHeade
       nodeId,
       version,
       ...(level === 1 ? {} : { level }),
+      mayBeStale,
     }),
   );
 }
@@ -68,6 +71,7 @@ export function decodeHeader(body: Buffer): SnapshotHeader {
     nodeId: numberOf(fields, "nodeId"),
     version: textOf(fields, "version"),
     level: format === FORMAT ? 1 : numberOf(fields, "level"),
+    ...(fields["mayBeStale"] === true ? { mayBeStale: true } : {}),
   };
 }
 

@@ -189,3 +189,13 @@ export class SnapshotDecoder {
     return new SnapshotDamaged(`The rows in chunk ${this.#number} of the snapshot are cut short`);
   }
 }
+
+/** The same snapshot with `mayBeStale` in its header. All chunks are encoded again, because the last one hashes the header. */
+export async function* markedStale(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const [decoder, encoder] = [new SnapshotDecoder(), new SnapshotEncoder()];
+  for await (const chunk of chunks) {
+    const part = decoder.take(chunk);
+    if (part.kind === "header") yield encoder.header({ ...part.header, mayBeStale: true });
+    else yield part.kind === "rows" ? encoder.rows(part.rows) : encoder.end();
+  }
+}

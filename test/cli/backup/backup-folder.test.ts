@@ -1,0 +1,94 @@
+import { copyFileSync, createReadStream, mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import t, { type Test } from "tap";
+import { folio, restNode } from "../harness/command-line.js";
+import { backUp, leave } from "../harness/single-node.js";
+
+/** Three states of one cluster, oldest first, and one of a cluster that started empty. */
+const STATES = ["early", "middle", "late", "empty"] as const;
+type State = (typeof STATES)[number];
+
+const originals = t.testdir();
+for (const state of STATES) {
+  const dataDir = join(originals, state === "empty" ? "other-node" : "node");
+  await leave(dataDir, { SG: state === "empty" ? 1 : 3 });
+  await backUp(dataDir, join(originals, state));
+}
+
+const named = (day: string, suffix = "backup") => `folio-${day}T000000Z.${suffix}`;
+
+function folderWith(t: Test, files: Readonly<Record<string, State>>): string {
+  const folder = join(t.testdir(), "backups");
+  mkdirSync(folder);
+  for (const [name, state] of Object.entries(files)) copyFileSync(join(originals, state), join(folder, name));
+  return folder;
+}
+
+/** Backs up a cluster in this state. @returns the other files that are left, and the warnings */
+async function rotate(t: Test, folder: string, state: State, keep: number) {
+  const { administration, backend, url } = await restNode(t);
+  administration.chunks = () => createReadStream(join(originals, state));
+  backend.result = async () => ({ kind: "backupNoted", time: Date.now() });
+  const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };
+  const { code, stdout, stderr } = await folio(["backup", folder, "--keep", `${keep}`], env);
+  t.equal(code, 0, stderr);
+  const { file, removed } = JSON.parse(stdout) as { readonly file: string; readonly removed: number };
+  const names = readdirSync(folder).sort();
+  t.ok(names.includes(basename(file)), "the new backup stays");
+  return { left: names.filter((name) => name !== basename(file)), removed, stderr };
+}
+
+t.test("a folder keeps the newest backups, and files that are not its backups", async (t) => {
+  const folder = folderWith(t, { [named("20200101")]: "early", [named("20200102")]: "middle", "own.backup": "early" });
+  writeFileSync(join(folder, named("20190101")), "unreadable");
+  const { left, removed, stderr } = await rotate(t, folder, "late", 2);
+  t.same([left, removed], [[named("20190101"), named("20200102"), "own.backup"], 1]);
+  t.match(stderr, `${named("20190101")} is skipped, because it can't be read`);
+  t.match(await folio(["backup", folder, "--every", "24"]), { code: 2, stderr: /a time such as 30m, 24h or 7d/ });
+});
+
+t.test("a cluster that started empty deletes only its own backups, and warns", async (t) => {
+  const real = { [named("20200101")]: "early", [named("20200102")]: "late" } as const;
+  const { left, stderr } = await rotate(t, folderWith(t, { ...real, [named("20200103")]: "empty" }), "empty", 1);
+  t.same(left, Object.keys(real));
+  t.match(stderr, "has 2 backups of another cluster");
+});
+
+t.test("a cluster whose disks were rolled back deletes nothing, and warns", async (t) => {
+  const files = { [named("20200101")]: "early", [named("20200102")]: "late" } as const;
+  const { left, stderr } = await rotate(t, folderWith(t, files), "middle", 1);
+  t.same(left, Object.keys(files));
+  t.match(stderr, "ahead of the cluster");
+});
+
+t.test("backups from a clock that ran fast are as old as their contents", async (t) => {
+  const folder = folderWith(t, { [named("29990101")]: "middle", [named("29990102")]: "early" });
+  t.same((await rotate(t, folder, "late", 2)).left, [named("29990101")]);
+});
+
+t.test("the partial file of a killed backup is swept, that of a running one is not", async (t) => {
+  const [killed, running] = [named("20200101", "backup.0a1b.partial"), named("20200102", "backup.2c3d.partial")];
+  const folder = folderWith(t, { [killed]: "early", [running]: "early" });
+  utimesSync(join(folder, killed), 0, 0);
+  t.same((await rotate(t, folder, "late", 2)).left, [running]);
+});
+
+t.test("restore takes a folder's newest backup, but never chooses between clusters", async (t) => {
+  const folder = folderWith(t, { [named("20200101")]: "late", [named("29990101")]: "early" });
+  const dataDir = join(folder, "node");
+  const restore = (...more: string[]) =>
+    folio(["restore", folder, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070", ...more]);
+  const file = join(folder, named("20200101"));
+  t.has(JSON.parse((await restore("--dry-run")).stdout), { file, may_be_stale: false });
+  t.equal(readdirSync(folder).length, 2, "a dry run writes nothing");
+  // As in a container with a read-only root.
+  process.env["TMPDIR"] = join(folder, "missing");
+  const restored = await restore();
+  t.equal(restored.code, 0, restored.stderr);
+  t.has(JSON.parse(restored.stdout), { backup: { file } });
+
+  copyFileSync(join(originals, "empty"), join(folder, named("20200102")));
+  const refused = await restore("--dry-run");
+  t.equal(refused.code, 2);
+  t.match(refused.stderr, /backups of 2 clusters.*20200101T.*; .*20200102T/);
+});
