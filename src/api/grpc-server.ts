@@ -1,6 +1,5 @@
 import { Server, type ServiceDefinition, type UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Backend, CheckpointSigner } from "./backend.js";
-import { DrawAnswers } from "./endpoint/number-formatter.js";
 import type { DrawStreamRpc, Rpc, StreamingRpc } from "./endpoint/rpc.js";
 import { EventFeed } from "./events/feed.js";
 import { ServingStatus } from "./grpc/health.js";
@@ -71,7 +70,7 @@ export function services(
 ): readonly Service[] {
   const { backend, version } = options;
   return [
-    [sequentialIdDefinition, { ...sequenceRpcs({ backend, answers: new DrawAnswers() }, { ...options, closing }) }],
+    [sequentialIdDefinition, { ...sequenceRpcs({ ...options, closing }) }],
     [olderDefinition, { ...olderRpcs(backend, version) }],
     ...options.plugins.map(({ definition, rpcs }): Service => [definition, rpcs(closing)]),
   ];

@@ -1,13 +1,14 @@
 import { exportRpc } from "./audit/export-rpc.js";
 import { auditRpc } from "./audit/list-rpc.js";
-import type { CheckpointSigner } from "./backend.js";
+import type { Backend, CheckpointSigner } from "./backend.js";
 import { commandRpcs } from "./custom-endpoints.js";
-import type { CommandPort } from "./endpoint/custom-endpoint.js";
+import { createDependencies } from "./endpoint/context.js";
 import { answerOf } from "./endpoint/results.js";
 import type { DrawStreamRpc, RpcName, RpcNamed, StreamingRpcName, StreamingRpcNamed } from "./endpoint/rpc.js";
+import { ENDPOINTS } from "./endpoints.js";
 import type { EventFeed } from "./events/feed.js";
 import { watchRpc } from "./events/rpc.js";
-import { plainRpcs } from "./grpc-endpoints.js";
+import { endpointRpc } from "./grpc/endpoint-rpc.js";
 import { healthResponseOf, statusQueryOf, statusResponseOf } from "./numbers/status-rpc.js";
 import { prefixRule } from "./schema/grpc-validators.js";
 import { configInfoOf } from "./sequences/definition-message.js";
@@ -18,6 +19,7 @@ export type SequenceRpcs = { readonly [Name in RpcName]: RpcNamed<Name> } & {
 } & { readonly streamNext: DrawStreamRpc };
 
 interface Sources {
+  readonly backend: Backend;
   readonly feed: EventFeed;
   readonly signer: CheckpointSigner;
   /** Of this software. */
@@ -29,17 +31,20 @@ interface Sources {
 }
 
 /** The RPCs of sequentialid.SequentialIDService: those of the commands, and those that read. */
-export function sequenceRpcs(port: CommandPort, { feed, signer, version, leaving, closing }: Sources): SequenceRpcs {
-  const { backend } = port;
+export function sequenceRpcs({ backend, feed, signer, version, leaving, closing }: Sources): SequenceRpcs {
+  const dependencies = createDependencies(backend, signer);
+  const declared = Object.fromEntries(
+    ENDPOINTS.flatMap((one) => (one.rpc === undefined ? [] : [[one.rpc, endpointRpc(one.rpc, one, dependencies)]])),
+  ) as unknown as Pick<SequenceRpcs, NonNullable<(typeof ENDPOINTS)[number]["rpc"]>>;
   const health: RpcNamed<"health"> = {
     access: "open",
     run: async () => healthResponseOf(backend.cluster(), version),
   };
-  const commands = commandRpcs(port);
+  const commands = commandRpcs(dependencies);
   return {
     ...commands,
     streamNext: { access: "drawer", runEach: commands.getNext.run, leaving, closing },
-    ...plainRpcs({ ...port, signer }),
+    ...declared,
     exportRecords: exportRpc(backend),
     getStatus: {
       access: "reader",

@@ -1,6 +1,5 @@
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { exportRoutes } from "./audit/export.js";
-import { RecordExports } from "./audit/export-pages.js";
 import { EventTickets } from "./auth/event-tickets.js";
 import { backupRoutes } from "./cluster/backup.js";
 import { healthRoutes } from "./cluster/health.js";
@@ -8,7 +7,7 @@ import { clusterRoutes } from "./cluster/status.js";
 import { tokenRoute } from "./cluster/token.js";
 import { CUSTOM_ENDPOINTS } from "./custom-endpoints.js";
 import { demoRoutes } from "./demo/routes.js";
-import { DrawAnswers } from "./endpoint/number-formatter.js";
+import { createDependencies, type NodeServices } from "./endpoint/context.js";
 import { ENDPOINTS } from "./endpoints.js";
 import { eventRoutes } from "./events/routes.js";
 import { siteRoutes } from "./legacy/site-routes.js";
@@ -18,11 +17,10 @@ import { controlAccess } from "./rest/hooks/auth.js";
 import { allowedPages, answerAllowedPages, refuseForeignPages } from "./rest/hooks/cors.js";
 import { schemeOf } from "./rest/hooks/member-origins.js";
 import { collectMethods, refuseOtherCalls } from "./rest/hooks/not-found.js";
-import { plainRoute } from "./rest/route.js";
+import { addRoute } from "./rest/route.js";
 import { answerInOrder, openServer } from "./rest/server.js";
 import type { RestApp, RestOptions } from "./rest/types.js";
 import { refuseLostHeaders, refuseUnknownQueries } from "./rest/validator.js";
-import { DrawActivity } from "./sequences/activity-reader.js";
 import { planRoutes } from "./sequences/plan.js";
 
 /**
@@ -51,22 +49,27 @@ const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api,
   refuseForeignPages(api, allowedPages(options));
   refuseUnknownQueries(api);
   refuseLostHeaders(api);
-  const port = { backend, answers: new DrawAnswers() };
-  for (const command of CUSTOM_ENDPOINTS) command.routes(api, port);
-  const own = {
+  const dependencies = createDependencies(backend, options.signer);
+  for (const command of CUSTOM_ENDPOINTS) command.routes(api, dependencies);
+  const services: NodeServices = {
     administration,
-    exports: new RecordExports(backend),
-    activity: new DrawActivity(backend),
     isOpen: () => options.access.authorise(undefined, "drawer").ok,
+    securityWarnings: options.safety,
+    features: Object.assign(
+      { serves_demos: options.demo !== undefined },
+      ...(options.plugins ?? []).map((one) => one.features),
+    ),
   };
-  for (const call of ENDPOINTS) plainRoute(api, { ...port, signer: options.signer, ...own }, call);
+  for (const endpoint of ENDPOINTS) {
+    if (endpoint.route !== undefined) addRoute(api, endpoint, dependencies, services);
+  }
   planRoutes(api, backend);
   eventRoutes(api, { backend, tickets, logger: options.logger });
   exportRoutes(api, backend, options.logger);
   clusterRoutes(api, backend, options);
   backupRoutes(api, administration, options.logger);
   if (options.keyTokens !== undefined) tokenRoute(api, options.keyTokens);
-  await siteRoutes(api, { ...port, isDemo: options.demo !== undefined, logger: options.logger });
+  await siteRoutes(api, { ...dependencies, isDemo: options.demo !== undefined, logger: options.logger });
   for (const plugin of options.plugins ?? [])
     await api.register(async (scope: RestApp) => plugin.register(scope, options));
   if (options.demo !== undefined)

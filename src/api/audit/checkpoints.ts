@@ -2,7 +2,8 @@ import { type Static, Type } from "typebox";
 import { type Checkpoint, checkpointText } from "../../sequence/checkpoint-text.js";
 import type { ChainHead, CheckpointsQuery } from "../../sequence/query.js";
 import type { CheckpointSigner } from "../backend.js";
-import { defineEndpoint, type EndpointDependencies } from "../endpoint/endpoint.js";
+import type { EndpointDependencies } from "../endpoint/context.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
@@ -26,12 +27,12 @@ export const LIST_CHECKPOINTS = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "How far the records of each sequence have come, signed, to be kept elsewhere",
-  fields: {
+  request: {
     prefix: Type.Optional(prefixField),
     after: Type.Optional(prefixField),
     limit: Type.Optional(pageLimitField),
   },
-  answer: Type.Object({
+  response: Type.Object({
     checkpoints: Type.Array(checkpointSchema),
     journal: Type.Union([checkpointSchema, Type.Null()], {
       description:
@@ -45,13 +46,13 @@ export const LIST_CHECKPOINTS = defineEndpoint({
     ),
     next: nextPage,
   }),
-  example: { answer: checkpointsExample },
-  handler: ({ prefix, after = "", limit = PAGE_LIMIT_DEFAULT }, { port }) =>
-    signedCheckpoints(port, { prefix, after, limit }),
+  example: { response: checkpointsExample },
+  handler: ({ prefix, after = "", limit = PAGE_LIMIT_DEFAULT }, context) =>
+    signedCheckpoints(context, { prefix, after, limit }),
 });
 
 export async function signedCheckpoints(
-  { backend, signer }: EndpointDependencies,
+  { backend, signer }: Pick<EndpointDependencies, "backend" | "signer">,
   { prefix, after, limit }: Omit<CheckpointsQuery, "kind">,
 ) {
   const { answer } = await backend.query({ kind: "checkpoints", prefix, after, limit }, "linearizable");

@@ -1,27 +1,21 @@
 import { Type } from "typebox";
 import type { ExportRecordsResponse } from "../../generated/sequentialid/sequential_id.js";
 import type { Backend } from "../backend.js";
+import { requestReader } from "../endpoint/messages.js";
 import type { StreamingRpcNamed } from "../endpoint/rpc.js";
-import { requestReader } from "../grpc/request-reader.js";
 import { closedPeriodField, instantField, prefixField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
-import { noExtraProperties } from "../schema/requests.js";
 import { type ExportPlace, RecordExports, timesOfPeriod } from "./export-pages.js";
 import { timesOf } from "./record-messages.js";
 
 const PLACE = /^([1-9][0-9]{0,14})-([1-9][0-9]{0,14})$/;
-const exportRequest = requestReader(
-  Type.Object(
-    {
-      prefix: prefixField,
-      from_time: Type.Optional(instantField),
-      to_time: Type.Optional(instantField),
-      period: Type.Optional(closedPeriodField),
-      after: Type.Optional(Type.String({ pattern: PLACE.source, description: "the `next` of an earlier answer" })),
-    },
-    noExtraProperties,
-  ),
-);
+const exportRequest = requestReader({
+  prefix: prefixField,
+  from_time: Type.Optional(instantField),
+  to_time: Type.Optional(instantField),
+  period: Type.Optional(closedPeriodField),
+  after: Type.Optional(Type.String({ pattern: PLACE.source, description: "the `next` of an earlier answer" })),
+});
 
 export function exportRpc(backend: Backend): StreamingRpcNamed<"exportRecords"> {
   const exports = new RecordExports(backend);

@@ -46,18 +46,18 @@ export const LIST_GAPS = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "Numbers that no document carries: who made them so, when and why",
-  fields: {
+  request: {
     prefix: prefixField,
     state: Type.Optional(gapStateField),
     after: Type.Optional(laterPageField),
     limit: Type.Optional(pageLimitField),
   },
-  answer: Type.Object({ prefix: Type.String(), gaps: Type.Array(gapSchema), next: nextPage }),
-  example: { answer: gapsExample },
-  handler: async ({ prefix, state, after: place = "", limit = PAGE_LIMIT_DEFAULT }, { port: { backend }, reading }) => {
+  response: Type.Object({ prefix: Type.String(), gaps: Type.Array(gapSchema), next: nextPage }),
+  example: { response: gapsExample },
+  handler: async ({ prefix, state, after: place = "", limit = PAGE_LIMIT_DEFAULT }, { backend, readOptions }) => {
     const states = state === undefined ? GAP_STATES : [state];
     const after = place === "" ? undefined : gapPlaceOf(place);
-    const { answer } = await backend.query({ kind: "gaps", prefix, after, limit, states }, "linearizable", reading);
+    const { answer } = await backend.query({ kind: "gaps", prefix, after, limit, states }, "linearizable", readOptions);
     const { gaps, next } = answerOf(answer, "gaps", prefix);
     const known = gaps.length === 0 ? undefined : await backend.query({ kind: "definition", prefix }, "local");
     const definition = known?.answer.kind === "definition" ? known.answer.definition : undefined;

@@ -1,6 +1,7 @@
 import { type Static, Type } from "typebox";
 import type { AuditQuery } from "../../sequence/query.js";
-import { type CallContext, defineEndpoint } from "../endpoint/endpoint.js";
+import type { EndpointContext } from "../endpoint/context.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
 import { auditExample } from "../schema/examples.js";
 import { messageIdField, orderField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
@@ -18,8 +19,8 @@ const anyFields = Type.Object({ ...pageFields, prefix: Type.Optional(prefixField
 const page = {
   access: "reader",
   tag: "audit",
-  answer: Type.Object({ records: Type.Array(recordSchema), next: nextPage }),
-  example: { answer: auditExample },
+  response: Type.Object({ records: Type.Array(recordSchema), next: nextPage }),
+  example: { response: auditExample },
 } as const;
 
 /** Over gRPC records are messages of their own (list-rpc.ts). */
@@ -28,7 +29,7 @@ export const LIST_RECORDS = defineEndpoint({
   name: "listRecords",
   route: "GET /audit/:prefix",
   summary: "Every draw, reset and change of definition, in pages",
-  fields: { prefix: prefixField, ...pageFields },
+  request: { prefix: prefixField, ...pageFields },
   handler: recordsOf,
 });
 
@@ -37,18 +38,18 @@ export const LIST_ALL_RECORDS = defineEndpoint({
   name: "listAllRecords",
   route: "GET /audit",
   summary: "The same of all sequences",
-  fields: anyFields.properties,
+  request: anyFields.properties,
   handler: recordsOf,
 });
 
 async function recordsOf(
   { prefix, after = "", limit = PAGE_LIMIT_DEFAULT, order, ...filter }: Static<typeof anyFields>,
-  { port, reading }: CallContext,
+  { backend, readOptions }: EndpointContext,
 ) {
   const newestFirst = order === "desc" ? { newestFirst: true } : {};
   const about = prefix === undefined ? {} : { prefix };
   const query: AuditQuery = { kind: "audit", ...newestFirst, ...about, after, limit, filter: auditFilter(filter) };
-  const { answer } = await port.backend.query(query, "linearizable", reading);
+  const { answer } = await backend.query(query, "linearizable", readOptions);
   const { records, next } = answerOf(answer, "audit", prefix ?? "");
   return { records: records.map(recordOf), next: next ?? null };
 }

@@ -5,7 +5,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { summaryExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
 import { type DocumentCount, NumbersByDocument, numberFinder } from "./by-document-date.js";
-import { daysChosen } from "./export-pages.js";
+import { daysChosen, RecordExports } from "./export-pages.js";
 
 const countSchema = Type.Object({
   month: Type.String({ description: "Of the documents" }),
@@ -26,20 +26,20 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "First and last number, how many, and how many cancelled, by series and month of the documents",
-  fields: { prefix: prefixField, period: Type.Optional(closedPeriodField) },
+  request: { prefix: prefixField, period: Type.Optional(closedPeriodField) },
   // Every record is read before the first byte of the answer.
-  silenceMs: 600_000,
-  answer: Type.Object({ prefix: Type.String(), months: Type.Array(countSchema) }),
-  example: { answer: summaryExample },
-  handler: async ({ prefix, period }, { port: { backend, exports }, reading }) => {
+  extraTimeoutMs: 600_000,
+  response: Type.Object({ prefix: Type.String(), months: Type.Array(countSchema) }),
+  example: { response: summaryExample },
+  handler: async ({ prefix, period }, { backend, shared, readOptions }) => {
     const { definition, days } = await daysChosen(backend, prefix, period);
     const isChosen = (day: number) => days === undefined || (day >= days.first && day <= days.last);
     const numbers = new NumbersByDocument(definition, (day) => (isChosen(day) ? monthOf(day) : undefined));
-    for await (const lines of exports.pages({ prefix }, reading, (page) => page.lines)) {
+    for await (const lines of shared(RecordExports).pages({ prefix }, readOptions, (page) => page.lines)) {
       for (const line of lines) numbers.read(JSON.parse(line));
     }
     const months: Static<typeof countSchema>[] = [];
-    for (const count of numbers.counts(Date.now())) months.push(await written(backend, prefix, count, reading));
+    for (const count of numbers.counts(Date.now())) months.push(await written(backend, prefix, count, readOptions));
     return { prefix, months: months.sort(byMonth) };
   },
 });

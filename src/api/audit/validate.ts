@@ -36,13 +36,13 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "Whether every number from first to last is accounted for, series by series",
-  fields: {
+  request: {
     prefix: Type.Optional(prefixField),
     issued_twice: Type.Optional(flagField),
     after: Type.Optional(laterPageField),
     limit: Type.Optional(pageLimitField),
   },
-  answer: Type.Object({
+  response: Type.Object({
     valid: Type.Boolean({
       description:
         "Every number from first to last is in exactly one state, and none was issued twice without a release",
@@ -50,14 +50,14 @@ export const VALIDATE_NUMBERS = defineEndpoint({
     series: Type.Array(countSchema),
     next: nextPage,
   }),
-  example: { answer: validationExample },
+  example: { response: validationExample },
   handler: async (
     { prefix, after: place = "", limit = PAGE_LIMIT_DEFAULT, issued_twice = false },
-    { port, reading },
+    { backend, readOptions },
   ) => {
     const after = place === "" ? undefined : seriesPlaceOf(place);
     const query = { kind: "validation", prefix, after, limit, onlyRepeated: issued_twice } as const;
-    const { answer } = await port.backend.query(query, "linearizable", reading);
+    const { answer } = await backend.query(query, "linearizable", readOptions);
     const { series, isMore } = answerOf(answer, "validation", prefix ?? "");
     const last = isMore ? series.at(-1) : undefined;
     return {

@@ -5,15 +5,14 @@ import { type KeyLimits, limitsProblem } from "../../sequence/state/api-keys.js"
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
 import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
-import { type CallContext, defineEndpoint, type RestCallPort } from "../endpoint/endpoint.js";
+import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { answerOf, resultOf } from "../endpoint/results.js";
-import { authorFieldsOf } from "../rest/request-context.js";
-import { provenance } from "../schema/caller.js";
+import { answerOf } from "../endpoint/results.js";
 import { flagField, integer, prefixField, textField, word } from "../schema/fields.js";
 import { invalidField, problemOfRefusal, snakeCase } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant, nullable } from "../schema/responses.js";
+import { DrawActivity } from "../sequences/activity-reader.js";
 
 /** Who has an API key, and what it may do. Like all that concerns the cluster itself, it is for REST only. */
 
@@ -60,17 +59,17 @@ const madeAnswer = Type.Object({
 const erp = { name: "erp", role: "drawer", prefixes: ["INV"], sites: [], calls_per_minute: 0 };
 const made = { ...erp, key: "folio_0Jk1mVh2y3kq4rB8c5WnLx6tZ7pQ9sDu" };
 
-const shared = { access: "administrator", tag: "administration" } as const;
+const forAdministrators = { access: "administrator", tag: "administration" } as const;
 
 type Wanted = Omit<ChangeKey, "kind" | "provenance" | "digest" | "overlapMs"> & Partial<ChangeKey>;
 
 export const LIST_KEYS = defineEndpoint({
-  ...shared,
+  ...forAdministrators,
   name: "listKeys",
   route: "GET /keys",
   summary: "Who has a key that the cluster holds; those of the nodes' settings are not among them",
-  fields: { with_keyless: Type.Optional(flagField) },
-  answer: Type.Object({
+  request: { with_keyless: Type.Optional(flagField) },
+  response: Type.Object({
     callers: Type.Array(
       Type.Object({
         ...holder,
@@ -88,7 +87,7 @@ export const LIST_KEYS = defineEndpoint({
     ),
   }),
   example: {
-    answer: {
+    response: {
       callers: [
         {
           ...erp,
@@ -100,8 +99,8 @@ export const LIST_KEYS = defineEndpoint({
       ],
     },
   },
-  handler: async ({ with_keyless: withKeyless = false }, { port }) => {
-    const { answer } = await port.backend.query({ kind: "keyHolders" }, "linearizable");
+  handler: async ({ with_keyless: withKeyless = false }, { backend, isOpen, shared }) => {
+    const { answer } = await backend.query({ kind: "keyHolders" }, "linearizable");
     const { holders } = answerOf(answer, "keyHolders", "");
     return {
       callers: holders.map(({ name, role, limits, formerNames, keys, changedAt, changedBy }) => ({
@@ -117,12 +116,12 @@ export const LIST_KEYS = defineEndpoint({
         changed_at: instantText(changedAt),
         changed_by: changedBy,
       })),
-      ...(withKeyless && port.isOpen() ? { keyless: await keylessUse(port) } : {}),
+      ...(withKeyless && isOpen() ? { keyless: await keylessUse(shared(DrawActivity)) } : {}),
     };
   },
 });
 
-async function keylessUse({ activity }: RestCallPort) {
+async function keylessUse(activity: DrawActivity) {
   const { draws, isComplete } = await activity.keylessDraws(Date.now());
   const counted = `${isComplete ? "" : "at least "}${draws} ${draws === 1 ? "draw" : "draws"}`;
   const warning = `${counted} came without a key in the last 24 hours. The first key that isn't an administrator's makes keys mandatory for all callers, permanently`;
@@ -132,70 +131,70 @@ async function keylessUse({ activity }: RestCallPort) {
 const KEYS_MANDATORY = "from now on, calls without a key are refused (401), even if you revoke this key";
 
 export const MAKE_KEY = defineEndpoint({
-  ...shared,
+  ...forAdministrators,
   name: "makeKey",
   route: "POST /keys",
   summary: "Make a key for a caller that has none",
-  fields: { name: nameField, role: roleField, ...limitFields, ...authorProperties },
+  request: { name: nameField, role: roleField, ...limitFields, ...authorProperties },
   status: 201,
-  answer: madeAnswer,
-  example: { fields: { name: "shop", role: "drawer", prefixes: ["INV"] }, answer: made },
-  handler: async ({ name, role, ...given }, asked) => {
+  response: madeAnswer,
+  example: { request: { name: "shop", role: "drawer", prefixes: ["INV"] }, response: made },
+  handler: async ({ name, role, ...given }, context) => {
     const { key, digest } = newKey();
     const wanted = { action: "make", name: soundName(name, "name"), role, limits: limitsOf(given), digest };
-    return { ...(await change(wanted, given, asked)), key };
+    return { ...(await change(wanted, context)), key };
   },
 });
 
 export const ROTATE_KEY = defineEndpoint({
-  ...shared,
+  ...forAdministrators,
   name: "rotateKey",
   route: "POST /keys/:name/rotate",
   summary: "Create another key for a client; older ones stay valid for a while",
-  fields: {
+  request: {
     name: nameField,
     overlap_seconds: Type.Optional(integer(0, OVERLAP_MAX, " (seconds)")),
     ...authorProperties,
   },
-  answer: madeAnswer,
-  example: { fields: { overlap_seconds: DAY_SECONDS }, answer: made },
-  handler: async ({ name, overlap_seconds = DAY_SECONDS, ...given }, asked) => {
+  response: madeAnswer,
+  example: { request: { overlap_seconds: DAY_SECONDS }, response: made },
+  handler: async ({ name, overlap_seconds = DAY_SECONDS }, context) => {
     const { key, digest } = newKey();
     const wanted = { action: "rotate", name, digest, overlapMs: overlap_seconds * 1000 };
-    return { ...(await change(wanted, given, asked)), key };
+    return { ...(await change(wanted, context)), key };
   },
 });
 
 export const CHANGE_KEY = defineEndpoint({
-  ...shared,
+  ...forAdministrators,
   name: "changeKey",
   route: "POST /keys/:name",
   summary: "Give a caller another name, role or other sequences; its keys stay, and it stays the same caller",
-  fields: {
+  request: {
     name: nameField,
     new_name: Type.Optional(nameField),
     role: Type.Optional(roleField),
     ...limitFields,
     ...authorProperties,
   },
-  answer: holderAnswer,
-  example: { fields: { new_name: "erp-emea" }, answer: erp },
-  handler: ({ name, new_name, role, ...given }, asked) => {
+  response: holderAnswer,
+  example: { request: { new_name: "erp-emea" }, response: erp },
+  handler: ({ name, new_name, role, ...given }, context) => {
     const newName = new_name === undefined ? {} : { newName: soundName(new_name, "new_name") };
     const newRole = role === undefined ? {} : { role };
-    return change({ action: "change", name, ...newName, ...newRole, limits: limitsOf(given) }, given, asked);
+    return change({ action: "change", name, ...newName, ...newRole, limits: limitsOf(given) }, context);
   },
 });
 
 export const END_KEY = defineEndpoint({
-  ...shared,
+  ...forAdministrators,
   name: "endKey",
   route: "DELETE /keys/:name",
   summary: "End all keys of a caller at once",
-  fields: { name: nameField, ...authorProperties },
-  answer: holderAnswer,
-  example: { answer: erp },
-  handler: ({ name, ...given }, asked) => change({ action: "end", name }, given, asked),
+  request: { name: nameField, ...authorProperties },
+  response: holderAnswer,
+  example: { response: erp },
+  handler: ({ name }, context) => change({ action: "end", name }, context),
 });
 
 /** Made before it is proposed: neither the log nor a backup ever holds it. */
@@ -209,22 +208,15 @@ function soundName(name: string, field: string): string {
   return name;
 }
 
-async function change(
-  wanted: Wanted,
-  given: object,
-  asked: CallContext<RestCallPort>,
-): Promise<Static<typeof holderAnswer>> {
+async function change(wanted: Wanted, { propose, isOpen }: RestContext): Promise<Static<typeof holderAnswer>> {
   const problem = wanted.role === undefined ? undefined : limitsProblem(wanted.role, wanted.limits ?? {});
   if (problem !== undefined) throw problemOfRefusal(problem, snakeCase);
-  const author = provenance(authorFieldsOf(given), asked.caller);
-  const command: ChangeKey = { digest: "", overlapMs: 0, ...wanted, kind: "changeKey", provenance: author };
-  const wasOpen = asked.port.isOpen();
-  const { name, role, limits } = resultOf(
-    await asked.port.backend.propose(command, asked.proposing),
+  const wasOpen = isOpen();
+  const { name, role, limits } = await propose(
+    { digest: "", overlapMs: 0, ...wanted, kind: "changeKey" },
     "keyChanged",
-    snakeCase,
   );
-  const warning = wasOpen && !asked.port.isOpen() ? { warning: KEYS_MANDATORY } : {};
+  const warning = wasOpen && !isOpen() ? { warning: KEYS_MANDATORY } : {};
   return { name, role, ...limitsAnswer(limits), ...warning };
 }
 

@@ -2,9 +2,6 @@ import { Type } from "typebox";
 import type { ClockSetBack } from "../../sequence/result.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { resultOf } from "../endpoint/results.js";
-import { authorFieldsOf } from "../rest/request-context.js";
-import { provenance } from "../schema/caller.js";
 import { reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant } from "../schema/responses.js";
@@ -16,19 +13,18 @@ export const SET_CLOCK_BACK = defineEndpoint({
   access: "administrator",
   tag: "administration",
   summary: "Set the cluster's clock back to the present, after all nodes' clocks were ahead",
-  fields: { reason: reasonField, ...authorProperties },
-  answer: Type.Object({ message: Type.String(), previous_time: instant, time: instant }),
+  request: { reason: reasonField, ...authorProperties },
+  response: Type.Object({ message: Type.String(), previous_time: instant, time: instant }),
   example: {
-    fields: { reason: "all clocks were a year ahead" },
-    answer: {
+    request: { reason: "all clocks were a year ahead" },
+    response: {
       message: "the cluster's clock was set back from 2027-11-20T08:00:00.000Z to 2026-11-20T08:01:30.000Z",
       previous_time: "2027-11-20T08:00:00.000Z",
       time: "2026-11-20T08:01:30.000Z",
     },
   },
-  handler: async ({ reason, ...author }, { port, caller, proposing }) => {
-    const command = { kind: "setClockBack", provenance: provenance(authorFieldsOf(author), caller), reason } as const;
-    const done = resultOf(await port.backend.propose(command, proposing), "clockSetBack", (field) => field);
+  handler: async ({ reason }, { propose }) => {
+    const done = await propose({ kind: "setClockBack", reason }, "clockSetBack");
     return { message: sentenceOf(done), previous_time: instantText(done.from), time: instantText(done.to) };
   },
 });

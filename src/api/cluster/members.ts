@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
-import type { Administration, MembershipChange, MembershipOutcome } from "../backend.js";
-import { type CallContext, defineEndpoint } from "../endpoint/endpoint.js";
+import type { MembershipChange, MembershipOutcome } from "../backend.js";
+import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import { memberExample, membershipExample } from "../schema/examples.js";
 import {
   flagField,
@@ -26,19 +26,17 @@ const membershipAnswer = Type.Object({
 const shared = {
   access: "administrator",
   tag: "administration",
-  answer: membershipAnswer,
+  response: membershipAnswer,
   // A node that is still starting is waited for longer than connections may be silent.
-  silenceMs: 20_000,
+  extraTimeoutMs: 20_000,
 } as const;
-const example = { answer: membershipExample };
+const example = { response: membershipExample };
 
-type AskedOfCluster = CallContext<{ readonly administration: Administration }>;
-
-async function change(wanted: MembershipChange, { port, caller, proposing }: AskedOfCluster) {
+async function change(wanted: MembershipChange, { administration, caller, writeOptions }: RestContext) {
   const { principal, requestId } = caller;
   return answerOf(
     wanted,
-    await port.administration.changeMembers(wanted, proposing?.deadlineMs, { principal, requestId }),
+    await administration.changeMembers(wanted, writeOptions?.deadlineMs, { principal, requestId }),
   );
 }
 
@@ -47,10 +45,10 @@ export const ADD_MEMBER = defineEndpoint({
   name: "addMember",
   route: "POST /cluster/members",
   summary: "Let a node in that runs at this address: as a learner, with voter as a voter once it has caught up",
-  fields: { id: nodeIdField, address: peerAddressField, voter: Type.Optional(flagField) },
-  example: { ...example, fields: memberExample },
-  handler: ({ id, address, voter = false }, asked) =>
-    change({ kind: "add", id, address: withSoundPort(address), voter }, asked),
+  request: { id: nodeIdField, address: peerAddressField, voter: Type.Optional(flagField) },
+  example: { ...example, request: memberExample },
+  handler: ({ id, address, voter = false }, context) =>
+    change({ kind: "add", id, address: withSoundPort(address), voter }, context),
 });
 
 export const PROMOTE_MEMBER = defineEndpoint({
@@ -58,9 +56,9 @@ export const PROMOTE_MEMBER = defineEndpoint({
   name: "promoteMember",
   route: "POST /cluster/members/:id/promote",
   summary: "Make a learner that has caught up a voter",
-  fields: { id: nodeIdText },
+  request: { id: nodeIdText },
   example,
-  handler: ({ id }, asked) => change({ kind: "promote", id: idOf(id) }, asked),
+  handler: ({ id }, context) => change({ kind: "promote", id: idOf(id) }, context),
 });
 
 export const REMOVE_MEMBER = defineEndpoint({
@@ -68,9 +66,9 @@ export const REMOVE_MEMBER = defineEndpoint({
   name: "removeMember",
   route: "DELETE /cluster/members/:id",
   summary: "Remove a node; the leader, too",
-  fields: { id: nodeIdText },
+  request: { id: nodeIdText },
   example,
-  handler: ({ id }, asked) => change({ kind: "remove", id: idOf(id) }, asked),
+  handler: ({ id }, context) => change({ kind: "remove", id: idOf(id) }, context),
 });
 
 export const TRANSFER_LEADERSHIP = defineEndpoint({
@@ -78,9 +76,9 @@ export const TRANSFER_LEADERSHIP = defineEndpoint({
   name: "transferLeadership",
   route: "POST /cluster/leader",
   summary: "Hand leadership over, to the given voter or to the one with the most complete log",
-  fields: { id: Type.Optional(nodeIdField) },
-  example: { ...example, fields: { id: 2 } },
-  handler: ({ id }, asked) => change({ kind: "transfer", id }, asked),
+  request: { id: Type.Optional(nodeIdField) },
+  example: { ...example, request: { id: 2 } },
+  handler: ({ id }, context) => change({ kind: "transfer", id }, context),
 });
 
 /** The path is not coerced, as no part of a request is. */

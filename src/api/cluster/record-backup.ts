@@ -1,9 +1,6 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { resultOf } from "../endpoint/results.js";
-import { authorFieldsOf } from "../rest/request-context.js";
-import { provenance } from "../schema/caller.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant } from "../schema/responses.js";
 
@@ -16,21 +13,15 @@ export const NOTE_BACKUP = defineEndpoint({
   access: "administrator",
   tag: "administration",
   summary: "Tell the cluster that a backup was made and is good; nodes then say how old the last one is",
-  fields: {
+  request: {
     index: Type.Integer({ ...whole, description: "The newest log entry that the backup holds: its header says it" }),
     bytes: Type.Integer({ ...whole, description: "How large the backup is" }),
     ...authorProperties,
   },
-  answer: Type.Object({ time: instant }),
-  example: { fields: { index: 1, bytes: 29_350 }, answer: { time: "2026-11-20T08:01:30.000Z" } },
-  handler: async ({ index, bytes, ...author }, { port, caller, proposing }) => {
-    const command = {
-      kind: "noteBackup",
-      provenance: provenance(authorFieldsOf(author), caller),
-      index,
-      bytes,
-    } as const;
-    const result = await port.backend.propose(command, proposing);
-    return { time: instantText(resultOf(result, "backupNoted", (field) => field).time) };
+  response: Type.Object({ time: instant }),
+  example: { request: { index: 1, bytes: 29_350 }, response: { time: "2026-11-20T08:01:30.000Z" } },
+  handler: async ({ index, bytes }, { propose }) => {
+    const { time } = await propose({ kind: "noteBackup", index, bytes }, "backupNoted");
+    return { time: instantText(time) };
   },
 });

@@ -1,83 +1,107 @@
+import type { FastifyContextConfig, FastifyReply } from "fastify";
 import type { Static, TObject, TProperties, TSchema } from "typebox";
-import type { RecordExports } from "../audit/export-pages.js";
 import type { Role } from "../auth/roles.js";
-import type { Administration, CheckpointSigner, ProposeOptions } from "../backend.js";
-import type { Caller } from "../schema/caller.js";
-import type { DrawActivity } from "../sequences/activity-reader.js";
-import type { CommandPort } from "./custom-endpoint.js";
-import type { RpcName } from "./rpc.js";
+import type { EndpointContext, NodeServices } from "./context.js";
+import type { RpcName, RpcResponse } from "./rpc.js";
 
-/** What calls may use, whichever way they came. */
-export interface EndpointDependencies extends CommandPort {
-  readonly signer: CheckpointSigner;
+/** The context of an endpoint without an RPC, which only ever runs on a node's REST server. */
+export interface RestContext extends EndpointContext, NodeServices {
+  /** For response headers. `reply.request` has the request's. */
+  readonly reply: FastifyReply;
 }
 
-export interface CallContext<Port = EndpointDependencies> {
-  readonly port: Port;
-  readonly caller: Caller;
-  /** Of a change: how long its caller waits. */
-  readonly proposing: ProposeOptions | undefined;
-  /** Of a reading: whether its caller has gone. */
-  readonly reading: ProposeOptions;
-}
+/** A validated request. */
+export type Fields<Request extends TProperties> = Static<TObject<Request>>;
 
-/** For calls that have a route only. */
-export interface RestCallPort extends EndpointDependencies {
-  readonly administration: Administration;
-  readonly exports: RecordExports;
-  readonly activity: DrawActivity;
-  /** Whether callers can draw and read without a key. */
-  readonly isOpen: () => boolean;
-}
-
-type PortOf<Name extends RpcName> = [Name] extends [never] ? RestCallPort : EndpointDependencies;
-
-/**
- * A call that is one request and one answer, described once: REST, gRPC and /openapi.json are made from it. To load a description loads
- * neither gRPC nor the server.
- */
-export interface PlainCall<Name extends RpcName, Fields extends TProperties, Answer extends TSchema> {
-  /** In /openapi.json, where programs that generate clients name methods after it. */
-  readonly name: string;
-  /** Below /api/v1. Fields that the path does not name are in the query; those of a POST in the body. */
-  readonly route: `${"GET" | "POST" | "DELETE"} /${string}`;
-  /** Its request has all the fields, its response the answer; integers are int64. Absent: the call has a route only. */
-  readonly rpc?: Name;
+interface Access {
   readonly access: Role;
-  /** Callers who are held to some sequences may call it without naming one. */
+  /** Keys that are restricted to some sequences may call it without naming one. */
   readonly allowsRestrictedKeys?: true;
-  readonly tag: "numbers" | "sequences" | "audit" | "cluster" | "administration";
+}
+
+/** Everything about a route except its fields and its handler. */
+interface Route extends Access {
+  /** Relative to /api/v1. Fields that aren't in the path go in the body of a POST, or else in the query. */
+  readonly route: `${"GET" | "POST" | "DELETE"} /${string}`;
+  /** The fields of a POST that go in the query. */
+  readonly inQuery?: readonly string[];
+  /** The request headers that the handler reads. */
+  readonly headers?: TObject;
+  /** Further access rules: see `FastifyContextConfig` in rest/types.ts. */
+  readonly config?: Omit<FastifyContextConfig, keyof Access>;
+  /** Default: 64 KiB. */
+  readonly bodyBytesMax?: number;
+  /** How much longer than usual the connection may stay idle while the handler runs. */
+  readonly extraTimeoutMs?: number;
+  /** Default: 200. */
+  readonly status?: 201;
+  /** The schemas of other statuses that the handler sends through `reply`. */
+  readonly otherResponses?: Readonly<Record<number, TSchema>>;
+  readonly tag: "numbers" | "sequences" | "audit" | "cluster" | "administration" | "demonstrations";
   readonly summary: string;
   readonly description?: string;
-  readonly fields: Fields;
-  /** Absent: as of any call. */
-  readonly bodyBytesMax?: number;
-  /** How long the connection may stay silent beyond the caller's deadline; absent: the usual time. */
-  readonly silenceMs?: number;
-  /** 200 if absent. */
-  readonly status?: 201;
-  readonly answer: Answer;
-  /** For the OpenAPI document; without path parameters. */
-  readonly example: {
-    readonly fields?: Partial<Static<TObject<Fields>>>;
-    readonly answer: Static<Answer>;
-  };
-  /** @param fields have been checked */
-  handler(fields: Static<TObject<Fields>>, asked: CallContext<PortOf<Name>>): Promise<Static<Answer>>;
+  readonly deprecated?: true;
 }
 
-/** Any of them that has this RPC; never: a route only. */
-export type Endpoint<Name extends RpcName = RpcName> = Omit<
-  PlainCall<Name, TProperties, TSchema>,
-  "handler" | "example"
-> & {
-  readonly example: { readonly fields?: object; readonly answer: object };
-  handler(fields: object, asked: CallContext<PortOf<Name>>): Promise<object>;
-};
+type ContextFor<Rpc extends RpcName> = [Rpc] extends [never] ? RestContext : EndpointContext;
 
-/** The same, with the types of its fields settled. */
-export function defineEndpoint<Fields extends TProperties, Answer extends TSchema, Name extends RpcName = never>(
-  call: PlainCall<Name, Fields, Answer>,
-): Endpoint<Name> {
-  return call as Endpoint<Name>;
+/** A route, and optionally an RPC with the same fields. */
+interface RouteDefinition<
+  Name extends string,
+  Rpc extends RpcName,
+  Request extends TProperties,
+  Response extends TSchema,
+> extends Route {
+  /** The operationId in /openapi.json. Generated clients name their methods after it. */
+  readonly name: Name;
+  /** Its messages must have exactly the fields of `request` and `response`, with int64 for integers. */
+  readonly rpc?: Rpc;
+  readonly request: Request;
+  readonly response: Response;
+  /** For /openapi.json. Path parameters are left out. */
+  readonly example: { readonly request?: Partial<Fields<Request>>; readonly response: Static<Response> };
+  handler(request: Fields<Request>, context: ContextFor<Rpc>): Promise<Static<Response>>;
+}
+
+/** An RPC whose messages differ from every route's fields. Its handler returns the protobuf message. */
+interface RpcDefinition<Rpc extends RpcName, Request extends TProperties> extends Access {
+  readonly rpc: Rpc;
+  readonly route?: undefined;
+  /** The sequences that a message names. Default: its `prefix` or `reservation_id`. */
+  readonly sequencesIn?: (message: object) => readonly unknown[];
+  readonly request: Request;
+  handler(request: Fields<Request>, context: EndpointContext): Promise<RpcResponse<Rpc>>;
+}
+
+export interface RouteEndpoint<
+  Name extends string = string,
+  Rpc extends RpcName = RpcName,
+  Response extends TSchema = TSchema,
+> extends Route {
+  readonly name: Name;
+  readonly rpc?: Rpc;
+  readonly request: TProperties;
+  readonly response: Response;
+  readonly example: { readonly request?: object; readonly response: object };
+  handler(request: object, context: EndpointContext): Promise<object>;
+}
+
+export type RpcEndpoint<Rpc extends RpcName = RpcName> = RpcDefinition<Rpc, TProperties>;
+export type Endpoint = RouteEndpoint | RpcEndpoint;
+
+/**
+ * Declares a call with one request and one response. The route, the RPC and the entry in /openapi.json are all built from
+ * the declaration, and `request` is the only check of the fields. List the result in endpoints.ts.
+ */
+export function defineEndpoint<
+  const Name extends string,
+  Request extends TProperties,
+  Response extends TSchema,
+  Rpc extends RpcName = never,
+>(definition: RouteDefinition<Name, Rpc, Request, Response>): RouteEndpoint<Name, Rpc, Response>;
+export function defineEndpoint<Rpc extends RpcName, Request extends TProperties>(
+  definition: RpcDefinition<Rpc, Request>,
+): RpcEndpoint<Rpc>;
+export function defineEndpoint(definition: object): object {
+  return definition;
 }

@@ -49,7 +49,7 @@ export function remainingInt64(drawn: Drawn): bigint | undefined {
 }
 
 /** Answers to draws; one per edge, since it remembers how the numbers of each definition are written. */
-export class DrawAnswers {
+export class NumberFormatter {
   readonly #renderers = new NumberRenderers();
   #time = 0;
   #timeText = instantText(0);

@@ -3,11 +3,13 @@ import type { Absent, QueryAnswer } from "../../sequence/query.js";
 import type { CommandResult, Refused } from "../../sequence/result.js";
 import { noSequence, problemOfRefusal } from "../schema/problem.js";
 
+export type ResultKind = Exclude<CommandResult, Refused>["kind"];
+
 /**
  * The result of the kind that the command must have; a refusal becomes a problem.
  * @param wireName what the caller calls a field of the command
  */
-export function resultOf<Kind extends Exclude<CommandResult, Refused>["kind"]>(
+export function resultOf<Kind extends ResultKind>(
   result: CommandResult,
   kind: Kind,
   wireName: (field: string) => string,

@@ -62,6 +62,7 @@ type Response<Name extends keyof Generated> = ReturnType<Generated[Name]["respon
 
 /** As the .proto file declares them. */
 export type RpcName = NameOf<false, false>;
+export type RpcResponse<Name extends RpcName> = Response<Name>;
 export type RpcNamed<Name extends RpcName> = Rpc<Request<Name>, Response<Name>>;
 export type StreamingRpcName = NameOf<false, true>;
 export type StreamingRpcNamed<Name extends StreamingRpcName> = StreamingRpc<Request<Name>, Response<Name>>;

@@ -5,8 +5,7 @@ import type { CommandResult } from "../../sequence/result.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
-import { authorFieldsOf } from "../rest/request-context.js";
-import { provenance } from "../schema/caller.js";
+import { requestProvenance } from "../schema/caller.js";
 import {
   countField,
   documentDateField,
@@ -49,7 +48,7 @@ export const TAKE_OVER = defineEndpoint({
   access: "operator",
   tag: "administration",
   summary: "Take over numbers that another system issued; their series count on behind them",
-  fields: {
+  request: {
     prefix: prefixField,
     numbers: Type.Array(listed, {
       minItems: 1,
@@ -67,16 +66,16 @@ export const TAKE_OVER = defineEndpoint({
     ...authorProperties,
   },
   bodyBytesMax: 1_048_576,
-  answer,
+  response: answer,
   example: {
-    fields: {
+    request: {
       numbers: [
         { full_number: "INV2025-0001", document_ref: "invoice-17" },
         { full_number: "INV2025-0002", count: 346 },
       ],
       reason: "taken over from the old system",
     },
-    answer: {
+    response: {
       prefix: "INV",
       taken_over: 347,
       repeated: 0,
@@ -92,14 +91,14 @@ export const TAKE_OVER = defineEndpoint({
       ],
     },
   },
-  handler: async (given, { port: { backend }, caller, proposing }) => {
+  handler: async (given, { backend, caller, writeOptions }) => {
     const { prefix, numbers, reason, behind = [], dry_run: isRehearsed = false } = given;
     if (behind.length > 0 && !isRehearsed) throw invalidField("behind", "left out unless dry_run is true");
     const known = await backend.query({ kind: "definition", prefix }, "linearizable");
     const { definition } = answerOf(known.answer, "definition", prefix);
-    const about = { kind: "takeOver", prefix, reason, provenance: provenance(authorFieldsOf(given), caller) } as const;
+    const about = { kind: "takeOver", prefix, reason, provenance: requestProvenance(given, caller) } as const;
     const commands = oldNumbers(definition, numbers, nameInNumbers).map((one): TakeOver => ({ ...about, ...one }));
-    if (!isRehearsed) return answerTo(prefix, await runImport(backend, commands, proposing));
+    if (!isRehearsed) return answerTo(prefix, await runImport(backend, commands, writeOptions));
     const before = oldNumbers(
       definition,
       behind.map((text) => ({ full_number: text })),

@@ -2,7 +2,7 @@ import type * as wire from "../../generated/sequential_id/sequential_id.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { StatusAnswer } from "../../sequence/query.js";
 import type { Drawn } from "../../sequence/result.js";
-import type { DrawAnswers } from "../endpoint/number-formatter.js";
+import type { NumberFormatter } from "../endpoint/number-formatter.js";
 import type { BatchFields, DrawFields } from "../numbers/draw.js";
 import { FULL_NUMBERS_MAX } from "../schema/fields.js";
 import { countRule, prefixRule, reasonRule, safeNumber, settingRules, textRule } from "../schema/grpc-validators.js";
@@ -67,8 +67,8 @@ export function olderFieldName(field: string): string {
   return NAMES.get(field) ?? snakeCase(field);
 }
 
-export function nextResponseOf(drawn: Drawn, answers: DrawAnswers): wire.GetNextResponse {
-  const { counter, fullNumber } = answers.number(drawn);
+export function nextResponseOf(drawn: Drawn, formatter: NumberFormatter): wire.GetNextResponse {
+  const { counter, fullNumber } = formatter.number(drawn);
   return {
     fullNumber,
     counter: BigInt(counter),
@@ -78,9 +78,9 @@ export function nextResponseOf(drawn: Drawn, answers: DrawAnswers): wire.GetNext
   };
 }
 
-export function batchResponseOf(drawn: Drawn, answers: DrawAnswers): wire.GetNextBatchResponse {
+export function batchResponseOf(drawn: Drawn, formatter: NumberFormatter): wire.GetNextBatchResponse {
   return {
-    ids: answers.numbers(drawn).map(({ fullNumber, counter }) => ({ fullNumber, counter: BigInt(counter) })),
+    ids: formatter.numbers(drawn).map(({ fullNumber, counter }) => ({ fullNumber, counter: BigInt(counter) })),
     batchId: drawn.messageId,
     count: drawn.count,
     generatedAt: seconds(drawn.time),

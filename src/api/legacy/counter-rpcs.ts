@@ -1,7 +1,7 @@
 import * as wire from "../../generated/sequential_id/sequential_id.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { Backend } from "../backend.js";
-import { DrawAnswers } from "../endpoint/number-formatter.js";
+import { NumberFormatter } from "../endpoint/number-formatter.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
 import type { Rpc } from "../endpoint/rpc.js";
 import { batchCommand, drawCommand } from "../numbers/draw.js";
@@ -28,14 +28,14 @@ export interface OlderRpcs {
 
 /** The RPCs of sequential_id.SequentialIDService, the first definition of the service, over a backend. */
 export function olderRpcs(backend: Backend, version: string): OlderRpcs {
-  const answers = new DrawAnswers();
+  const formatter = new NumberFormatter();
   return {
     getNext: {
       access: "drawer",
       run: async (request, { caller, proposeOptions }) => {
         const command = drawCommand(messages.drawFieldsOf(request), caller);
         const result = await backend.propose(command, proposeOptions);
-        return messages.nextResponseOf(resultOf(result, "drawn", messages.olderFieldName), answers);
+        return messages.nextResponseOf(resultOf(result, "drawn", messages.olderFieldName), formatter);
       },
     },
     getNextBatch: {
@@ -43,7 +43,7 @@ export function olderRpcs(backend: Backend, version: string): OlderRpcs {
       run: async (request, { caller, proposeOptions }) => {
         const command = batchCommand(messages.batchFieldsOf(request), caller);
         const result = await backend.propose(command, proposeOptions);
-        return messages.batchResponseOf(resultOf(result, "drawn", messages.olderFieldName), answers);
+        return messages.batchResponseOf(resultOf(result, "drawn", messages.olderFieldName), formatter);
       },
     },
     resetCounter: {

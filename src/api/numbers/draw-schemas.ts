@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
 import type { Drawn } from "../../sequence/result.js";
-import { createdField, type DrawAnswers, drawnEnds, remainingField } from "../endpoint/number-formatter.js";
+import { createdField, drawnEnds, type NumberFormatter, remainingField } from "../endpoint/number-formatter.js";
 import { batchDrawnExample, drawnExample } from "../schema/examples.js";
 import { countField, documentDateField, flagField, textField } from "../schema/fields.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
@@ -69,23 +69,23 @@ export const batchAnswer = Type.Object(
   { examples: [batchDrawnExample] },
 );
 
-export function answerOfBatch(answers: DrawAnswers, drawn: Drawn, expand: boolean): Static<typeof batchAnswer> {
+export function answerOfBatch(formatter: NumberFormatter, drawn: Drawn, expand: boolean): Static<typeof batchAnswer> {
   const { first, last } = drawnEnds(drawn);
   return {
     prefix: drawn.prefix,
     count: drawn.count,
     first_counter: first,
     last_counter: last,
-    ranges: answers.ranges(drawn).map((range) => ({
+    ranges: formatter.ranges(drawn).map((range) => ({
       first_counter: range.firstCounter,
       last_counter: range.lastCounter,
       first_full_number: range.firstFullNumber,
       last_full_number: range.lastFullNumber,
     })),
-    ...(expand ? { full_numbers: answers.fullNumbers(drawn) } : {}),
+    ...(expand ? { full_numbers: formatter.fullNumbers(drawn) } : {}),
     contiguous: drawn.ranges.length === 1,
     period: drawn.period,
-    generated_at: answers.generatedAt(drawn),
+    generated_at: formatter.generatedAt(drawn),
     batch_id: drawn.messageId,
     ...remainingField(drawn),
     ...createdField(drawn),

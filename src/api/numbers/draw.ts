@@ -11,9 +11,9 @@ import type { Drawn } from "../../sequence/result.js";
 import type { CustomEndpoint, DrawPort } from "../endpoint/custom-endpoint.js";
 import {
   createdField,
-  type DrawAnswers,
   drawnEnds,
   hasCreated,
+  type NumberFormatter,
   remainingField,
   remainingInt64,
 } from "../endpoint/number-formatter.js";
@@ -38,19 +38,19 @@ export const DRAW = {
     nextRoutes(app, port);
     batchRoutes(app, port);
   },
-  rpcs: ({ backend, answers }: DrawPort) => ({
+  rpcs: ({ backend, formatter }: DrawPort) => ({
     getNext: {
       access: "drawer",
       run: (request, { caller, proposeOptions }) =>
         backend
           .propose(drawCommand(checkedFields(request), caller), proposeOptions)
-          .then((result) => nextResponseOf(resultOf(result, "drawn", snakeCase), answers, backend.isLeader)),
+          .then((result) => nextResponseOf(resultOf(result, "drawn", snakeCase), formatter, backend.isLeader)),
     },
     getNextBatch: {
       access: "drawer",
       run: async (request, { caller, proposeOptions }) => {
         const result = await backend.propose(batchCommand(checkedBatchFields(request), caller), proposeOptions);
-        return batchResponseOf(resultOf(result, "drawn", snakeCase), answers, backend.isLeader);
+        return batchResponseOf(resultOf(result, "drawn", snakeCase), formatter, backend.isLeader);
       },
     },
   }),
@@ -169,7 +169,7 @@ function nextRoutes(app: RestApp, port: DrawPort): void {
 }
 
 async function drawOne(
-  { backend, answers }: DrawPort,
+  { backend, formatter }: DrawPort,
   fields: DrawFields,
   request: FastifyRequest,
   reply: FastifyReply,
@@ -180,13 +180,13 @@ async function drawOne(
     drawFieldName,
   );
   markDraw(drawn, reply);
-  const { counter, fullNumber } = answers.number(drawn);
+  const { counter, fullNumber } = formatter.number(drawn);
   return {
     full_number: fullNumber,
     counter,
     prefix: drawn.prefix,
     period: drawn.period,
-    generated_at: answers.generatedAt(drawn),
+    generated_at: formatter.generatedAt(drawn),
     message_id: drawn.messageId,
     ...remainingField(drawn),
     ...createdField(drawn),
@@ -223,7 +223,7 @@ function batchRoutes(app: RestApp, port: DrawPort): void {
 }
 
 async function drawBatch(
-  { backend, answers }: DrawPort,
+  { backend, formatter }: DrawPort,
   prefix: string,
   body: Static<typeof bodyBesidePath>,
   request: FastifyRequest,
@@ -244,7 +244,7 @@ async function drawBatch(
     drawFieldName,
   );
   markDraw(drawn, reply);
-  return answerOfBatch(answers, drawn, expand);
+  return answerOfBatch(formatter, drawn, expand);
 }
 
 /**
@@ -273,13 +273,13 @@ function checkedBatchFields(request: GetNextBatchRequest): BatchFields {
   return { ...request, contiguous: request.contiguous ?? true };
 }
 
-function nextResponseOf(drawn: Drawn, answers: DrawAnswers, atLeader = false): GetNextResponse {
-  const { counter, fullNumber } = answers.number(drawn);
+function nextResponseOf(drawn: Drawn, formatter: NumberFormatter, atLeader = false): GetNextResponse {
+  const { counter, fullNumber } = formatter.number(drawn);
   return {
     fullNumber,
     prefix: drawn.prefix,
     counter: BigInt(counter),
-    generatedAt: answers.generatedAt(drawn),
+    generatedAt: formatter.generatedAt(drawn),
     messageId: drawn.messageId,
     period: drawn.period,
     replayed: drawn.replayed,
@@ -289,17 +289,17 @@ function nextResponseOf(drawn: Drawn, answers: DrawAnswers, atLeader = false): G
   };
 }
 
-function batchResponseOf(drawn: Drawn, answers: DrawAnswers, atLeader = false): GetNextBatchResponse {
+function batchResponseOf(drawn: Drawn, formatter: NumberFormatter, atLeader = false): GetNextBatchResponse {
   const { first, last } = drawnEnds(drawn);
   return {
-    fullNumbers: drawn.count <= FULL_NUMBERS_MAX ? answers.fullNumbers(drawn) : [],
+    fullNumbers: drawn.count <= FULL_NUMBERS_MAX ? formatter.fullNumbers(drawn) : [],
     prefix: drawn.prefix,
     startCounter: BigInt(first),
     endCounter: BigInt(last),
     count: drawn.count,
-    generatedAt: answers.generatedAt(drawn),
+    generatedAt: formatter.generatedAt(drawn),
     batchId: drawn.messageId,
-    ranges: answers.ranges(drawn).map((range) => ({
+    ranges: formatter.ranges(drawn).map((range) => ({
       ...range,
       firstCounter: BigInt(range.firstCounter),
       lastCounter: BigInt(range.lastCounter),

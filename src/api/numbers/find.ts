@@ -1,8 +1,8 @@
 import { type Static, Type } from "typebox";
 import type { FoundNumber, Query } from "../../sequence/query.js";
 import { recordOf, recordSchema } from "../audit/record-schema.js";
-import type { ProposeOptions } from "../backend.js";
-import { defineEndpoint, type EndpointDependencies } from "../endpoint/endpoint.js";
+import type { EndpointContext } from "../endpoint/context.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { answerOf } from "../endpoint/results.js";
 import { foundNumberExample } from "../schema/examples.js";
@@ -44,49 +44,48 @@ export const FIND_NUMBERS = defineEndpoint({
   access: "reader",
   tag: "sequences",
   summary: "Who drew a number (full_number or counter), or the numbers that a document has (prefix and document_ref)",
-  fields: {
+  request: {
     full_number: Type.Optional(fullNumberField),
     counter: Type.Optional(counterField),
     document_ref: Type.Optional(textField),
     prefix: Type.Optional(prefixField),
   },
-  answer: Type.Union([numberAnswer, batchAnswer]),
-  example: { answer: foundNumberExample },
-  handler: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, { port, reading }) => {
+  response: Type.Union([numberAnswer, batchAnswer]),
+  example: { response: foundNumberExample },
+  handler: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, context) => {
     if (fullNumber !== undefined && documentRef !== undefined) {
       throw invalidField("document_ref", "left out where full_number is given");
     }
     if (counter !== undefined) {
       if ((fullNumber ?? documentRef) !== undefined)
         throw invalidField("counter", "left out where full_number or document_ref is given");
-      return drawsOf(port, { kind: "counterSearch", counter, prefix }, reading);
+      return drawsOf(context, { kind: "counterSearch", counter, prefix });
     }
-    if (fullNumber !== undefined) return drawsOf(port, { kind: "number", fullNumber, prefix }, reading);
+    if (fullNumber !== undefined) return drawsOf(context, { kind: "number", fullNumber, prefix });
     if (documentRef === undefined) throw invalidField("document_ref", "given, or full_number");
     if (prefix === undefined) throw invalidField("prefix", "given with document_ref");
-    return numbersOf(port, documentRef, prefix);
+    return numbersOf(context, documentRef, prefix);
   },
 });
 
 async function numbersOf(
-  { backend, answers }: EndpointDependencies,
+  { backend, formatter }: EndpointContext,
   documentRef: string,
   prefix: string,
 ): Promise<Static<typeof batchAnswer>> {
   const reading = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
   const { drawn } = answerOf(reading.answer, "document", prefix);
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
-  return answerOfBatch(answers, drawn, drawn.count <= FULL_NUMBERS_MAX);
+  return answerOfBatch(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX);
 }
 
 async function drawsOf(
-  { backend }: EndpointDependencies,
+  { backend, readOptions }: EndpointContext,
   query: Extract<Query, { readonly kind: "number" | "counterSearch" }>,
-  options: ProposeOptions,
 ): Promise<Static<typeof numberAnswer>> {
   const { prefix } = query;
   const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
-  const reading = await backend.query(query, "linearizable", options);
+  const reading = await backend.query(query, "linearizable", readOptions);
   const { numbers } = answerOf(reading.answer, "number", prefix ?? "");
   if (numbers.length > 0) return { full_number: fullNumber, numbers: numbers.map(foundOf) };
   throw new Problem(

@@ -7,8 +7,7 @@ import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
 import { oldNumbers } from "../import/parse-numbers.js";
-import { scopeFieldsOf } from "../rest/request-context.js";
-import { scopeValues } from "../schema/caller.js";
+import { requestScope } from "../schema/caller.js";
 import type { NamingFields } from "./resolve-number.js";
 
 /**
@@ -32,7 +31,7 @@ export async function importUnused(
   const read = placeReader(definition)(given.full_number ?? "");
   const counter = read?.counter ?? given.counter;
   if (counter === undefined) return false;
-  const scopeKey = read?.place.scopeKey ?? scopeKeyOf(definition.scope, scopeValues(scopeFieldsOf(given)));
+  const scopeKey = read?.place.scopeKey ?? scopeKeyOf(definition.scope, requestScope(given));
   const gapAt = async (epoch: number) => {
     const after = { period, scopeKey, epoch, counter: counter - 1 };
     const { answer } = await backend.query(

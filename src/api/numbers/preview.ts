@@ -1,8 +1,7 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
-import { scopeFieldsOf } from "../rest/request-context.js";
-import { scopeValues } from "../schema/caller.js";
+import { requestScope } from "../schema/caller.js";
 import { prefixField, previewCountField } from "../schema/fields.js";
 import { scopeProperties } from "../schema/requests.js";
 
@@ -14,19 +13,19 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   access: "reader",
   tag: "sequences",
   summary: "The next numbers as they would be drawn now, drawing nothing",
-  fields: { prefix: prefixField, count: Type.Optional(previewCountField), ...scopeProperties },
-  answer: Type.Object({
+  request: { prefix: prefixField, count: Type.Optional(previewCountField), ...scopeProperties },
+  response: Type.Object({
     prefix: Type.String(),
     period: Type.String(),
     count: Type.Integer({ description: "Fewer than asked for where the maximum is near" }),
     full_numbers: Type.Array(Type.String()),
   }),
   example: {
-    answer: { prefix: "INV", period: "2026", count: 2, full_numbers: ["INV2026-0003", "INV2026-0004"] },
+    response: { prefix: "INV", period: "2026", count: 2, full_numbers: ["INV2026-0003", "INV2026-0004"] },
   },
-  handler: async ({ prefix, count = COUNT_DEFAULT, ...place }, { port }) => {
-    const query = { kind: "preview", prefix, scope: scopeValues(scopeFieldsOf(place)), count } as const;
-    const { answer } = await port.backend.query(query, "linearizable");
+  handler: async ({ prefix, count = COUNT_DEFAULT, ...place }, { backend }) => {
+    const query = { kind: "preview", prefix, scope: requestScope(place), count } as const;
+    const { answer } = await backend.query(query, "linearizable");
     const { fullNumbers, period } = answerOf(answer, "preview", prefix);
     return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers] };
   },

@@ -5,8 +5,7 @@ import type { NumberNamed } from "../../sequence/settlement/number.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import type { Backend } from "../backend.js";
 import { answerOf } from "../endpoint/results.js";
-import { scopeFieldsOf } from "../rest/request-context.js";
-import { scopeValues } from "../schema/caller.js";
+import { requestScope } from "../schema/caller.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
 /** How a caller names a number that was drawn, or a reservation. */
@@ -82,7 +81,7 @@ async function livesOf(given: NamingFields, backend: Backend): Promise<readonly 
           prefix,
           counter,
           period,
-          scope: scopeValues(scopeFieldsOf(given)),
+          scope: requestScope(given),
           drawsMost: DRAWS_MOST,
         } as const);
   return answerOf((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;

@@ -3,8 +3,7 @@ import { numbersLeft } from "../../sequence/draws/remaining.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { answerOf } from "../endpoint/results.js";
-import { scopeFieldsOf } from "../rest/request-context.js";
-import { scopeValues } from "../schema/caller.js";
+import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";
 import { consistencyField, prefixField } from "../schema/fields.js";
 import { scopeProperties } from "../schema/requests.js";
@@ -22,8 +21,8 @@ export const GET_STATUS = defineEndpoint({
   access: "reader",
   tag: "sequences",
   summary: "Where a sequence stands",
-  fields: { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties },
-  answer: Type.Object({
+  request: { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties },
+  response: Type.Object({
     prefix: Type.String(),
     current_counter: Type.Integer({ description: "Before the first draw: start - step, which may be below 0" }),
     next_counter: nullableInteger,
@@ -52,10 +51,10 @@ export const GET_STATUS = defineEndpoint({
       description: "As current_counter: no number is given out without its record",
     }),
   }),
-  example: { answer: statusExample },
-  handler: async ({ prefix, consistency = "linearizable", ...place }, { port }) => {
-    const query = { kind: "status", prefix, scope: scopeValues(scopeFieldsOf(place)) } as const;
-    const reading = await port.backend.query(query, consistency);
+  example: { response: statusExample },
+  handler: async ({ prefix, consistency = "linearizable", ...place }, { backend }) => {
+    const query = { kind: "status", prefix, scope: requestScope(place) } as const;
+    const reading = await backend.query(query, consistency);
     const status = answerOf(reading.answer, "status", prefix);
     const { definition } = status;
     return {

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
-import { plainCommand } from "../endpoint/command-endpoint.js";
-import { closedPeriodField, periodModeField, reasonField } from "../schema/fields.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
+import { closedPeriodField, periodModeField, prefixField, reasonField } from "../schema/fields.js";
+import { authorProperties } from "../schema/requests.js";
 
 const WHAT_IT_MEANS: Readonly<Record<string, string>> = {
   soft: "only administrators draw numbers for documents of these days",
@@ -9,16 +10,21 @@ const WHAT_IT_MEANS: Readonly<Record<string, string>> = {
 };
 
 /** Closes the books of a period, or opens them again. */
-export const CLOSE_PERIOD = plainCommand({
+export const CLOSE_PERIOD = defineEndpoint({
+  name: "closePeriod",
   rpc: "closePeriod",
   route: "POST /periods/:prefix/close",
   access: "operator",
   tag: "administration",
   summary: "Close a period softly or for good, or open one that was closed softly",
-  fields: { period: closedPeriodField, mode: periodModeField, reason: reasonField },
-  command: ({ period, mode, reason }, about) => ({ kind: "closePeriod", ...about, period, mode, reason }),
-  result: "periodClosed",
-  answer: Type.Object({
+  request: {
+    prefix: prefixField,
+    period: closedPeriodField,
+    mode: periodModeField,
+    reason: reasonField,
+    ...authorProperties,
+  },
+  response: Type.Object({
     message: Type.String(),
     period: Type.String(),
     mode: Type.String(),
@@ -26,8 +32,8 @@ export const CLOSE_PERIOD = plainCommand({
     last_day: Type.String(),
   }),
   example: {
-    fields: { period: "2026-11", mode: "soft", reason: "month-end closing" },
-    answer: {
+    request: { period: "2026-11", mode: "soft", reason: "month-end closing" },
+    response: {
       message: "2026-11-01 to 2026-11-30: only administrators draw numbers for documents of these days",
       period: "2026-11",
       mode: "soft",
@@ -35,11 +41,14 @@ export const CLOSE_PERIOD = plainCommand({
       last_day: "2026-11-30",
     },
   },
-  answerOf: ({ period, mode, firstDay, lastDay }) => ({
-    message: `${firstDay} to ${lastDay}: ${WHAT_IT_MEANS[mode]}`,
-    period,
-    mode,
-    first_day: firstDay,
-    last_day: lastDay,
-  }),
+  handler: async ({ prefix, period, mode, reason }, { propose }) => {
+    const closed = await propose({ kind: "closePeriod", prefix, period, mode, reason }, "periodClosed");
+    return {
+      message: `${closed.firstDay} to ${closed.lastDay}: ${WHAT_IT_MEANS[closed.mode]}`,
+      period: closed.period,
+      mode: closed.mode,
+      first_day: closed.firstDay,
+      last_day: closed.lastDay,
+    };
+  },
 });

@@ -17,16 +17,16 @@ export const LIST_CLOSINGS = defineEndpoint({
   access: "reader",
   tag: "sequences",
   summary: "The days that are closed",
-  fields: { prefix: prefixField },
-  answer: Type.Object({
+  request: { prefix: prefixField },
+  response: Type.Object({
     prefix: Type.String(),
     closings: Type.Array(closing, { description: "Ascending; what touches is one" }),
   }),
   example: {
-    answer: { prefix: "INV", closings: [{ first_day: "2026-01-01", last_day: "2026-11-30", mode: "hard" }] },
+    response: { prefix: "INV", closings: [{ first_day: "2026-01-01", last_day: "2026-11-30", mode: "hard" }] },
   },
-  handler: async ({ prefix }, { port }) => {
-    const { answer } = await port.backend.query({ kind: "closings", prefix }, "linearizable");
+  handler: async ({ prefix }, { backend }) => {
+    const { answer } = await backend.query({ kind: "closings", prefix }, "linearizable");
     const { closings } = answerOf(answer, "closings", prefix);
     const days = closings.map(({ first, last, mode }) => ({
       first_day: dayText(first),

@@ -3,7 +3,7 @@ import { invariant } from "../../lib/assert.js";
 import { dayText } from "../../sequence/definition/closed-periods.js";
 import { numberFinder } from "../audit/by-document-date.js";
 import { checkpointSchema, signedCheckpoints } from "../audit/checkpoints.js";
-import { daysChosen } from "../audit/export-pages.js";
+import { daysChosen, RecordExports } from "../audit/export-pages.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
@@ -35,23 +35,23 @@ export const REPORT_PERIOD = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "The closing report of a period: its numbers, every gap, what is still open, later changes, and the proof",
-  fields: { prefix: prefixField, period: closedPeriodField },
+  request: { prefix: prefixField, period: closedPeriodField },
   // Every record is read before the first byte of the answer.
-  silenceMs: 600_000,
-  answer: Type.Object({
+  extraTimeoutMs: 600_000,
+  response: Type.Object({
     ...periodReport.properties,
     checkpoints: Type.Array(checkpointSchema, { description: "The signed checkpoint at `record`" }),
     earlier: Type.Array(checkpointSchema, { description: "As in GET /checkpoints" }),
   }),
-  example: { fields: { period: "2026-11" }, answer: example },
-  handler: async ({ prefix, period }, { port, reading }) => {
-    const { definition, days } = await daysChosen(port.backend, prefix, period);
+  example: { request: { period: "2026-11" }, response: example },
+  handler: async ({ prefix, period }, { backend, signer, shared, readOptions }) => {
+    const { definition, days } = await daysChosen(backend, prefix, period);
     invariant(days !== undefined, "a named period has days");
     // The checkpoint comes first, and later records are left out: the report says exactly what is signed.
-    const { checkpoints, earlier = [] } = await signedCheckpoints(port, { prefix, after: "", limit: 1 });
+    const { checkpoints, earlier = [] } = await signedCheckpoints({ backend, signer }, { prefix, after: "", limit: 1 });
     const { record = 0, time = new Date().toISOString() } = checkpoints[0] ?? {};
     const records = new PeriodRecords(definition, days);
-    for await (const lines of port.exports.pages({ prefix }, reading, (page) => page.lines)) {
+    for await (const lines of shared(RecordExports).pages({ prefix }, readOptions, (page) => page.lines)) {
       for (const line of lines) {
         const read = JSON.parse(line);
         if (read.record <= record) records.read(read);
@@ -67,7 +67,7 @@ export const REPORT_PERIOD = defineEndpoint({
       is_over: records.dayOf(time) > days.last,
       record,
       time,
-      ...(await new ReportLists(records, numberFinder(port.backend, prefix, reading)).write(Date.parse(time))),
+      ...(await new ReportLists(records, numberFinder(backend, prefix, readOptions)).write(Date.parse(time))),
       checkpoints,
       earlier,
     };

@@ -1,4 +1,5 @@
 import type { Provenance, ScopeValues } from "../../sequence/command.js";
+import { underOneName } from "./deprecated-fields.js";
 
 /** Who asks for a command, on whose behalf and where. Absent and empty mean the same for every text. */
 
@@ -50,4 +51,27 @@ export function provenance(fields: AuthorFields, caller: Caller): Provenance {
     ...(caller.keyId === undefined ? {} : { keyId: caller.keyId }),
     ...(caller.traceparent === undefined ? {} : { traceparent: caller.traceparent }),
   };
+}
+
+interface AuthoredRequest {
+  readonly client_id?: string;
+  readonly generated_by?: string;
+  readonly correlation_id?: string;
+  readonly admin_user?: string;
+}
+
+/** @throws Problem VALIDATION_ERROR if `generated_by` and its older name differ */
+export function requestProvenance(request: AuthoredRequest, caller: Caller): Provenance {
+  const generatedBy = underOneName(request, "generated_by", "admin_user");
+  return provenance({ clientId: request.client_id, generatedBy, correlationId: request.correlation_id }, caller);
+}
+
+export interface ScopedRequest {
+  readonly site?: string;
+  readonly partition?: string;
+  readonly document_type?: string;
+}
+
+export function requestScope({ site = "", partition = "", document_type = "" }: ScopedRequest): ScopeValues {
+  return { site, partition, documentType: document_type };
 }

@@ -1,7 +1,8 @@
-import type { TSchema } from "typebox";
+import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
 import { Compile } from "typebox/schema";
 import { isNearly } from "../../lib/similar-names.js";
-import type { FieldError } from "./problem.js";
+import { type FieldError, invalidFields } from "./problem.js";
+import { noExtraProperties } from "./requests.js";
 
 /** No answer grows with the number of things that are wrong. */
 const ERRORS_MAX = 10;
@@ -33,6 +34,18 @@ export function fieldCheck(schema: TSchema): FieldCheck {
   return (value) => {
     compiled ??= Compile(schema);
     return compiled.Check(value) ? [] : errorsOf(compiled.Errors(value)[1], schema, value);
+  };
+}
+
+/** Builds a function that returns a request with valid fields, and throws VALIDATION_ERROR for any other. */
+export function fieldsValidator<Request extends TProperties>(
+  request: Request,
+): (fields: object) => Static<TObject<Request>> {
+  const check = fieldCheck(Type.Object(request, noExtraProperties));
+  return (fields) => {
+    const errors = check(fields);
+    if (errors.length > 0) throw invalidFields(errors);
+    return fields as Static<TObject<Request>>;
   };
 }
 

@@ -6,6 +6,7 @@ import { activityExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
 import { instant, nullableText } from "../schema/responses.js";
 import { TALLIED_HOURS } from "./activity-counter.js";
+import { DrawActivity } from "./activity-reader.js";
 
 const activityAnswer = Type.Object({
   prefix: Type.String(),
@@ -24,17 +25,16 @@ export const LIST_ACTIVITY = defineEndpoint({
   tag: "sequences",
   summary: "How many numbers each sequence gave today, and by the hour",
   description: "`since`: what was drawn before is not counted yet. It is a day back after a few calls at the most.",
-  fields: {
+  request: {
     after: Type.Optional(prefixField),
     starts_with: Type.Optional(prefixField),
     limit: Type.Optional(pageLimitField),
   },
-  answer: Type.Object({ since: instant, sequences: Type.Array(activityAnswer), next: nullableText }),
-  example: { answer: activityExample },
-  handler: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "" }, { port, caller }) => {
-    const { backend, activity } = port;
+  response: Type.Object({ since: instant, sequences: Type.Array(activityAnswer), next: nullableText }),
+  example: { response: activityExample },
+  handler: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "" }, { backend, caller, shared }) => {
     const { definitions, next } = await definitionsFor(caller, backend, { after, limit, start }, "local");
-    const { tally, since } = await activity.read(Date.now() + backend.cluster().timeAheadMs);
+    const { tally, since } = await shared(DrawActivity).read(Date.now() + backend.cluster().timeAheadMs);
     return {
       since: instantText(since),
       sequences: definitions.map(({ prefix, zoneTransitions }) => ({

@@ -1,35 +1,31 @@
 import { Type } from "typebox";
-import { plainCommand } from "../endpoint/command-endpoint.js";
-import { flagField, reasonField, versionField } from "../schema/fields.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
+import { flagField, prefixField, reasonField, versionField } from "../schema/fields.js";
+import { authorProperties } from "../schema/requests.js";
 
 /** Deletes a sequence created by mistake. */
-export const DELETE = plainCommand({
+export const DELETE = defineEndpoint({
+  name: "deleteSequence",
   rpc: "deleteSequence",
   route: "DELETE /sequences/:prefix",
   access: "operator",
   tag: "administration",
   summary: "Delete a sequence created by mistake; with force, also one that issued numbers",
-  fields: {
+  request: {
+    prefix: prefixField,
     reason: reasonField,
     force: Type.Optional(flagField),
     expected_version: Type.Optional(versionField),
+    ...authorProperties,
   },
-  command: ({ reason, force = false, expected_version }, about) => ({
-    kind: "delete",
-    ...about,
-    reason,
-    force,
-    ...(expected_version === undefined ? {} : { expectedVersion: expected_version }),
-  }),
-  result: "deleted",
-  answer: Type.Object({ message: Type.String(), version: Type.Integer(), issued: Type.Integer() }),
+  response: Type.Object({ message: Type.String(), version: Type.Integer(), issued: Type.Integer() }),
   example: {
-    fields: { reason: "misspelt", force: true },
-    answer: { message: "INVV was deleted; its documents and its audit trail stay readable", version: 1, issued: 1 },
+    request: { reason: "misspelt", force: true },
+    response: { message: "INVV was deleted; its documents and its audit trail stay readable", version: 1, issued: 1 },
   },
-  answerOf: ({ prefix, version, issued }) => ({
-    message: `${prefix} was deleted; its documents and its audit trail stay readable`,
-    version,
-    issued,
-  }),
+  handler: async ({ prefix, reason, force = false, expected_version: expectedVersion }, { propose }) => {
+    const condition = expectedVersion === undefined ? {} : { expectedVersion };
+    const { version, issued } = await propose({ kind: "delete", prefix, reason, force, ...condition }, "deleted");
+    return { message: `${prefix} was deleted; its documents and its audit trail stay readable`, version, issued };
+  },
 });

@@ -26,17 +26,19 @@ export const LIST_SEQUENCES = defineEndpoint({
   allowsRestrictedKeys: true,
   tag: "sequences",
   summary: "All definitions, in pages",
-  fields: {
+  request: {
     after: Type.Optional(prefixField),
     starts_with: Type.Optional(prefixField),
     limit: Type.Optional(pageLimitField),
     with_status: Type.Optional(flagField),
   },
-  answer: Type.Object({ sequences: Type.Array(listed), next: nullableText }),
-  example: { answer: { sequences: [definitionExample], next: null } },
-  handler: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status }, asked) => {
-    const { backend } = asked.port;
-    const { definitions, next } = await definitionsFor(asked.caller, backend, { after, limit, start }, "linearizable");
+  response: Type.Object({ sequences: Type.Array(listed), next: nullableText }),
+  example: { response: { sequences: [definitionExample], next: null } },
+  handler: async (
+    { after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status },
+    { backend, caller },
+  ) => {
+    const { definitions, next } = await definitionsFor(caller, backend, { after, limit, start }, "linearizable");
     const sequences = definitions.map(definitionOf);
     if (with_status !== true) return { sequences, next: next ?? null };
     const standing = await Promise.all(definitions.map(({ prefix }) => standingOf(backend, prefix)));

@@ -1,7 +1,8 @@
 import { type Static, type TObject, Type } from "typebox";
 import type { Reset } from "../../sequence/command.js";
 import type { ResetDone } from "../../sequence/result.js";
-import { type CallContext, defineEndpoint } from "../endpoint/endpoint.js";
+import type { EndpointContext } from "../endpoint/context.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { resultOf } from "../endpoint/results.js";
 import { authorFieldsOf, scopeFieldsOf } from "../rest/request-context.js";
 import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../schema/caller.js";
@@ -37,15 +38,15 @@ const shared = {
   access: "operator",
   tag: "administration",
   summary: "Move a counter; the next number is new_value + step",
-  fields,
-  answer: Type.Object({
+  request: fields,
+  response: Type.Object({
     success: Type.Boolean(),
     message: Type.String(),
     old_value: Type.Integer(),
     new_value: Type.Integer(),
     reset_id: Type.String({ description: "What the audit trail has as request_id" }),
   }),
-  example: { fields: resetFieldsExample, answer: resetDoneExample },
+  example: { request: resetFieldsExample, response: resetDoneExample },
   handler: reset,
 } as const;
 
@@ -89,7 +90,7 @@ export function resetSentence(done: ResetDone): string {
   return `${moved}; the numbers from ${done.skipped.first} to ${done.skipped.last} are skipped and journalled as such`;
 }
 
-async function reset(given: Static<TObject<typeof fields>>, { port, caller, proposing }: CallContext) {
+async function reset(given: Static<TObject<typeof fields>>, { backend, caller, writeOptions }: EndpointContext) {
   const command = resetCommand(
     {
       prefix: given.prefix,
@@ -105,7 +106,7 @@ async function reset(given: Static<TObject<typeof fields>>, { port, caller, prop
   );
   const valueName = given.new_value === undefined ? "set_to" : "new_value";
   const name = (field: string) => (field === "newValue" ? valueName : restName(field));
-  const done = resultOf(await port.backend.propose(command, proposing), "reset", name);
+  const done = resultOf(await backend.propose(command, writeOptions), "reset", name);
   return {
     success: true,
     message: resetSentence(done),

@@ -1,5 +1,4 @@
 import type { Backend, CheckpointSigner } from "../../api/backend.js";
-import { DrawAnswers } from "../../api/endpoint/number-formatter.js";
 import type { Rpc, StreamingRpc } from "../../api/endpoint/rpc.js";
 import { EventFeed } from "../../api/events/feed.js";
 import { sequenceRpcs } from "../../api/grpc-service.js";
@@ -42,8 +41,8 @@ export class OwnRpcs {
   constructor({ backend, signer, version }: OwnRpcsOptions) {
     this.#feed = new EventFeed(backend);
     const { signal: closing } = this.#closing;
-    const sources = { feed: this.#feed, signer, version, leaving: closing, closing };
-    this.#rpcs = { ...sequenceRpcs({ backend, answers: new DrawAnswers() }, sources) } as unknown as Rpcs;
+    const sources = { backend, feed: this.#feed, signer, version, leaving: closing, closing };
+    this.#rpcs = { ...sequenceRpcs(sources) } as unknown as Rpcs;
   }
 
   /** Rejects with a Failure. */

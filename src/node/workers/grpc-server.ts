@@ -2,7 +2,7 @@ import { Server, type UntypedHandleCall } from "@grpc/grpc-js";
 import { service as healthService } from "grpc-health-check";
 import type { CallerAccess } from "../../api/auth/api-keys.js";
 import type { DrawBackend } from "../../api/backend.js";
-import { DrawAnswers } from "../../api/endpoint/number-formatter.js";
+import { NumberFormatter } from "../../api/endpoint/number-formatter.js";
 import { addReflection } from "../../api/grpc/reflection.js";
 import { RequestIds } from "../../api/grpc/request-id.js";
 import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "../../api/grpc/server.js";
@@ -32,7 +32,7 @@ export function buildWorkerGrpcServer(options: WorkerGrpcOptions): GrpcServer {
   const edge: UnaryEdge = { ...options, limiter: undefined, requestIds, requestLog: new RequestLog(options) };
   const [leaving, closing] = [new AbortController(), new AbortController()];
   const relay = new GrpcRelay(options.innerPath);
-  const { getNext, getNextBatch } = DRAW.rpcs({ backend: options.draws, answers: new DrawAnswers() });
+  const { getNext, getNextBatch } = DRAW.rpcs({ backend: options.draws, formatter: new NumberFormatter() });
   relay.addService(server, sequentialIdDefinition, {
     getNext: unary("getNext", getNext, edge) as UntypedHandleCall,
     getNextBatch: unary("getNextBatch", getNextBatch, edge) as UntypedHandleCall,

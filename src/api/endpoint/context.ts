@@ -1,0 +1,75 @@
+import type { Command, CommandResult } from "../../sequence/command.js";
+import type { Administration, Backend, CheckpointSigner, ProposeOptions, SecurityWarning } from "../backend.js";
+import { type Caller, requestProvenance } from "../schema/caller.js";
+import { snakeCase } from "../schema/problem.js";
+import { NumberFormatter } from "./number-formatter.js";
+import { type ResultKind, resultOf } from "./results.js";
+
+type WithoutProvenance<One> = One extends unknown ? Omit<One, "provenance"> : never;
+
+/** What all handlers of one server share. */
+export interface EndpointDependencies {
+  readonly backend: Backend;
+  readonly signer: CheckpointSigner;
+  readonly formatter: NumberFormatter;
+  /** Returns the server's one instance of a class, such as a cache. It is created on first use. */
+  shared<Instance>(type: new (backend: Backend) => Instance): Instance;
+}
+
+interface Call {
+  readonly caller: Caller;
+  /** Pass to `backend.propose`: the caller's deadline. */
+  readonly writeOptions: ProposeOptions | undefined;
+  /** Pass to a slow `backend.query`, so that it stops when the caller disconnects. */
+  readonly readOptions: ProposeOptions;
+}
+
+/** The second argument of every handler. */
+export interface EndpointContext extends EndpointDependencies, Call {
+  /**
+   * Proposes a command on behalf of the caller, within the caller's deadline.
+   * @param fieldName translates a field of the command to the request's name for it; default: snake case
+   * @throws Problem if the command is refused
+   */
+  propose<Kind extends ResultKind>(
+    command: WithoutProvenance<Command>,
+    kind: Kind,
+    fieldName?: (field: string) => string,
+  ): Promise<Extract<CommandResult, { readonly kind: Kind }>>;
+}
+
+/** What only a node's REST server offers its handlers. */
+export interface NodeServices {
+  readonly administration: Administration;
+  /** Whether callers can draw and read without a key. */
+  readonly isOpen: () => boolean;
+  /** Absent if the node doesn't report them. */
+  readonly securityWarnings: (() => readonly SecurityWarning[]) | undefined;
+  /** Flags for GET /cluster, by which the console chooses its pages. */
+  readonly features: Readonly<Record<string, boolean>>;
+}
+
+export function createDependencies(backend: Backend, signer: CheckpointSigner): EndpointDependencies {
+  const instances = new Map<unknown, unknown>();
+  return {
+    backend,
+    signer,
+    formatter: new NumberFormatter(),
+    shared: (type) => {
+      if (!instances.has(type)) instances.set(type, new type(backend));
+      return instances.get(type) as InstanceType<typeof type>;
+    },
+  };
+}
+
+/** @param request its `client_id`, `generated_by` and `correlation_id` go into the audit trail with each command */
+export function createContext(dependencies: EndpointDependencies, call: Call, request: object): EndpointContext {
+  return {
+    ...dependencies,
+    ...call,
+    propose: async (command, kind, fieldName = snakeCase) => {
+      const authored = { ...command, provenance: requestProvenance(request, call.caller) } as Command;
+      return resultOf(await dependencies.backend.propose(authored, call.writeOptions), kind, fieldName);
+    },
+  };
+}
