@@ -1,17 +1,17 @@
-/** Where a command stands in the log, and its entry's time. */
+/** A command's position in the log, and the time of its entry. */
 export interface CommandPlace {
   readonly index: number;
-  /** 0-based place among all commands of the entry. */
+  /** The command's 0-based position within the entry. */
   readonly ordinal: number;
-  /** ms since the epoch, never less than that of an earlier entry, but where a command set it back. */
+  /** Milliseconds since the epoch. Never less than an earlier entry's, unless a command set the clock back. */
   readonly time: number;
 }
 
-/** The only clock there is is the entry's; `level` is what the whole cluster decides by (src/raft/state-machine/feature-levels.ts). */
+/** Apply's only source of time. `level` is the cluster's feature level (src/raft/state-machine/feature-levels.ts). */
 export interface CommandContext extends CommandPlace {
-  /** As `time`, but it never goes back: idempotency keys expire by it. */
+  /** Like `time`, but never goes back. Idempotency keys and reservations expire by it. */
   readonly steadyTime: number;
-  /** What the leader's clock said, ms: less than `time` while the cluster's time is ahead of it. */
+  /** The leader's clock, ms. Less than `time` while the cluster's time is ahead of it. */
   readonly stamp: number;
   readonly level: number;
 }

@@ -5,28 +5,28 @@ import { calledSetting, SETTING_NAMES } from "./definition/definition.js";
 import type { Provenance } from "./state/provenance.js";
 import type { NumberRange } from "./state/series.js";
 
-/** What the audit trail tells of a command, before it is a record. */
+/** A command's audit fields, before they get a record number and a time. */
 export interface AuditEntry {
   readonly messageId: string;
   readonly kind: AuditKind;
   readonly prefix: string;
   readonly provenance: Provenance;
-  /** By the names that the command's file gives them. */
+  /** Keyed by the field names in the command's file. */
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** Where a record stands. */
+/** A record's position in its chain, and its time. */
 export interface RecordPlace {
-  /** In its sequence's chain, from 1 on; 0: in none, as it is of before there were chains. */
+  /** Its 1-based number in the sequence's chain; 0 if it predates chains. */
   readonly record: number;
-  /** When its entry was stamped, as `instantText` writes it. */
+  /** The entry's time, formatted by `instantText`. */
   readonly instant: string;
 }
 
 /**
- * A record of the audit trail as a line of JSON: what its sequence's chain hashes, and what an export holds. An old record is
- * rendered again whenever it is read, so what was written once stays as it is, letter by letter: a later field is left out where
- * it is empty, and whatever else changes asks for the level that the audit row names.
+ * Renders an audit record as the JSON line that its chain hashes and exports contain. Old records are rendered again on
+ * every read, so the output must never change: fields added later are omitted when empty, and any other change must
+ * depend on the level stored in the audit row.
  */
 export function canonicalAuditLine(
   { messageId, kind, prefix, provenance, fields }: AuditEntry,
@@ -52,7 +52,7 @@ const PROVENANCE = (["principal", "clientId", "generatedBy", "correlationId", "r
   (name) => [name, beginOf(name)] as const,
 );
 
-interface ProvenField {
+interface HashedField {
   readonly name: string;
   readonly begin: string;
   write(value: unknown): string;
@@ -68,17 +68,17 @@ const WRITERS: { readonly [Kind in keyof AuditValues]: (value: AuditValues[Kind]
 };
 
 /** Derived fields that a later version may compute differently, so they aren't hashed. */
-const OPINIONS: ReadonlySet<string> = new Set(["remaining"]);
+const UNHASHED_FIELDS: ReadonlySet<string> = new Set(["remaining"]);
 
-/** Those of each kind of event. Sorted, so that it does not matter where a command's file names one. */
+/** The hashed fields of each kind of event. Sorted, so that their order in a command's file doesn't matter. */
 const FIELDS = new Map(AUDIT_KINDS.map((kind) => [kind, fieldsOf(kind)]));
 
-function fieldsOf(kind: AuditKind): readonly ProvenField[] {
-  const proven = Object.entries(kindOfResult(kind).audit?.fields ?? {}).filter(([name]) => !OPINIONS.has(name));
+function fieldsOf(kind: AuditKind): readonly HashedField[] {
+  const proven = Object.entries(kindOfResult(kind).audit?.fields ?? {}).filter(([name]) => !UNHASHED_FIELDS.has(name));
   const fields = proven.map(([name, type]) => ({
     name,
     begin: beginOf(name),
-    write: WRITERS[type] as ProvenField["write"],
+    write: WRITERS[type] as HashedField["write"],
   }));
   return fields.sort((one, other) => (one.begin < other.begin ? -1 : 1));
 }
@@ -98,7 +98,7 @@ function rangeText({ first, last }: NumberRange): string {
   return `{"first_counter":${first},"last_counter":${last}}`;
 }
 
-/** By the names that callers know. */
+/** The public name of each setting. */
 const CALLED: ReadonlyMap<string, string> = new Map(SETTING_NAMES.map((name) => [name, calledSetting(name)]));
 
 function settingsText(settings: Readonly<Record<string, unknown>>): string {

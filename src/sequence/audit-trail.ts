@@ -2,7 +2,7 @@ import { COMMANDS } from "./command.js";
 import type { AuditDetails, CommandKind } from "./command-kind.js";
 import type { Provenance } from "./state/provenance.js";
 
-/** What the audit trail tells, put together from the files of the commands. */
+/** The audit trail's kinds and fields are derived from the commands' files. */
 
 type Kinds = (typeof COMMANDS)[keyof typeof COMMANDS];
 type EventOf<Kind> =
@@ -16,7 +16,7 @@ type Together<Union> = (Union extends unknown ? (one: Union) => void : never) ex
   : never;
 
 export type AuditKind = EventOf<Kinds>;
-/** Commands with a field of one name mean the same by it. */
+/** A field name means the same in every command that uses it. */
 type AllFields = Together<NonNullable<Kinds["audit"]>["fields"]>;
 
 export interface AuditRecord extends Provenance, Partial<AuditDetails<AllFields>> {
@@ -38,7 +38,7 @@ export function isOfCluster(kind: AuditKind): boolean {
   return CLUSTER_KINDS.some((one) => one === kind);
 }
 
-/** By which records are chosen: a kind, or all that concern the cluster itself. */
+/** A filter for records: one kind, or all kinds that concern the cluster. */
 export type AuditChoice = AuditKind | "cluster";
 export const AUDIT_CHOICES: readonly AuditChoice[] = [...AUDIT_KINDS, "cluster"];
 
@@ -46,7 +46,7 @@ export function kindsChosen(choice: AuditChoice): readonly AuditKind[] {
   return choice === "cluster" ? CLUSTER_KINDS : [choice];
 }
 
-/** Those that may name a document. */
+/** The kinds of records that can name a document. */
 export const DOCUMENT_KINDS = audited
   .filter(({ audit }) => audit !== undefined && "documentRef" in audit.fields)
   .map(({ result }) => result) as readonly AuditKind[];

@@ -2,15 +2,15 @@
 export interface Checkpoint {
   readonly clusterId: string;
   readonly prefix: string;
-  /** The newest one. */
+  /** The number of the newest record. */
   readonly record: number;
-  /** In hexadecimal digits. */
+  /** That record's hash, in hexadecimal. */
   readonly link: string;
   /** When it was signed, RFC 3339. */
   readonly time: string;
 }
 
-/** What is signed, letter by letter. */
+/** The exact text that is signed. */
 export function checkpointText({ clusterId, prefix, record, link, time }: Checkpoint): string {
   return JSON.stringify({ cluster_id: clusterId, prefix, record, link, time });
 }

@@ -1,2 +1,2 @@
-/** Under which the audit trail has what concerns the cluster itself, and no sequence: no sequence is called that. */
+/** The prefix of audit records about the cluster itself. No sequence can have it. */
 export const CLUSTER = "";

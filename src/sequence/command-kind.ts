@@ -18,7 +18,7 @@ type Named<Message extends { readonly $case: string }, Name> = Extract<Message, 
 /** Optional fields that few commands use. */
 type Rare = NormalForms & EarlierPrincipals;
 
-/** All fields, so that none is forgotten; one that may be absent is undefined then. */
+/** Makes every field required, so that a decoder can't forget one. Optional fields may be undefined. */
 export type Whole<Fields> = Fields extends unknown
   ? { readonly [Name in Exclude<keyof Required<Fields>, keyof Rare>]: Fields[Name] } & Pick<
       Fields,
@@ -26,14 +26,14 @@ export type Whole<Fields> = Fields extends unknown
     >
   : never;
 
-/** What a field of the audit trail holds: the edges describe and write it accordingly. */
+/** The types of audit fields. The API derives their schemas and encodings from these. */
 export interface AuditValues {
   readonly text: string;
   readonly integer: number;
   readonly flag: boolean;
   readonly range: NumberRange;
   readonly ranges: readonly NumberRange[];
-  /** What was changed, by the names of its settings. */
+  /** Changed settings, by name. */
   readonly settings: Readonly<Record<string, unknown>>;
 }
 export type AuditFields = Readonly<Record<string, keyof AuditValues>>;
@@ -47,34 +47,37 @@ export interface History {
 }
 
 /**
- * All that the domain knows of one kind of command; each has a file in commands/, and command.ts lists them. The log and
- * the journal keep messages (proto/folio/sequence/v1) whose names are those of the command and of its result.
+ * Everything the domain knows about one kind of command. Each kind has a file in commands/ and a line in command.ts.
+ * The log and the journal store messages (proto/folio/sequence/v1) named after the command and its result.
  */
 export interface CommandKind<
   Command extends { readonly kind: CommandMessage["$case"] },
   Result extends { readonly kind: ResultMessage["$case"] },
-  /** never: the audit trail does not tell it. */
+  /** `never` if the command doesn't appear in the audit trail. */
   Fields extends AuditFields,
 > {
-  /** What its results are called. */
+  /** The `kind` of its results. */
   readonly result: Result["kind"];
 
   /**
-   * The cluster's level from which on it may be given (src/raft/state-machine/feature-levels.ts): members that run an earlier version could not
-   * read it. A new command has the newest level.
+   * The lowest cluster level that supports the command (src/raft/state-machine/feature-levels.ts): older members can't
+   * decode it. A new command gets the newest level.
    */
   readonly level: number;
-  /** Where some of its fields came later: the level that this very command needs. */
+  /** The level that one particular command needs, if some fields were added later. */
   levelOf?(command: Command): number;
 
-  /** As the log carries it. Numbers are safe integers from 0 on: the codec insists. */
+  /** Converts the command to its log message. The codec requires numbers to be non-negative safe integers. */
   toMessage(command: Command): Named<CommandMessage, Command["kind"]>["value"];
   fromMessage(message: Named<CommandMessage, Command["kind"]>["value"], provenance: Provenance): Whole<Command>;
 
-  /** Deterministic: its inputs are the state, the command and its place in the log. What it refuses changes nothing. */
+  /** Deterministic: its inputs are the state, the command and its position in the log. A refusal changes nothing. */
   apply(state: SequenceState, command: Command, context: CommandContext): Result | Refused;
 
-  /** What the journal keeps of the result: enough, with the command beside it, to tell it again at any later time. */
+  /**
+   * Converts the result to its journal record. The record and the command must be enough to rebuild the result at any
+   * time.
+   */
   toRecord(result: Result, command: Command): Named<ResultMessage, Result["kind"]>["value"];
   fromRecord(
     record: Named<ResultMessage, Result["kind"]>["value"],
@@ -83,13 +86,13 @@ export interface CommandKind<
     history: History,
   ): Result;
 
-  /** How the audit trail tells it, as an event of the result's name; undefined: never. */
+  /** How the command appears in the audit trail, as an event named after its result; undefined if it doesn't. */
   readonly audit: Audit<Command, Named<ResultMessage, Result["kind"]>["value"], Fields> | undefined;
 }
 
 interface Audit<Command, Record, Fields extends AuditFields> {
   readonly fields: Fields;
-  /** @returns undefined for what left no trace; a field that is undefined is left out */
+  /** @returns undefined if the command changed nothing. Undefined fields are omitted. */
   detailsOf(
     record: Record,
     command: Command,

@@ -37,7 +37,7 @@ export type { ScopeValues } from "./definition/template/template.js";
 export type { Draw } from "./state/draw-request.js";
 export type { Provenance } from "./state/provenance.js";
 
-/** Every command that there is: a message of the log without its line here does not compile. */
+/** All commands. A message in the log's schema without a line here is a compile error. */
 export const COMMANDS = {
   draw: DRAW,
   reset: RESET,
@@ -60,7 +60,7 @@ export const COMMANDS = {
 export const LEVEL_NEEDED =
   "a member of the cluster runs a version that does not know this command: upgrade all of them";
 
-/** A kind whose commands have the name under which it is listed. */
+/** Checks that a command kind is listed under its own name. */
 interface KindNamed<Name> {
   fromMessage(...parameters: never): { readonly kind: Name };
 }
@@ -78,28 +78,28 @@ export function kindNamed(name: Command["kind"]): AnyCommandKind {
 
 const byResult = new Map<string, AnyCommandKind>(Object.values(COMMANDS).map((kind) => [kind.result, kind]));
 
-/** The kind whose results are called that; each has a name of its own. */
+/** The command kind that produces this kind of result. */
 export function kindOfResult(result: Exclude<CommandResult, Refused>["kind"]): AnyCommandKind {
   const kind = byResult.get(result);
   invariant(kind !== undefined, () => `${result} is the result of some command`);
   return kind;
 }
 
-/** The cluster's level from which on the command may be given. */
+/** The lowest cluster level that supports this command. */
 export function levelOf(command: Command): number {
   const kind = kindNamed(command.kind);
   return kind.levelOf?.(command) ?? kind.level;
 }
 
 /**
- * The domain's one way to change: a function of the state, the command and its place in the log.
- * What it refuses changes nothing.
+ * The only way to change the domain's state: a pure function of the state, the command and its position in the log. A
+ * refused command changes nothing.
  */
 export function applyCommand(state: SequenceState, command: Command, context: CommandContext): CommandResult {
   const kind = kindNamed(command.kind);
   if (context.level < kind.level) return refused("NOT_EXECUTED", "", LEVEL_NEEDED);
   const { keyId, principal } = command.provenance;
-  // A ring is closed from level 3 on only.
+  // API keys can only be mandatory from level 3 on, so this needs no level check.
   const keyless = keylessProblem(state.keyRing(), principal);
   if (keyless !== undefined) return keyless;
   if (keyId !== undefined) {

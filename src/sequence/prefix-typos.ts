@@ -15,10 +15,10 @@ export interface Typo {
   readonly meant: string;
 }
 
-/** The suspects that a draw created, and whose prefix is one keystroke away from a defined or older one. */
+/** The suspects that were created by a draw and are one keystroke away from a defined or older prefix. */
 export function typosAmong(suspects: readonly PrefixInUse[], inUse: readonly PrefixInUse[]): readonly Typo[] {
-  const known = inUse.map(spelt);
-  return suspects.map(spelt).flatMap((suspect) => {
+  const known = inUse.map(withSpelling);
+  return suspects.map(withSpelling).flatMap((suspect) => {
     const meant = suspect.explicit ? undefined : known.find((other) => isTypoOf(suspect, other));
     return meant === undefined ? [] : [{ prefix: suspect.prefix, meant: meant.prefix }];
   });
@@ -28,19 +28,19 @@ export function typoRemedy({ prefix }: Typo): string {
   return `delete it with folio config delete ${prefix} --force --reason typo, or keep it with folio config set ${prefix} --active`;
 }
 
-function spelt({ prefix, explicit, createdAt }: PrefixInUse) {
+function withSpelling({ prefix, explicit, createdAt }: PrefixInUse) {
   const text = prefix.toUpperCase();
   return { prefix, explicit, createdAt, text, letters: text.replace(/[0-9]/g, "") };
 }
 
-/** PO and SO are two words. */
+/** Prefixes this short, such as PO and SO, differ by one letter without being typos. */
 const WORD_LENGTH_MAX = 2;
 
-function isTypoOf(suspect: ReturnType<typeof spelt>, other: ReturnType<typeof spelt>): boolean {
+function isTypoOf(suspect: ReturnType<typeof withSpelling>, other: ReturnType<typeof withSpelling>): boolean {
   if (suspect.text === other.text) return suspect.createdAt > other.createdAt;
-  // TILL1 and TILL2 are a family.
+  // Prefixes that differ only in digits, such as TILL1 and TILL2, are not typos.
   if (suspect.letters === other.letters || other.text.length === 1) return false;
-  // So are SHOP-A and SHOP-B, if draws created both.
+  // Neither are SHOP-A and SHOP-B, if draws created both.
   if (!other.explicit)
     return other.createdAt < suspect.createdAt && isNearly(suspect.text, other.text, Number.POSITIVE_INFINITY);
   return isNearly(suspect.text, other.text, WORD_LENGTH_MAX);

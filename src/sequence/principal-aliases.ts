@@ -1,15 +1,15 @@
 import type { Draw } from "./state/draw-request.js";
 
 /**
- * Before this level idempotency keys belong to the API key that they came with. From it on they belong to the caller,
- * whatever it is called now and was called before.
+ * Below this level, idempotency keys belong to the API key they were sent with. From this level on they belong to the
+ * caller, under its current and former names.
  */
 const LASTING_NAMES_LEVEL = 3;
 
-/** Callers without a name are called after their key. */
+/** Callers without a name are named after their API key. */
 const KEY_NAME = /^key:/;
 
-/** The draw as members of that level understand it: older ones would not find what was drawn before the caller had a name. */
+/** Adapts a draw to the cluster's level. Older members would not find what the caller drew before it had a name. */
 export function drawAtLevel(draw: Draw, level: number): Draw {
   if (draw.earlierPrincipals === undefined || level >= LASTING_NAMES_LEVEL) return draw;
   const { earlierPrincipals, ...rest } = draw;
@@ -17,7 +17,7 @@ export function drawAtLevel(draw: Draw, level: number): Draw {
   return { ...rest, provenance: { ...draw.provenance, principal } };
 }
 
-/** Under which names the caller may have drawn, besides its own. */
+/** The caller's former names, under which it may have drawn. */
 export function earlierNames(draw: Draw, level: number): readonly string[] {
   return level < LASTING_NAMES_LEVEL ? [] : (draw.earlierPrincipals ?? []);
 }

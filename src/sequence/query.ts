@@ -19,7 +19,7 @@ export type { AuditKind, AuditRecord } from "./audit-trail.js";
 export type Query =
   | { readonly kind: "status"; readonly prefix: string; readonly scope: ScopeValues }
   | { readonly kind: "definition"; readonly prefix: string }
-  /** The days whose documents take no more numbers. */
+  /** The sequence's closed days. */
   | { readonly kind: "closings"; readonly prefix: string }
   | DefinitionsQuery
   /** The next `count` numbers as they would be drawn now. */
@@ -38,17 +38,17 @@ export type Query =
   | AuditQuery
   | ExportQuery
   | CheckpointsQuery
-  /** Who has a key that the cluster holds. */
+  /** The callers that have API keys stored in the cluster. */
   | { readonly kind: "keyHolders" }
   | EventsQuery;
 
 /** A page of definitions by prefix, ascending. */
 export interface DefinitionsQuery {
   readonly kind: "definitions";
-  /** A prefix; those after it. "" from the first on. */
+  /** Start after this prefix; "" starts at the first. */
   readonly after: string;
   readonly limit: number;
-  /** Only those whose prefix begins so. */
+  /** Only prefixes that start with this text. */
   readonly start?: string;
 }
 
@@ -56,50 +56,53 @@ export interface DefinitionsQuery {
 export interface NumberQuery {
   readonly kind: "number";
   readonly fullNumber: string;
-  /** undefined: whichever sequences write such a number. */
+  /** undefined searches every sequence that could produce the text. */
   readonly prefix: string | undefined;
-  /** The newest draws of the number are enough; absent: all. */
+  /** Return only this many of the number's newest draws; absent: all. */
   readonly drawsMost?: number;
 }
 
-/** The same of a counter. */
+/** Like NumberQuery, but finds the number by its counter. */
 export interface CounterQuery {
   readonly kind: "counter";
   readonly prefix: string;
   readonly counter: number;
-  /** "": the current one, unless `scopeKey` names the series. */
+  /** "" means the current period, unless `scopeKey` is given. */
   readonly period: string;
   readonly scope: ScopeValues;
-  /** Instead of the scope: the series as records name it. */
+  /** Selects the series by its key in audit records, instead of by `scope`. */
   readonly scopeKey?: string;
-  /** The newest draws of the number are enough; absent: all. */
+  /** Return only this many of the number's newest draws; absent: all. */
   readonly drawsMost?: number;
 }
 
-/** What the commands would come to, one after the other, if they were given now; nothing changes. */
+/** A dry run of these commands, in order. */
 export interface RehearsalQuery {
   readonly kind: "rehearsal";
   readonly commands: readonly Configure[];
-  /** The cluster's. */
+  /** The cluster's level. */
   readonly level: number;
 }
 
-/** Whether another sequence could write the numbers of these. Each is held against those in force, and those before it in the list. */
+/**
+ * Whether another sequence could produce the same numbers. Each definition is compared with those in force and those
+ * before it in the list.
+ */
 export interface SharedNumbersQuery {
   readonly kind: "sharedNumbers";
   readonly definitions: readonly Definition[];
 }
 
-/** What numbers that another system issued would come to; nothing changes. */
+/** A dry run of an import. */
 export interface TakeOverRehearsalQuery {
   readonly kind: "takeOverRehearsal";
-  /** Of all of them. */
+  /** The sequence that all the commands are for. */
   readonly prefix: string;
   readonly commands: readonly TakeOver[];
   readonly level: number;
 }
 
-/** What a record must have; absent: whatever it has. */
+/** Conditions on audit records. An absent field matches everything. */
 export interface AuditFilter {
   readonly kinds?: readonly AuditKind[];
   /** ms since the epoch, inclusive / exclusive. */
@@ -108,61 +111,61 @@ export interface AuditFilter {
   readonly clientId?: string;
   readonly generatedBy?: string;
   readonly correlationId?: string;
-  /** However its letters are composed, and whatever blanks stand at its ends. */
+  /** Ignores Unicode composition and surrounding spaces. */
   readonly documentRef?: string;
-  /** Likewise: draws for this site, and changes to its counters. */
+  /** Draws for this site and changes to its counters. Compared like `documentRef`. */
   readonly site?: string;
 }
 
 export interface AuditQuery {
   readonly kind: "audit";
-  /** Absent: of all sequences. */
+  /** Absent: all sequences. */
   readonly prefix?: string;
   /** Absent: oldest first. */
   readonly newestFirst?: boolean;
-  /** A message id; records behind it, in the order asked for. "" from the start. */
+  /** Start after this message id, in the requested order; "" starts at the beginning. */
   readonly after: string;
   /** 1 to 1000. */
   readonly limit: number;
   readonly filter: AuditFilter;
 }
 
-/** The records of a sequence as its chain proves them, oldest first. */
+/** A sequence's records with their chain hashes, oldest first. */
 export interface ExportQuery {
   readonly kind: "export";
   readonly prefix: string;
   /** ms since the epoch, inclusive / exclusive. */
   readonly from?: number;
   readonly to?: number;
-  /** `next` of the page before; 0: from the first one on. */
+  /** The previous page's `next`; 0 for the first page. */
   readonly after: number;
-  /** That of the page before; 0: up to what is the newest entry now. */
+  /** The previous page's `until`; 0 means the newest entry now. */
   readonly until: number;
 }
 
-/** How far the chains have come, by prefix. */
+/** The head of each sequence's chain, ordered by prefix. */
 export interface CheckpointsQuery {
   readonly kind: "checkpoints";
-  /** undefined: of all sequences. */
+  /** undefined: all sequences. */
   readonly prefix: string | undefined;
-  /** A prefix; those after it. */
+  /** Start after this prefix. */
   readonly after: string;
   readonly limit: number;
 }
 
-/** The same records for a client that follows the journal as it grows: there may be none yet, of a sequence that is yet to come. */
+/** Audit records for a client that follows the journal as it grows. The sequence doesn't have to exist yet. */
 export interface EventsQuery {
   readonly kind: "events";
   readonly prefix?: string;
-  /** As in AuditQuery, or LATEST, or the message id of a part, or the cursor of an answer. */
+  /** A message id as in AuditQuery, LATEST, the message id of a part, or a cursor from a response. */
   readonly after: string;
   readonly limit: number;
   readonly filter: AuditFilter;
-  /** With every number that was handed out. */
+  /** Include every issued number in its event. */
   readonly expand?: boolean;
 }
 
-/** Instead of a message id: what comes from now on. */
+/** A value for `after` that returns only future events. */
 export const LATEST = "latest";
 
 export interface StatusAnswer {
@@ -213,10 +216,10 @@ export interface DocumentAnswer {
   readonly drawn: Drawn | undefined;
 }
 
-/** From a draw of the number to the next one, if there is another. */
+/** One life of a number: from a draw until it is drawn again, if ever. */
 export interface FoundNumber extends NumberSlot {
   readonly fullNumber: string;
-  /** What became of it by now, or by the time that it was drawn again. */
+  /** Its state now, or just before it was drawn again. */
   readonly state: SlotState;
   /** The day it was drawn for, in the sequence's time zone. */
   readonly date: CivilDate;
@@ -224,7 +227,7 @@ export interface FoundNumber extends NumberSlot {
   readonly isCurrent: boolean;
   /** The command that drew it, which may have drawn more numbers. */
   readonly draw: AuditRecord;
-  /** What else happened to it, oldest first. */
+  /** Later changes, oldest first. */
   readonly changes: readonly AuditRecord[];
 }
 
@@ -242,7 +245,7 @@ export interface AuditAnswer {
 
 export interface ExportAnswer {
   readonly kind: "export";
-  /** Of JSON, a record each. */
+  /** One JSON record per line. */
   readonly lines: readonly string[];
   readonly next: number | undefined;
   readonly until: number;
@@ -253,9 +256,12 @@ export type ChainHead = Pick<Checkpoint, "prefix" | "record" | "link">;
 export interface CheckpointsAnswer {
   readonly kind: "checkpoints";
   readonly heads: readonly ChainHead[];
-  /** Of each head: how many records there were before there were chains, and a link over them. */
+  /** For each head: the count and hash of the records that predate chains. */
   readonly earlier: readonly ChainHead[];
-  /** Of the journal with everything in it, by the number of its entry: on the first page of all; its prefix is "". */
+  /**
+   * The head of the whole journal, numbered by entry, with the prefix "". Only on the first page of an unfiltered
+   * query.
+   */
   readonly journal?: ChainHead | undefined;
   readonly next: string | undefined;
 }
@@ -266,13 +272,13 @@ export interface EventNumber {
 }
 
 export interface EventRecord extends AuditRecord {
-  /** Where they were asked for, and the event handed out any. */
+  /** Present if requested and the event issued numbers. */
   readonly numbers?: readonly EventNumber[];
-  /** To go on behind it. */
+  /** Resumes after this event. */
   readonly cursor?: string;
 }
 
-/** The place to go on from is in no journal of this cluster: it is of another one, or of what was lost. */
+/** The cursor is not in this cluster's journal: it comes from another cluster, or from entries that were lost. */
 export interface ForeignCursor {
   readonly kind: "foreignCursor";
 }
@@ -280,9 +286,9 @@ export interface ForeignCursor {
 export interface EventsAnswer {
   readonly kind: "events";
   readonly records: readonly EventRecord[];
-  /** Where to go on: everything up to there was looked at. */
+  /** The cursor to resume from. Everything before it has been scanned. */
   readonly next: string;
-  /** There was more to look at already. */
+  /** More entries are already waiting to be scanned. */
   readonly isMore: boolean;
   /** The newest entry that the answer reflects. */
   readonly appliedIndex: number;
@@ -290,10 +296,10 @@ export interface EventsAnswer {
 
 export interface RehearsedConfigure {
   readonly prefix: string;
-  /** undefined: there is no such sequence before. */
+  /** undefined if the sequence doesn't exist yet. */
   readonly before: Definition | undefined;
   readonly result: Configured | Refused;
-  /** The first that would be drawn then; none after a refusal. */
+  /** The first numbers that would be drawn afterwards; empty after a refusal. */
   readonly nextNumbers: readonly string[];
 }
 
@@ -305,7 +311,7 @@ export interface RehearsalAnswer {
 
 export interface SharedNumbersAnswer {
   readonly kind: "sharedNumbers";
-  /** Of each definition; undefined: its numbers are its own, or look as before. */
+  /** One per definition; undefined if it has no overlap or its format is unchanged. */
   readonly shared: readonly (SharedNumber | undefined)[];
 }
 
@@ -318,7 +324,7 @@ export interface TakeOverRehearsalAnswer {
 /** There is no such sequence. */
 export interface Absent {
   readonly kind: "absent";
-  /** There was one; absent: the prefix was never used. */
+  /** The sequence was deleted; absent if the prefix was never used. */
   readonly wasDeleted?: boolean;
   /** true: a draw won't create it, so it has to be defined. */
   readonly needsDefinition?: true;

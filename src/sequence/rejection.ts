@@ -11,17 +11,19 @@ export type RefusalCode =
   | "UNAUTHENTICATED"
   | "FORBIDDEN";
 
-/** The domain says no: a replicated value, the same on every node, changing nothing. */
+/**
+ * A rejected command: a replicated result, the same on every node, that changes nothing. It is journalled, so even its
+ * wording can only change with a new level.
+ */
 export interface Refused {
   readonly kind: "refused";
   readonly code: RefusalCode;
   /** A sentence for the caller. */
   readonly detail: string;
-  /** The field it is about, as the command names it (camelCase); "" if none. */
+  /** The command's field that caused it (camelCase); "" if none. */
   readonly field: string;
 }
 
-/** @param field the field it is about, as the command names it; "" if none. */
 export function refused(code: RefusalCode, field: string, detail: string): Refused {
   return { kind: "refused", code, field, detail };
 }

@@ -6,7 +6,7 @@ import type { SlotState } from "./state/slot-states.js";
 export interface GapsQuery {
   readonly kind: "gaps";
   readonly prefix: string;
-  /** Of an earlier page. */
+  /** The previous page's `next`. */
   readonly after: GapPlace | undefined;
   readonly limit: number;
   readonly states: readonly SlotState[];
@@ -19,13 +19,13 @@ export interface GapPlace {
   readonly counter: number;
 }
 
-/** Whether every slot is in one state, and how many are in which. */
+/** Checks that every slot has exactly one state, and counts the slots in each. */
 export interface ValidationQuery {
   readonly kind: "validation";
   /** undefined: all sequences. */
   readonly prefix: string | undefined;
   readonly after: SeriesPlace | undefined;
-  /** How many series. */
+  /** The number of series per page. */
   readonly limit: number;
   /** Only series that issued a number twice. */
   readonly onlyRepeated?: boolean;
@@ -46,11 +46,11 @@ export interface Gap {
   readonly last: number;
   readonly count: number;
   readonly state: SlotState;
-  /** As they were written; undefined where they never were. */
+  /** The first and last full number; undefined if they were never issued. */
   readonly numbers: { readonly first: string; readonly last: string } | undefined;
-  /** Who had them last. */
+  /** The draw of their last holder. */
   readonly draw: AuditRecord | undefined;
-  /** What happened to them since, oldest first; the last one made them a gap, unless their reservation ran out. */
+  /** Changes since that draw, oldest first. The last one made them a gap, unless their reservation expired. */
   readonly changes: readonly AuditRecord[];
   /** If the profile declares unused numbers and these are from an imported list: their date by that list. */
   readonly listedOn?: CivilDate;
@@ -64,11 +64,11 @@ export interface GapsAnswer {
 
 export interface SeriesCount extends SeriesPlace {
   readonly epoch: number;
-  /** Of all slots up to now; undefined before the first. */
+  /** The lowest and highest slot so far; undefined if there are none. */
   readonly first: number | undefined;
   readonly last: number | undefined;
   readonly states: Readonly<Record<Exclude<SlotState, "unreached">, number>>;
-  /** What must never be, in words. */
+  /** Violated invariants, as sentences. */
   readonly problems: readonly string[];
   /** Numbers that were issued twice without a release in between. */
   readonly repeated: readonly RepeatedNumber[];

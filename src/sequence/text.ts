@@ -5,9 +5,9 @@ export function isPrefix(text: string): boolean {
 }
 
 /**
- * Whether every character can stand in a document number: no control characters, nothing
- * invisible, no half surrogate pairs. By code unit and not by Unicode property, because
- * property tables differ between versions of the platform and apply must not.
+ * Whether every character may appear in a document number: no control characters, invisible characters or lone
+ * surrogates. Checks code units instead of Unicode properties, because property tables differ between platform versions
+ * and apply must not.
  */
 export function isPrintable(text: string): boolean {
   for (let i = 0; i < text.length; i++) {

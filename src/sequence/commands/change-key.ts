@@ -17,24 +17,24 @@ import {
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Who has an API key, and what it may do. */
+/** Creates, rotates, revokes or restricts a caller's API keys. */
 export interface ChangeKey {
   readonly kind: "changeKey";
   readonly provenance: Provenance;
-  /** make: a caller that has none yet. rotate: another key for it. end: all of its keys, at once. */
+  /** "make" creates a caller's first key, "rotate" adds another, and "end" revokes all of them at once. */
   readonly action: string;
   readonly name: string;
-  /** Of a new key: SHA-256, in hexadecimal; "": there is none. */
+  /** The new key's SHA-256, in hexadecimal; "" if there is no new key. */
   readonly digest: string;
-  /** How long the keys before a new one go on working. */
+  /** How long the older keys keep working after a rotation. */
   readonly overlapMs: number;
-  /** Absent, these: as it was. */
+  /** This and the following fields stay unchanged if absent. */
   readonly newName?: string;
   readonly role?: string;
   readonly limits?: LimitChanges;
 }
 
-/** Absent, each: as it was. */
+/** An absent limit stays unchanged. */
 export type LimitChanges = Partial<KeyLimits>;
 
 export interface KeyChanged {
@@ -44,9 +44,9 @@ export interface KeyChanged {
   readonly limits: KeyLimits;
 }
 
-/** The whole ring is one row, and in memory. */
+/** All keys are stored in one row and kept in memory. */
 const HOLDERS_MAX = 1000;
-/** Of one caller, at a time. */
+/** The most keys that one caller can have at a time. */
 const KEYS_MAX = 10;
 
 const AUDIT_FIELDS = { action: "text", name: "text", change: "settings" } as const;

@@ -10,7 +10,7 @@ import {
 } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { PROFILE_LEVEL } from "../definition/profile-names.js";
-import { foundedBy, initialDefinition } from "../definition-checks/create.js";
+import { buildSequence, initialDefinition } from "../definition-checks/create.js";
 import { profileProblem } from "../definition-checks/profiles.js";
 import { changeForm, datedYearsOf } from "../definition-checks/uniqueness.js";
 import { changeDefinition, versionProblem } from "../definition-checks/validate.js";
@@ -21,14 +21,14 @@ import type { Provenance } from "../state/provenance.js";
 import { identityText } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Founds a sequence, or changes its definition. */
+/** Creates a sequence or changes its definition. */
 export interface Configure {
   readonly kind: "configure";
   readonly provenance: Provenance;
   readonly prefix: string;
   readonly change: DefinitionChange;
   readonly expectedVersion?: number;
-  /** Only if the prefix has no definition yet; otherwise nothing happens. */
+  /** Do nothing if the sequence already exists. */
   readonly ifAbsent: boolean;
 }
 
@@ -76,7 +76,7 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
   audit: {
     fields: AUDIT_FIELDS,
     detailsOf: ({ version, unchanged }, command) => {
-      // The zone's name says what its hundreds of transitions are.
+      // The zone's name stands in for its hundreds of transitions.
       const { zoneTransitions: _, ...change } = command.change;
       return unchanged ? undefined : { version, change };
     },
@@ -105,7 +105,7 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   if (unfit !== undefined) return unfit;
   if (next === current) return unchanged(current);
   if (sequence === undefined) {
-    const founded = foundedBy(state, next, context.level);
+    const founded = buildSequence(state, next, context.level);
     put(state, founded, context);
     if (context.level >= LETTER_CASE_LEVEL) state.indexLetterCase(prefix);
     return { kind: "configured", definition: founded.definition, created: true, changed: true };
@@ -116,7 +116,7 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   return { kind: "configured", definition: sequence.definition, created: false, changed: true };
 }
 
-/** From this level on a draw founds no sequence that differs from another one in the case of letters only. */
+/** From this level on, a draw doesn't create a sequence whose prefix differs from another only in letter case. */
 export const LETTER_CASE_LEVEL = 2;
 
 /** From this level on a fiscal year and a calendar year of one name are counted apart. */
@@ -133,7 +133,7 @@ function knownChange(change: DefinitionChange, level: number): DefinitionChange 
   return Object.fromEntries(Object.entries(change).filter(([name]) => !later.some((other) => other === name)));
 }
 
-/** Makes it the next version, if the numbers already issued permit it. */
+/** Makes `wanted` the next version, unless that could repeat an issued number. */
 function amend(state: SequenceState, sequence: Sequence, wanted: Definition, level: number): Refused | undefined {
   const { ledger, definition } = sequence;
   const versions = (version: number) => state.definitionVersion(wanted.prefix, version);

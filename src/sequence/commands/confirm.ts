@@ -4,7 +4,7 @@ import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { invalid, type Refused } from "../rejection.js";
 import { documentHolder } from "../settlement/document-holder.js";
 import { type NumberNamed, settleNumber } from "../settlement/number.js";
-import { type ReservationNamed, settleReservation } from "../settlement/reservation.js";
+import { type ReservationRef, settleReservation } from "../settlement/reservation.js";
 import {
   SETTLED_FIELDS,
   type Settlement,
@@ -17,12 +17,12 @@ import type { Provenance } from "../state/provenance.js";
 import { recordedStep } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Numbers are in use for good: those of a reservation, one of them, or any number that was drawn. */
-export interface Confirm extends NumberNamed, ReservationNamed, NormalForms {
+/** Marks numbers as permanently used: a whole reservation, one of its numbers, or any drawn number. */
+export interface Confirm extends NumberNamed, ReservationRef, NormalForms {
   readonly kind: "confirm";
   readonly provenance: Provenance;
   readonly prefix: string;
-  /** "" for any other number. */
+  /** "" if the number is not named through a reservation. */
   readonly reservation: string;
   /** The document that gets the reserved numbers, as if they had been drawn for it. */
   readonly documentRef: string;

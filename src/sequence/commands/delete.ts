@@ -7,16 +7,13 @@ import { NOTHING_ISSUED } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
-/**
- * Deletes a sequence created by mistake. What it did stays readable: audit trail, documents, keys, every version of its
- * definition.
- */
+/** Deletes a sequence created by mistake. Its audit trail, documents, keys and definition versions stay readable. */
 export interface Delete {
   readonly kind: "delete";
   readonly provenance: Provenance;
   readonly prefix: string;
   readonly reason: string;
-  /** Also where numbers were issued: a later sequence of that name begins anew, and may issue them again. */
+  /** Delete it even if it has issued numbers. A later sequence of that name starts over and may repeat them. */
   readonly force: boolean;
   readonly expectedVersion?: number;
 }
@@ -24,9 +21,9 @@ export interface Delete {
 export interface Deleted {
   readonly kind: "deleted";
   readonly prefix: string;
-  /** Of the last definition; a later sequence of that name goes on with the next. */
+  /** The last definition's version. A later sequence of that name continues with the next. */
   readonly version: number;
-  /** Numbers that it had drawn. */
+  /** How many numbers it had issued. */
   readonly issued: number;
 }
 
@@ -64,7 +61,7 @@ function applyDelete(state: SequenceState, command: Delete, context: CommandCont
   }
   const unfit = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.level);
   if (unfit !== undefined) return unfit;
-  state.endSequence(sequence);
+  state.deleteSequence(sequence);
   state.indexAudit(prefix, context.index);
   return { kind: "deleted", prefix, version: definition.version, issued: ledger.issued };
 }

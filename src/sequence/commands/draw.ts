@@ -11,9 +11,9 @@ import {
 } from "../definition/template/template.js";
 import { planAllocation, takeNumbers } from "../draws/allocate.js";
 import { fullKeysProblem } from "../draws/idempotency-keys.js";
-import { laneOf } from "../draws/lanes.js";
+import { findLane } from "../draws/lanes.js";
 import { fewLeft } from "../draws/remaining.js";
-import { rememberDraw, repeatedDraw } from "../draws/replay.js";
+import { rememberDraw, replayIfRetry } from "../draws/replay.js";
 import { dateOf } from "../draws/select-series.js";
 import { invalid, type Refused } from "../rejection.js";
 import type { LastChange } from "../slots/slots.js";
@@ -47,7 +47,7 @@ const AUDIT_FIELDS = {
 const NOTHING_REUSED: readonly LastChange[] = [];
 const NOTHING_EARLIER: readonly string[] = [];
 
-/** One number or a batch of them. Every field is written out here: draws are what a cluster does all day. */
+/** Draws one number or a batch. This is the hot path, so every field is written out instead of spread. */
 export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
   result: "drawn",
   level: 1,
@@ -135,7 +135,8 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
       if (drawn.replayOf !== "") return undefined;
       const ends = fullNumbersAtEnds(drawn, draw, place, history);
       const where = givenScope(drawn.scope ?? draw.scope);
-      // Apply tells every draw (sequence/machine/audit/chain.ts): to spread objects would take longer than all the rest of it.
+      // Apply hashes every draw (sequence/machine/audit/chain.ts), and spreading objects would cost more than the rest
+      // of it.
       return {
         period: drawn.period,
         epoch: drawn.epoch,
@@ -186,17 +187,16 @@ function fullNumbersAtEnds(
 }
 
 /**
- * Checks in this order, the first that fails answers: what is wrong with the request by itself; a
- * repeat of a key; a repeat of a document; whether the sequence exists and is active; which series
- * it is; whether the numbers are there; whether there is room for another key.
+ * The first failing check decides, in this order: the request itself; a retry by key; a retry by document; whether the
+ * sequence exists and is active; the series; whether enough numbers are left; room for another key.
  */
 function applyDraw(state: SequenceState, given: Draw, context: CommandContext): Drawn | Refused {
-  const draw = equalDraw(given, context.level);
+  const draw = normalizeDraw(given, context.level);
   const problem = drawProblem(draw);
   if (problem !== undefined) return problem;
-  const lane = laneOf(state, draw, context);
+  const lane = findLane(state, draw, context);
   const attempt = { draw, given, lane };
-  const repeated = repeatedDraw(state, attempt, context);
+  const repeated = replayIfRetry(state, attempt, context);
   if (repeated !== undefined) return repeated;
   const plan = planAllocation(state, draw, given, context);
   if ("kind" in plan) return plan;
@@ -210,8 +210,8 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
   return drawn;
 }
 
-/** The same draw for texts that look equal. */
-function equalDraw(draw: Draw, level: number): Draw {
+/** The draw with its scope and document normalized. */
+function normalizeDraw(draw: Draw, level: number): Draw {
   const scope = equalScope(draw, level);
   const documentRef = equalDocument(draw, level);
   return scope === draw.scope && documentRef === draw.documentRef ? draw : { ...draw, scope, documentRef };

@@ -10,11 +10,11 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
 import { type Allocation, enterAudit, takeNumbers } from "../draws/allocate.js";
-import { hasDrawn, importParts, type OldNumbers, orderProblem } from "../draws/import-rules.js";
+import { hasDrawn, type ImportRequest, importParts, orderProblem } from "../draws/import-rules.js";
 import { dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/select-series.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
 import { invalid, type Refused, refused } from "../rejection.js";
-import { enterFill, type Parts } from "../slots/fills.js";
+import { addFill, type Parts } from "../slots/fills.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { documentFingerprint, messageIdOf } from "../state/idempotency-record.js";
 import { enterDraw, floorFor } from "../state/ledger.js";
@@ -25,7 +25,9 @@ import { scopeKeyOf } from "../state/series-identity.js";
 import { sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Numbers that another system issued, one after the other for one document or for none: the series counts on behind them. */
+/**
+ * Imports consecutive numbers that another system issued, for one document or none. The series continues after them.
+ */
 export interface TakeOver extends NormalForms {
   readonly kind: "takeOver";
   readonly provenance: Provenance;
@@ -34,27 +36,27 @@ export interface TakeOver extends NormalForms {
   /** 1 to 1 000 000. */
   readonly count: number;
   readonly scope: ScopeValues;
-  /** As in a draw, but it may lie as far back as it likes. */
+  /** As in a draw, but it may be any distance in the past. */
   readonly documentDate: string;
   /** The documents' dates are unknown: the date is merely one that fits the numbers. */
   readonly isDateAssumed: boolean;
   readonly documentRef: string;
   readonly reason: string;
-  /** Of the definition that the numbers were read by. */
+  /** The version of the definition that the numbers were parsed with. */
   readonly expectedVersion: number;
-  /** The number of the same series that has to be there: without it these would leave a gap for good. */
+  /** The list's previous number in this series. It must be known already, or these numbers would leave a gap. */
   readonly behind?: number;
 }
 
 export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused"> {
   readonly kind: "takenOver";
-  /** It had been done before: nothing changed. */
+  /** All numbers were known already, and nothing changed. */
   readonly repeated: boolean;
-  /** Slots before them that the other system has no number for. */
+  /** Slots before these numbers that the list doesn't have. */
   readonly skipped: NumberRange | undefined;
-  /** All numbers of the command, if only some of them are new: `ranges` and `count` are the new ones. */
+  /** Set if only some numbers are new: all numbers of the command. `ranges` and `count` are then the new ones. */
   readonly listed?: NumberRange;
-  /** Some of them had been skipped. */
+  /** Some of the numbers filled skipped slots. */
   readonly filled?: true;
 }
 
@@ -176,10 +178,10 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
     validityProblem(definition, place.date) ??
     orderProblem(state, old, parts, floor, context.level) ??
     profiledDrawProblem(definition, range, { ...place, scope }, context.level);
-  return unfit ?? enterNumbers(state, old, parts, floor, context);
+  return unfit ?? importNumbers(state, old, parts, floor, context);
 }
 
-interface Import extends OldNumbers {
+interface Import extends ImportRequest {
   readonly given: TakeOver;
 }
 
@@ -207,7 +209,7 @@ function repeatOf(
   };
 }
 
-function enterNumbers(
+function importNumbers(
   state: SequenceState,
   old: Import,
   parts: Parts,
@@ -220,18 +222,18 @@ function enterNumbers(
   const { index, ordinal, time } = context;
   const { unreached } = parts;
   const skipped = skippedBefore(range.first, definition.step, nextCounter(definition, found?.current, floor));
-  const lastDay = lastDayBehind(old, context.level);
+  const lastDay = latestDocumentDay(old, context.level);
   const added = unreached === undefined ? parts.skipped : [...parts.skipped, unreached];
   // After Folio's own draws all imports are fills, so `takenUntil` never covers a number that was drawn.
   const fresh = found !== undefined && hasDrawn(found) ? undefined : unreached;
   if (fresh !== undefined) {
-    const taking: Allocation = { sequence, created: false, place, found, floor, reuse: undefined, fresh };
-    takeNumbers(state, taking, { prefix, count: sizeOf(fresh), contiguous: true, scope, documentDate }, context);
+    const allocation: Allocation = { sequence, created: false, place, found, floor, reuse: undefined, fresh };
+    takeNumbers(state, allocation, { prefix, count: sizeOf(fresh), contiguous: true, scope, documentDate }, context);
   }
   const series = state.series(prefix, place.period, place.scopeKey);
   invariant(series !== undefined, "a series exists from its first number on");
   for (const fill of fresh === undefined ? added : parts.skipped) {
-    enterFill(state, series, fill, context);
+    addFill(state, series, fill, context);
     enterDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
     enterAudit(state, sequence, index);
   }
@@ -265,13 +267,13 @@ function newNumbers(
   return { ranges, count, ...(added.length > 0 && { listed: range }), ...(filled && { filled }) };
 }
 
-/** From this level on the day of an import is no document's date. */
+/** From this level on, an import without dates doesn't count as dated on the day of the import. */
 const KNOWN_DATES_LEVEL = 4;
-/** Where a sequence has no periods: before every document. */
+/** Earlier than every document. Used for sequences without periods. */
 const FIRST_DAY = daysFromCivil({ year: 1, month: 1, day: 1 });
 
-/** The latest date of a document in the series, these included; the first day that they can be of where none is known. */
-function lastDayBehind({ given, sequence, place, found }: Import, level: number): number {
+/** The latest document date in the series, including this import. If no date is known, the first day of the period. */
+function latestDocumentDay({ given, sequence, place, found }: Import, level: number): number {
   const isKnown = !given.isDateAssumed || level < KNOWN_DATES_LEVEL;
   if (isKnown) return Math.max(found?.lastDay ?? place.day, place.day);
   return found?.lastDay ?? Math.max(periodStartDays(place.date, sequence.definition), FIRST_DAY);
@@ -283,7 +285,7 @@ function futureProblem(definition: Definition, documentDate: string, day: number
   return isAhead ? farDateProblem(definition, documentDate, day, time) : undefined;
 }
 
-/** @param next what the series would have drawn */
+/** The slots from `next`, which the series would have drawn, up to the first imported number. */
 function skippedBefore(first: number, step: number, next: number | undefined): NumberRange | undefined {
   if (next === undefined || next >= first) return undefined;
   const distance = first - 1 - next;

@@ -11,7 +11,7 @@ export interface NoteMember {
   /** add, promote, remove or transfer. */
   readonly action: string;
   readonly nodeId: number;
-  /** Of one that is added; else "". */
+  /** The address of an added member; otherwise "". */
   readonly address: string;
 }
 

@@ -1,11 +1,11 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/idempotency-keys.js";
-import { callUnderKey, type KeyedNumbers } from "../draws/idempotent-call.js";
+import { fullKeysProblem, keyMismatch, ONE_CALL_LEVEL, rememberUnderKey } from "../draws/idempotency-keys.js";
+import { findCallByKey, type KeyedNumbers } from "../draws/idempotent-call.js";
 import type { Refused } from "../rejection.js";
 import { type NumberNamed, settleNumber } from "../settlement/number.js";
-import { type ReservationNamed, settleReservation } from "../settlement/reservation.js";
+import { type ReservationRef, settleReservation } from "../settlement/reservation.js";
 import {
   SETTLED_FIELDS,
   type Settlement,
@@ -17,16 +17,16 @@ import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Gives unused numbers back: to be drawn again, or as gaps with a reason. */
-export interface Release extends NumberNamed, ReservationNamed {
+export interface Release extends NumberNamed, ReservationRef {
   readonly kind: "release";
   readonly provenance: Provenance;
   readonly prefix: string;
-  /** "" for any other number. */
+  /** "" if the number is not named through a reservation. */
   readonly reservation: string;
   readonly reason: string;
-  /** The date that the number was drawn for, YYYY-MM-DD. Only the journal has it, so the edge looks it up. */
+  /** The date that the number was drawn for, YYYY-MM-DD. Only the journal has it, so the API looks it up. */
   readonly date?: string | undefined;
-  /** Of a call that names a number; absent: none. */
+  /** Only for a release that names a number. */
   readonly idempotencyKey?: string | undefined;
 }
 
@@ -80,9 +80,9 @@ function releaseOnce(
   const { prefix, period, scopeKey, counter = 0, reason } = release;
   const call: KeyedNumbers = { ...release, operation: "release", scope: EMPTY_SCOPE, documentRef: "" };
   const fingerprint = JSON.stringify([period, scopeKey, String(counter), "", reason]);
-  const earlier = callUnderKey(state, call, context)?.memo;
+  const earlier = findCallByKey(state, call, context)?.memo;
   if (earlier !== undefined) {
-    if (earlier.call !== call.operation || earlier.fingerprint !== fingerprint) return usedOtherwise(context.level);
+    if (earlier.call !== call.operation || earlier.fingerprint !== fingerprint) return keyMismatch(context.level);
     const { epoch, ranges } = earlier;
     const settlement = { prefix, period, epoch, scopeKey, ranges, written: undefined, drawn: false, earlier: [] };
     return { kind: "released", ...settlement, repeated: true };

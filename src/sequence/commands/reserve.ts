@@ -11,15 +11,15 @@ import {
   planAllocation,
   takeNumbers,
 } from "../draws/allocate.js";
-import { type Earlier, endedInPart, replay } from "../draws/earlier-draw.js";
-import { fullKeysProblem, ONE_CALL_LEVEL, rememberUnderKey, usedOtherwise } from "../draws/idempotency-keys.js";
-import { callUnderKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/idempotent-call.js";
+import { type EarlierDraw, partlyEndedProblem, replay } from "../draws/earlier-draw.js";
+import { fullKeysProblem, keyMismatch, ONE_CALL_LEVEL, rememberUnderKey } from "../draws/idempotency-keys.js";
+import { findCallByKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/idempotent-call.js";
 import { dateOf } from "../draws/select-series.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
 import { reuseLimits } from "../slots/reuse-limits.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
-import { type IdempotencyRecord, memoOf, messageIdOf } from "../state/idempotency-record.js";
+import { type IdempotencyRecord, messageIdOf, toIdempotencyRecord } from "../state/idempotency-record.js";
 import { equalScope, type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../state/reservation.js";
@@ -27,7 +27,7 @@ import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Numbers for a while: confirmed in time, or released by themselves. */
+/** Holds numbers for a limited time. They are released unless confirmed in time. */
 export interface Reserve extends NormalForms {
   readonly kind: "reserve";
   readonly provenance: Provenance;
@@ -35,12 +35,11 @@ export interface Reserve extends NormalForms {
   /** 1 to RESERVED_MAX. */
   readonly count: number;
   readonly limitMs: number;
-  /** A ticket now; the numbers are drawn when they are confirmed, in the order of that. */
+  /** Late binding: return a ticket now, and draw the numbers when it is confirmed. */
   readonly late: boolean;
   readonly scope: ScopeValues;
-  /** As in a draw; "" where the numbers are drawn late. */
+  /** As in a draw; must be "" with late binding. */
   readonly documentDate: string;
-  /** Absent: none. */
   readonly idempotencyKey?: string | undefined;
 }
 
@@ -159,24 +158,25 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const { idempotencyKey = "" } = given;
   const call: KeyedNumbers = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
   const fingerprint = fingerprintOf({ ...given, scope });
-  const earlier = idempotencyKey === "" ? undefined : callUnderKey(state, call, context);
+  const earlier = idempotencyKey === "" ? undefined : findCallByKey(state, call, context);
   if (earlier !== undefined) {
-    if (!isSameReserve(earlier.memo, fingerprint, context.level)) return usedOtherwise(context.level);
-    const ended = context.level < HELD_KEYS_LEVEL ? undefined : endedInPart(state, prefix, earlier, "idempotencyKey");
+    if (!isSameReserve(earlier.memo, fingerprint, context.level)) return keyMismatch(context.level);
+    const ended =
+      context.level < HELD_KEYS_LEVEL ? undefined : partlyEndedProblem(state, prefix, earlier, "idempotencyKey");
     return ended ?? replayReservation(state, given, earlier);
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
-  const taking = planAllocation(state, wanted, given, context);
-  if ("kind" in taking) return taking;
-  const unfit = late ? undefined : profiledReserveProblem(taking.sequence.definition);
+  const allocation = planAllocation(state, wanted, given, context);
+  if ("kind" in allocation) return allocation;
+  const unfit = late ? undefined : profiledReserveProblem(allocation.sequence.definition);
   if (unfit !== undefined) return unfit;
   const full =
-    fullKeysProblem(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, taking, count, context));
+    fullKeysProblem(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, allocation, count, context));
   if (full !== undefined) return full;
   const freeAt = context.steadyTime + limitMs;
   const numbers = late
-    ? ticketFor(state, taking, wanted, context)
-    : takeNumbers(state, taking, wanted, context, { state: "reserved", freeAt });
+    ? ticketFor(state, allocation, wanted, context)
+    : takeNumbers(state, allocation, wanted, context, { state: "reserved", freeAt });
   const reservation: Reservation = {
     prefix,
     count,
@@ -189,11 +189,11 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
     settled: undefined,
   };
   state.putReservation(messageIdOf(context), reservation);
-  if (idempotencyKey !== "") rememberUnderKey(state, call, memoOf(fingerprint, numbers, context), context);
+  if (idempotencyKey !== "") rememberUnderKey(state, call, toIdempotencyRecord(fingerprint, numbers, context), context);
   return { ...numbers, kind: "reserved", late, expiresAt: context.time + limitMs };
 }
 
-/** The business fields under a key, as a draw's (sequence/state/idempotency-record.ts). */
+/** The fields that a retry must repeat, laid out like a draw's (sequence/state/idempotency-record.ts). */
 function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): string {
   const texts = [scope.site, scope.partition, scope.documentType, documentDate];
   return `${count} ${limitMs}${late ? " late" : ""}${JSON.stringify(texts)}`;
@@ -206,7 +206,7 @@ function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, level: n
 }
 
 /** The result of an earlier call under the same key, which still has its numbers. */
-function replayReservation(state: SequenceState, reserve: Reserve, earlier: Earlier): Reserved {
+function replayReservation(state: SequenceState, reserve: Reserve, earlier: EarlierDraw): Reserved {
   const { late, limitMs } = reserve;
   const drawn = replay(state, reserve, earlier);
   return { ...drawn, kind: "reserved", period: late ? "" : drawn.period, late, expiresAt: drawn.time + limitMs };
@@ -245,11 +245,11 @@ function noRoom(
 /** A late reservation: like a draw, but without numbers yet. */
 function ticketFor(
   state: SequenceState,
-  taking: Allocation,
+  allocation: Allocation,
   { prefix, count, scope }: NormalizedRequest,
   context: CommandContext,
 ): Drawn {
-  const { sequence, created, place } = taking;
+  const { sequence, created, place } = allocation;
   if (created) createSequence(state, sequence, context.level);
   enterAudit(state, sequence, context.index);
   return {

@@ -11,7 +11,7 @@ import { versionProblem } from "../definition-checks/validate.js";
 import { dateProblem, scopeProblem } from "../draws/select-series.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
 import { invalid, type Refused, refused } from "../rejection.js";
-import { holdBackPool } from "../slots/pool.js";
+import { freezePool } from "../slots/pool.js";
 import { enterReach, floorFor } from "../state/ledger.js";
 import { EQUAL_TEXT_LEVEL, equalScope, type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
@@ -33,8 +33,8 @@ export interface Reset extends NormalForms {
   /** Empty: the current period. */
   readonly period: string;
   /**
-   * What is passed over may carry numbers that are not known here (a safety distance after recovery): for whatever
-   * asks later what was issued, it was. No caller of an API asks for it.
+   * The skipped slots may have been issued without this cluster knowing (a safety distance after recovery), so later
+   * checks treat them as issued. Not available through the API.
    */
   readonly mayBeIssued?: boolean;
 }
@@ -46,11 +46,11 @@ export interface ResetDone {
   readonly epoch: number;
   readonly oldValue: number;
   readonly newValue: number;
-  /** Slots that a forward reset passed over: no document will ever carry them. */
+  /** The slots that a forward reset skipped. */
   readonly skipped: NumberRange | undefined;
-  /** The series' own name for what the scope chose, "site=HQ"; "" when the scope is global. */
+  /** The series' scope key, such as "site=HQ"; "" if the scope is global. */
   readonly scopeKey?: string;
-  /** Of the definition in force. */
+  /** The version of the definition in force. */
   readonly version?: number;
 }
 
@@ -149,7 +149,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   }
   if (reset.mayBeIssued === true) {
     guardCurrent(series);
-    holdBackPool(state, series, context.steadyTime);
+    freezePool(state, series, context.steadyTime);
     // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.
     enterReach(ledger, { last: newValue, day: periodEndDays(date, definition) });
   }
@@ -162,7 +162,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   return { kind: "reset", prefix, period, epoch: series.epoch, oldValue, newValue, skipped, scopeKey, version };
 }
 
-/** From this level on a reset is found by the slots that it passed over. */
+/** From this level on, a reset is indexed by the slots it skipped. */
 const EXPLAINED_LEVEL = 3;
 
 /** A day in the period that the reset names, or today. */

@@ -6,7 +6,7 @@ import type { Provenance } from "../state/provenance.js";
 import { KEYS_MAX, RETENTION_MS_MAX } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
 
-/** The environment's seeds of replicated settings; only the first ever applied counts. */
+/** Initializes the replicated settings from the environment. Only the first such command has an effect. */
 export interface SeedSettings {
   readonly kind: "seedSettings";
   readonly provenance: Provenance;
@@ -44,7 +44,7 @@ export const SEED_SETTINGS: CommandKind<SeedSettings, Seeded, never> = {
   audit: undefined,
 };
 
-/** From this level on a cluster has a time zone of its own. */
+/** From this level on, a cluster has a default time zone. */
 const ZONE_LEVEL = 3;
 
 function applySeed(state: SequenceState, seed: SeedSettings): Seeded | Refused {

@@ -5,8 +5,8 @@ import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
 /**
- * The cluster's time never goes back by itself, so it stays ahead once all clocks were. This makes it what the leader's
- * clock says, from the next entry on. What was stamped ahead stays as it is.
+ * The cluster's time never goes back by itself, so it stays ahead after the clocks ran fast. This command sets it to
+ * the leader's clock from the next entry on. Existing timestamps don't change.
  */
 export interface SetClockBack {
   readonly kind: "setClockBack";
@@ -22,7 +22,7 @@ export interface ClockSetBack {
   readonly to: number;
 }
 
-/** From this level on the audit trail's rows name the entry. */
+/** From this level on, the entry is indexed in the audit trail. */
 const INDEX_LEVEL = 3;
 const AUDIT_FIELDS = { change: "settings", reason: "text" } as const;
 

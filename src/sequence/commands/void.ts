@@ -12,7 +12,7 @@ import {
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
-/** A number becomes a gap for good, with a reason: a spoilt form, a document that was cancelled. */
+/** Makes a number a permanent gap, with a reason such as a spoilt form or a cancelled document. */
 export interface Void extends NumberNamed {
   readonly kind: "void";
   readonly provenance: Provenance;

@@ -13,16 +13,16 @@ export function initialDefinition(state: SequenceState, prefix: string, time: nu
 }
 
 /**
- * A sequence that comes to be with this definition. Where an earlier one of its name was deleted, it goes on with the
- * versions of that one, and its series with the epochs: what is journalled of either stays apart.
+ * Builds a new sequence. If one of its name was deleted, the new one continues its version numbers and epochs, so their
+ * journal records stay apart.
  */
-export function foundedBy(state: SequenceState, definition: Definition, level: number): Sequence {
+export function buildSequence(state: SequenceState, definition: Definition, level: number): Sequence {
   const { prefix } = definition;
   const former = state.formerSequence(prefix);
   const founded = former === undefined ? definition : { ...definition, version: former.version + 1 };
   const template = templateOf(founded);
   const ledger = emptyLedger(prefix, template.width, former);
-  // Documents of the one that was deleted may stand under any spelling.
+  // Documents of a deleted sequence may be stored under any spelling.
   const hasEqualTexts = level >= EQUAL_TEXT_LEVEL && former === undefined;
   return { definition: founded, template, ledger: { ...ledger, hasEqualTexts }, closings: [], series: undefined };
 }

@@ -8,11 +8,11 @@ import { NumberRenderers } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import type { NumberRange, Series } from "../state/series.js";
 
-/** What a definition must say. */
+/** A profile's requirement on a definition. */
 interface Demand {
   readonly setting: SettingName;
   readonly isMet: (definition: Definition) => boolean;
-  /** What would be right, after "needs". */
+  /** Completes the message "the profile needs …". */
   readonly needs: string;
 }
 
@@ -20,16 +20,16 @@ interface Profile {
   readonly demands: readonly Demand[];
   /** Each number is the last one plus one: none is skipped or reused. */
   readonly isConsecutive: boolean;
-  /** What every full number looks like. */
+  /** The format of every full number. */
   readonly look: Look;
-  /** The last number that fits it, whatever else. */
+  /** The highest counter that the format allows. */
   readonly last?: number;
 }
 
 interface Look {
   readonly pattern: RegExp;
   readonly words: string;
-  /** The year of the document where the number has to name it. */
+  /** Extracts the year from a number that must show its document's year. */
   readonly year?: (number: string) => string;
 }
 
@@ -168,10 +168,10 @@ const PROFILES: Readonly<Record<ProfileName, Profile>> = {
   chained: consecutive(PLAIN, NEVER),
 };
 
-/** Renderers of definitions that are drawn from again and again; forgotten with them. */
+/** Caches the renderers of frequently used definitions. */
 const renderers = new NumberRenderers();
 
-/** The last number that the definition's profile has room for; MAX_SAFE_INTEGER: any. */
+/** The highest counter that the definition's profile allows; MAX_SAFE_INTEGER if it has no limit. */
 export function profiledMaximum(definition: Definition): number {
   return profileOf(definition)?.last ?? Number.MAX_SAFE_INTEGER;
 }
@@ -181,7 +181,10 @@ function profileOf({ profile }: Definition): Profile | undefined {
   return name && PROFILES[name];
 }
 
-/** Why a definition does not keep to its profile; @param time which day it is, ms */
+/**
+ * Checks a definition against its profile.
+ * @param time decides today's date, ms
+ */
 export function profileProblem(definition: Definition, change: DefinitionChange, time: number): Refused | undefined {
   if (change.profile !== undefined && change.profile !== "" && profileNamed(change.profile) === undefined) {
     return invalid("profile", `profile must be empty or one of ${PROFILE_NAMES.join(", ")}`);
@@ -193,7 +196,7 @@ export function profileProblem(definition: Definition, change: DefinitionChange,
   if (unmet !== undefined) {
     return invalid(blamed(unmet.setting), `the profile ${definition.profile} needs ${unmet.needs}`);
   }
-  // What the numbers of a site look like is known once it is named.
+  // A format with scope tokens can only be checked when a draw supplies their values.
   if (templateOf(definition).scopeFields.size > 0) return undefined;
   const date = localDate(time, definition.zoneTransitions);
   const look = lookProblem(definition, profile, date, EMPTY_SCOPE, definition.start);
@@ -213,7 +216,7 @@ export function profiledDrawProblem(
     const detail = `${first} is before the granted range, which begins with ${definition.start}: reset the counter to ${definition.start - 1}`;
     return refused("CONFLICT", "prefix", detail);
   }
-  // Between them numbers only grow longer.
+  // Checking both ends is enough, since numbers only get longer.
   const problem =
     lookProblem(definition, profile, date, scope, first) ?? lookProblem(definition, profile, date, scope, last);
   return problem === undefined ? undefined : refused("CONFLICT", "prefix", problem);
@@ -235,11 +238,11 @@ function lookProblem(
 interface ProfiledReset {
   readonly newEpoch: boolean;
   readonly skipped: NumberRange | undefined;
-  /** After a recovery the gap is better than a number twice. */
+  /** After a recovery, a gap is better than a duplicate. */
   readonly mayBeIssued?: boolean;
 }
 
-/** The day of the next month until which Brazil's authorities want to hear of numbers that were not used. */
+/** Brazil requires unused numbers to be declared by this day of the next month. */
 const BRAZILIAN_DAY = 10;
 
 export function declaresUnused({ profile }: Definition): boolean {
@@ -247,7 +250,7 @@ export function declaresUnused({ profile }: Definition): boolean {
 }
 
 /**
- * Until when an authority has to hear that a number was not used, YYYY-MM-DD; "": it need not.
+ * The deadline for declaring an unused number, YYYY-MM-DD; "" if the profile has none.
  * @param since when it became unused: a day, or a time in ms
  */
 export function declareUnusedBy(definition: Definition, since: number | CivilDate): string {
@@ -257,7 +260,7 @@ export function declareUnusedBy(definition: Definition, since: number | CivilDat
   return formatCivilDate({ ...next, day: BRAZILIAN_DAY });
 }
 
-/** Why a counter may not be moved so. */
+/** Checks a reset against the profile. */
 export function profiledResetProblem(
   definition: Definition,
   series: Series | undefined,
@@ -275,14 +278,14 @@ export function profiledResetProblem(
   return refused("CONFLICT", "newValue", detail);
 }
 
-/** Why numbers may not be drawn before it is certain that they are used. */
+/** Refuses early reservations under a gapless profile. */
 export function profiledReserveProblem(definition: Definition): Refused | undefined {
   if (profileOf(definition)?.isConsecutive !== true) return undefined;
   const detail = `the profile ${definition.profile} has no gaps, and reserved numbers may become some: reserve them late`;
   return refused("CONFLICT", "late", detail);
 }
 
-/** Why a sequence that has issued numbers may not be taken away, so that a later one repeats them. */
+/** Refuses to delete a sequence with a profile, because a later one would repeat its numbers. */
 export function profiledDeleteProblem(definition: Definition, level: number): Refused | undefined {
   if (level < PROFILE_LEVEL || profileOf(definition) === undefined) return undefined;
   const detail = `the profile ${definition.profile} has no number twice, and a later ${definition.prefix} would repeat some`;

@@ -27,7 +27,7 @@ interface Form {
 
 export type FormChange = Pick<Ledger, "form" | "pastForms" | "floor">;
 
-/** A sequence whose look changes more often than that has a problem that numbers cannot solve. */
+/** The most earlier forms per sequence. Every change is compared with all of them. */
 const PAST_FORMS_MAX = 32;
 
 /** @param versions reads an earlier version of the definition */
@@ -69,8 +69,8 @@ export function changeForm(
 }
 
 /**
- * Up to which year the names of yearly periods must say when the year begins, since the plain ones name other years that have
- * numbers. What counted by such years before goes on with the names that it had.
+ * The last year whose period name must say when the year begins, because the plain name already belongs to another
+ * fiscal year with numbers. Series that were counted by such years before keep their names.
  */
 export function datedYearsOf(ledger: Ledger, next: Definition, versions: (version: number) => Definition): number {
   if (next.resetRule !== "yearly") return next.datedYears;
@@ -85,7 +85,7 @@ export function datedYearsOf(ledger: Ledger, next: Definition, versions: (versio
   return Math.max(0, ...years);
 }
 
-/** Over all that was ever drawn: an earlier floor, needed or not by now, is part of it. */
+/** A floor over everything ever drawn, so it includes all earlier floors. */
 function nextFloor({ highest, latestDay, floor }: Ledger): Floor {
   return { counter: highest, latestDay, generation: floor.generation + 1 };
 }
@@ -93,7 +93,7 @@ function nextFloor({ highest, latestDay, floor }: Ledger): Floor {
 function formOf(definition: Definition, template: Template): Form {
   const spelling = template.items.map((item) => {
     if (item.kind === "counter") return { kind: item.kind };
-    // A fiscal year is another one when it begins elsewhere.
+    // Fiscal years with different start days count as different spellings.
     return item.kind === "date" && isFiscal(item.token) ? { ...item, from: firstOfFiscalYears(definition) } : item;
   });
   return { spelling: JSON.stringify(spelling), identity: identityText(definition) };

@@ -19,12 +19,10 @@ import { seriesProblem } from "../state/series-identity.js";
 import { isPrintable } from "../text.js";
 
 /**
- * The next version of a definition, judged by itself; whether it goes together with the numbers
- * already issued is judged elsewhere (uniqueness.ts). A change that changes nothing
- * returns `current` itself.
- *
- * @param level what the cluster decides by: words and tokens of later ones are not known
- * @param initial what a sequence begins with that has no definition yet
+ * Validates a change and returns the next version of the definition, or `current` itself if nothing changes.
+ * uniqueness.ts checks it against the numbers already issued.
+ * @param level the cluster's level: values and tokens of later levels are rejected
+ * @param initial the defaults for a new sequence
  */
 export function changeDefinition(
   prefix: string,
@@ -52,27 +50,30 @@ export function changeDefinition(
 
 const CHOSEN_ZONE_LEVEL = 3;
 
-/** @param expected undefined: whatever is in force; 0: nothing yet */
+/**
+ * Checks optimistic locking.
+ * @param expected undefined accepts any version; 0 expects no definition
+ */
 export function versionProblem(prefix: string, inForce: number, expected: number | undefined): Refused | undefined {
   if (expected === undefined || expected === inForce) return undefined;
   const found = inForce === 0 ? `${prefix} has no definition yet` : `version ${inForce} of ${prefix} is in force`;
   return refused("PRECONDITION_FAILED", "expectedVersion", `version ${expected} was expected, but ${found}`);
 }
 
-/** What the change says, judged already. */
+/** The settings in a change that has been validated. */
 function givenSettings(change: DefinitionChange): Partial<DefinitionSettings> {
   const { zoneTransitions: _, ...settings } = change;
   return settings as Partial<DefinitionSettings>;
 }
 
 /** The first error is journalled, so this order is fixed: numbers, then enums, then texts. */
-const SETTINGS_AS_JUDGED: readonly SettingName[] = ["integer", "word", "text"].flatMap((kind) =>
+const VALIDATION_ORDER: readonly SettingName[] = ["integer", "word", "text"].flatMap((kind) =>
   SETTING_NAMES.filter((name) => DEFINITION_SETTINGS[name].kind === kind),
 );
 
-/** What is wrong with single settings, whatever the others say. */
+/** Checks each setting on its own. */
 function settingProblem(change: DefinitionChange, level: number): Refused | undefined {
-  for (const name of SETTINGS_AS_JUDGED) {
+  for (const name of VALIDATION_ORDER) {
     const value = change[name];
     const problem = value === undefined ? undefined : valueProblem(name, value, level);
     if (problem !== undefined) return problem;
@@ -101,7 +102,7 @@ function valueProblem(name: SettingName, value: string | number | boolean, level
   }
 }
 
-/** What does not go together. */
+/** Checks the settings against each other. */
 function wholeProblem(next: Definition, change: DefinitionChange): Refused | undefined {
   if (next.start > next.maximum) {
     const field = change.start === undefined ? "maximum" : "start";
@@ -131,7 +132,7 @@ function validityProblem({ validFrom, validUntil }: Definition, change: Definiti
   return invalid(field, `documents would be dated from ${validFrom} to ${validUntil}, which is earlier`);
 }
 
-/** 26-27 would be 26-26. */
+/** A calendar year would show 26-27 as 26-26. */
 function fiscalYearProblem(next: Definition, { dateTokens }: Template): string | undefined {
   const showsBegin = dateTokens.has("FYSTART") || dateTokens.has("FYSTARTYY");
   const showsEnd = dateTokens.has("FY") || dateTokens.has("FYYY");
@@ -149,8 +150,8 @@ function blamed(change: DefinitionChange): string {
 }
 
 /**
- * One width, said in two places: `padding` always equals the width of the template's counter.
- * Padding alone rewrites the template; a template alone sets the padding; both must agree.
+ * Keeps `padding` equal to the width of the template's counter. Padding alone rewrites the template, a template alone
+ * sets the padding, and if both are given they must agree.
  */
 function reconcileWidth(
   base: Definition,

@@ -14,7 +14,7 @@ export interface CivilDate {
  * Compatible Low-Level Date Algorithms" (days_from_civil, civil_from_days).
  */
 export const YEAR_MIN = 1;
-/** One less than four digits hold, so that a fiscal year, which may be the next one, has four digits, too. */
+/** One below 9999, so that the fiscal year, which may be the next year, also has four digits. */
 export const YEAR_MAX = 9998;
 
 const ERA_YEARS = 400;

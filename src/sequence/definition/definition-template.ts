@@ -4,11 +4,11 @@ import { readingOf } from "./template/ambiguity.js";
 import { mergeLiterals, readNotation } from "./template/parser.js";
 import { assembleTemplate, type Template, type TemplateItem, type TemplateProblem } from "./template/template.js";
 
-/** What of a definition says how its numbers look. */
-export type NumberLook = Pick<Definition, "prefix" | "template" | "padding" | "separator">;
+/** The settings that determine a number's format. */
+export type NumberFormat = Pick<Definition, "prefix" | "template" | "padding" | "separator">;
 
 /** The template in force: the written one, or prefix, separator and padded counter. */
-export function readTemplate(look: NumberLook): Template | TemplateProblem {
+export function readTemplate(look: NumberFormat): Template | TemplateProblem {
   const items = itemsOf(look);
   if ("problem" in items) return items;
   const delimiters = readingOf(items);
@@ -16,10 +16,10 @@ export function readTemplate(look: NumberLook): Template | TemplateProblem {
 }
 
 /**
- * What all its numbers begin with, or a part of it: cheap enough to compute for thousands of sequences. A template with tokens takes %
- * as it is, and the other way round.
+ * A text that all the sequence's numbers start with, cheap enough to compute for thousands of sequences. A template
+ * with tokens treats % as a literal, and the other way round.
  */
-export function numberHead({ prefix, template, separator }: NumberLook): string {
+export function numberHead({ prefix, template, separator }: NumberFormat): string {
   if (template === "") return prefix + separator;
   if (template.includes("{") && template.includes("%")) return "";
   // Every template has a counter.
@@ -31,14 +31,14 @@ export function numberHead({ prefix, template, separator }: NumberLook): string 
   return before + prefix + behind;
 }
 
-/** Of a definition that was accepted. */
-export function templateOf(definition: NumberLook): Template {
+/** The template of a definition that has been validated. */
+export function templateOf(definition: NumberFormat): Template {
   const template = readTemplate(definition);
   invariant(!("problem" in template), () => `the template of ${definition.prefix} was accepted and stays readable`);
   return template;
 }
 
-function itemsOf(look: NumberLook): readonly TemplateItem[] | TemplateProblem {
+function itemsOf(look: NumberFormat): readonly TemplateItem[] | TemplateProblem {
   if (look.template === "") {
     return mergeLiterals([
       { kind: "literal", text: look.prefix + look.separator },

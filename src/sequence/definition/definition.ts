@@ -1,13 +1,13 @@
 import { PROFILE_LEVEL, profileNamed } from "./profile-names.js";
 import { levelOfTemplate, PADDING_MAX } from "./template/parser.js";
 
-/** What one setting may be; sequence/definition-checks/validate.ts says how several go together. */
+/** The valid values of one setting. sequence/definition-checks/validate.ts checks combinations. */
 type SettingRule = {
-  /** What it is for, as callers read it. */
+  /** The description shown to callers. */
   readonly purpose: string;
-  /** How callers call it, where that is not its own name with underscores. */
+  /** Its public name, if that isn't its own name in snake case. */
   readonly called?: string;
-  /** The level that it came with (src/raft/state-machine/feature-levels.ts); absent: the first. */
+  /** The level that introduced it (src/raft/state-machine/feature-levels.ts); absent: the first. */
   readonly since?: number;
 } & (
   | { readonly kind: "integer"; readonly initial: number; readonly least: number; readonly most: number }
@@ -17,11 +17,11 @@ type SettingRule = {
       readonly kind: "word";
       readonly initial: string;
       readonly words: readonly string[];
-      /** The words that came with a later level than the setting. */
+      /** Values introduced at a later level than the setting. */
       readonly later?: Readonly<Record<string, number>>;
     }
   | { readonly kind: "flag"; readonly initial: boolean }
-  /** As template/parser.ts reads it. */
+  /** Parsed by template/parser.ts. */
   | { readonly kind: "template"; readonly initial: string }
 );
 
@@ -173,7 +173,7 @@ type SnakeCase<Name extends string> = Name extends `${infer First}${infer Others
   ? `${First extends Lowercase<First> ? First : `_${Lowercase<First>}`}${SnakeCase<Others>}`
   : "";
 
-/** How callers call a setting. */
+/** A setting's public name. */
 export type CalledSetting<Name extends SettingName> = Rules[Name] extends {
   readonly called: infer Called extends string;
 }
@@ -186,13 +186,13 @@ export function calledSetting<Name extends SettingName>(name: Name): CalledSetti
   return called as CalledSetting<Name>;
 }
 
-/** The level from which on the setting is known to every member. */
+/** The lowest level that supports the setting. */
 export function levelOfSetting(name: SettingName): number {
   const rule: SettingRule = DEFINITION_SETTINGS[name];
   return rule.since ?? 1;
 }
 
-/** The level from which on the value is: words and tokens may be newer than their setting. */
+/** The lowest level that supports the value. Enum values and tokens can be newer than their setting. */
 export function levelOfValue(name: SettingName, value: string | number | boolean): number {
   const rule: SettingRule = DEFINITION_SETTINGS[name];
   if (rule.kind === "template") return levelOfTemplate(String(value));
@@ -200,7 +200,7 @@ export function levelOfValue(name: SettingName, value: string | number | boolean
   return (rule.kind === "word" ? rule.later?.[String(value)] : undefined) ?? 1;
 }
 
-/** The words of a setting that every member knows at the level. */
+/** The enum values that the level supports. */
 export function wordsAt({ words, later }: Extract<SettingRule, { kind: "word" }>, level: number): readonly string[] {
   return words.filter((word) => (later?.[word] ?? 1) <= level);
 }
@@ -227,7 +227,7 @@ export interface ZoneTransition {
   readonly offsetSeconds: number;
 }
 
-/** A sequence: what all of its series have in common. Immutable; a change makes a new version. */
+/** The settings that all series of a sequence share. Immutable: a change creates a new version. */
 export interface Definition extends DefinitionSettings {
   /** 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot. */
   readonly prefix: string;
@@ -239,14 +239,17 @@ export interface Definition extends DefinitionSettings {
   readonly explicit: boolean;
   /** A time zone was set explicitly, for it or for the whole cluster; false where that was before level 3. */
   readonly hasChosenZone: boolean;
-  /** Up to this one, names of yearly periods say when the year begins: the sequence has counted others under the plain names. */
+  /**
+   * Up to this year, names of yearly periods say when the year begins, because other fiscal years have used the plain
+   * names.
+   */
   readonly datedYears: number;
   /** Entry time, ms. */
   readonly createdAt: number;
   readonly updatedAt: number;
 }
 
-/** Any value of the setting's type: whether it is one of the words is judged by apply. */
+/** Widens an enum to any string. Apply validates the value. */
 type Given<Value> = Value extends string ? string : Value;
 
 /** What a change may set; an absent field stays as it is. */
@@ -257,14 +260,14 @@ export interface DefinitionChange extends SettingChange {
   readonly zoneTransitions?: readonly ZoneTransition[];
 }
 
-/** Words of a definition that was stored: whether all of them are still known. */
+/** Whether this version knows all enum values of a stored definition. */
 export function hasKnownWords<Stored extends Required<SettingChange>>(
   stored: Stored,
 ): stored is Stored & DefinitionSettings {
   return WORDS.every(([name, words]) => words.includes(stored[name]));
 }
 
-/** What the settings that take one of a few words may be. */
+/** The valid values of each enum setting. */
 const WORDS = SETTING_NAMES.flatMap((name) => {
   const rule: SettingRule = DEFINITION_SETTINGS[name];
   return rule.kind === "word" ? [[name, rule.words as readonly unknown[]] as const] : [];

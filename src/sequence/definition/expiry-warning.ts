@@ -3,11 +3,11 @@ import type { Definition } from "./definition.js";
 import { localDate } from "./time-zone.js";
 import { zoneDoubt } from "./zone-warning.js";
 
-/** The next range of an authority takes some time to get. */
+/** Getting the next range from an authority takes time. */
 const DAYS_BEFORE = 31;
 
 /**
- * The last day that documents may have is near, or over. A sentence; "": there is nothing to say.
+ * Warns if `validUntil` is near or past; otherwise "".
  * @param time ms since the epoch
  */
 export function validityEnd({ prefix, validUntil, isActive, zoneTransitions }: Definition, time: number): string {
@@ -19,7 +19,7 @@ export function validityEnd({ prefix, validUntil, isActive, zoneTransitions }: D
   return `${prefix} ${took} until ${validUntil} only: have its next range ready, or change valid_until`;
 }
 
-/** What an administrator should see to, in a sentence; "": nothing. */
+/** A warning about the definition for administrators, or "". */
 export function definitionWarning(definition: Definition, time: number): string {
   return [zoneDoubt(definition, time), validityEnd(definition, time)].filter((text) => text !== "").join("; ");
 }

@@ -1,28 +1,29 @@
-import { type NumberLook, numberHead, templateOf } from "./definition-template.js";
+import { type NumberFormat, numberHead, templateOf } from "./definition-template.js";
 import { type Cell, cellsOf, commonText, mayBegin } from "./template/overlap.js";
 import { PADDING_MAX } from "./template/parser.js";
 
-/** What another sequence could write as well. */
+/** A number that another sequence could also produce. */
 export interface SharedNumber {
-  /** The other one. */
+  /** The other sequence. */
   readonly prefix: string;
   readonly fullNumber: string;
 }
 
-/** What sequences may have in common. */
-type Style = Omit<NumberLook, "prefix">;
+/** A format without its prefix, which many sequences can share. */
+type Style = Omit<NumberFormat, "prefix">;
 
-/** Most sequences have one of a few styles: those that were used last are shared, which leaves little more than a name for each. */
+/**
+ * Most sequences use one of a few styles. Sharing the most recent ones leaves little more than a prefix per sequence.
+ */
 const STYLES_SHARED = 1000;
 
-/** Compared without a pause, a few milliseconds: so many heads, or fewer numbers that begin alike. */
+/** Comparisons between two pauses, a few milliseconds' worth: this many heads, or fewer full formats. */
 const HEADS_PER_SLICE = 20_000;
 const HEADS_PER_NUMBER = 40;
 
 /**
- * What the numbers of many sequences look like, to check a new definition against: `1{SEQ:8}` and `10{SEQ:7}` both
- * write 100000001. Counters beyond their written width do not count: INV's two-millionth number looks like INV2's
- * first.
+ * The formats of many sequences, to check a new definition against: `1{SEQ:8}` and `10{SEQ:7}` both produce 100000001.
+ * Counters that outgrow their width are ignored: INV's two-millionth number looks like INV2's first.
  */
 export class NumbersInUse {
   /** By prefix. */
@@ -30,7 +31,7 @@ export class NumbersInUse {
   readonly #styles = new Map<string, Style>();
   readonly #others: NumbersInUse | undefined;
 
-  /** @param others sequences that are there as well, save those that are added here anew */
+  /** @param others further sequences; those added here take precedence */
   constructor(others?: NumbersInUse) {
     this.#others = others;
   }
@@ -43,7 +44,7 @@ export class NumbersInUse {
     return this.#writers.has(prefix);
   }
 
-  add({ prefix, template, padding, separator }: NumberLook): void {
+  add({ prefix, template, padding, separator }: NumberFormat): void {
     const name = `${padding} ${separator} ${template}`;
     let style = this.#styles.get(name);
     if (style === undefined) {
@@ -54,7 +55,7 @@ export class NumbersInUse {
     this.#writers.set(prefix, style);
   }
 
-  /** With what the numbers of the sequence begin; undefined if there is none. */
+  /** The text that the sequence's numbers start with; undefined for an unknown prefix. */
   headOf(prefix: string): string | undefined {
     const style = this.#writers.get(prefix);
     return style && numberHead({ prefix, ...style });
@@ -69,10 +70,10 @@ export class NumbersInUse {
   }
 
   /**
-   * A number that another sequence could write, too; undefined if there is none, or the definition looks as before.
-   * @param pause lets the process do whatever else is due: there may be hundreds of thousands to compare with
+   * A number that another sequence could also produce; undefined if there is none or the format is unchanged.
+   * @param pause yields to the event loop, since there may be hundreds of thousands of sequences
    */
-  async sharedBy(definition: NumberLook, pause: () => Promise<void>): Promise<SharedNumber | undefined> {
+  async sharedBy(definition: NumberFormat, pause: () => Promise<void>): Promise<SharedNumber | undefined> {
     const { prefix } = definition;
     const before =
       this.#writers.get(prefix) ?? (this.#others === undefined ? undefined : this.#others.#writers.get(prefix));
@@ -110,9 +111,9 @@ function looksAs(one: Style, other: Style): boolean {
   return one.template === other.template && one.padding === other.padding && one.separator === other.separator;
 }
 
-/** What its numbers may be, with counters of any width that they are written in on purpose. */
-function cellsOfAll(definition: NumberLook): readonly Cell[] {
+/** The pattern of the definition's numbers, with counters of their intended width. */
+function cellsOfAll(definition: NumberFormat): readonly Cell[] {
   const { items, width } = templateOf(definition);
-  // A counter without leading zeros has no width that it would stay within.
+  // An unpadded counter can have any width.
   return cellsOf({ items, digits: width > 1 ? { least: width, most: width } : { least: 1, most: PADDING_MAX } });
 }

@@ -13,10 +13,10 @@ import {
 } from "./civil-date.js";
 import type { Definition } from "./definition.js";
 
-/** On which day of a year the fiscal year begins: the month's last where the month has no such day. */
+/** The first day of the fiscal year. If the month is too short, its last day is used. */
 export type FiscalStart = Pick<Definition, "fiscalYearStart" | "fiscalYearStartDay">;
 
-/** What decides which period a day belongs to. */
+/** The settings that decide which period a day belongs to. */
 export type PeriodRule = Pick<Definition, "resetRule"> & FiscalStart & Partial<Pick<Definition, "datedYears">>;
 
 const WEEK_DAYS = 7;
@@ -52,7 +52,7 @@ export function quarterOf({ month }: CivilDate): number {
   return Math.ceil(month / QUARTER_MONTHS);
 }
 
-/** "" for never; else as PERIOD has it. Periods of one rule sort as their days do. */
+/** The name of the date's period (see PERIOD), or "" without periods. Names of one rule sort chronologically. */
 export function periodOf(date: CivilDate, rule: PeriodRule): string {
   switch (rule.resetRule) {
     case "never":
@@ -70,7 +70,7 @@ export function periodOf(date: CivilDate, rule: PeriodRule): string {
   }
 }
 
-/** 2027, or 2027-FY01 where 2027 is the name of another year: of the one that began in April 2026, say. */
+/** 2027, or 2027-FY01 if 2027 already names another year, such as the one that began in April 2026. */
 export function yearName(year: number, { datedYears = 0, fiscalYearStart, fiscalYearStartDay }: PeriodRule): string {
   const name = padded(year, 4);
   if (year > datedYears) return name;
@@ -121,7 +121,7 @@ function lastOfMonthDays(year: number, month: number): number {
   return daysFromCivil({ year, month, day: daysInMonth(year, month) });
 }
 
-/** The first day of the period that the text names, which must be one of the rule's own; undefined if it names none. */
+/** The first day of the named period; undefined if the rule has no such period. */
 export function dayOfPeriod(period: string, rule: PeriodRule): CivilDate | undefined {
   const match = PERIOD.exec(period);
   if (match === null) return undefined;
@@ -131,7 +131,7 @@ export function dayOfPeriod(period: string, rule: PeriodRule): CivilDate | undef
   return isCivilDate(date) && periodOf(date, rule) === period ? date : undefined;
 }
 
-/** What a period's name says, 1 where it says nothing. */
+/** The parts of a period's name. Missing parts are 1. */
 interface Named extends CivilDate {
   readonly week: number;
   readonly quarter: number;

@@ -1,4 +1,4 @@
-/** Rules that numbers can be held to (profiles.ts); "": none. */
+/** The sets of numbering rules that a sequence can enforce (profiles.ts). */
 export const PROFILE_NAMES = [
   "free",
   "mexico",
@@ -19,10 +19,10 @@ export const PROFILE_NAMES = [
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];
 
-/** From this level on a profile is more than a text. */
+/** From this level on, profiles are enforced. Below it, `profile` was free text. */
 export const PROFILE_LEVEL = 3;
 
-/** undefined: a text from before there were profiles, or none. */
+/** undefined for "" and for free text from before profiles were enforced. */
 export function profileNamed(text: string): ProfileName | undefined {
   return PROFILE_NAMES.find((name) => name === text);
 }

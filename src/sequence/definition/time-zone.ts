@@ -8,7 +8,7 @@ const OFFSET_SECONDS_MAX = 86_399;
 /** From 1970 to 2100 the busiest zones change about 270 times. */
 const TRANSITIONS_MAX = 2000;
 
-/** The day that it is at `time` (ms since the epoch) by the zone's table; UTC where the table is silent. */
+/** The date at `time` (ms since the epoch) in the zone. UTC applies before the first transition. */
 export function localDate(time: number, transitions: readonly ZoneTransition[]): CivilDate {
   const local = time + offsetSeconds(time, transitions) * SECOND_MS;
   return civilFromDays(Math.floor(local / DAY_MS));
@@ -31,7 +31,7 @@ export function dayStart(days: number, transitions: readonly ZoneTransition[]): 
   return low;
 }
 
-/** Of the last transition at or before `time`; 0 before the first. */
+/** The offset of the last transition at or before `time`; 0 before the first. */
 function offsetSeconds(time: number, transitions: readonly ZoneTransition[]): number {
   let low = 0;
   let high = transitions.length;
@@ -44,7 +44,7 @@ function offsetSeconds(time: number, transitions: readonly ZoneTransition[]): nu
   return transitions[low - 1]?.offsetSeconds ?? 0;
 }
 
-/** What is wrong with a table, in words; undefined if nothing is. */
+/** Validates a zone's transitions, and returns the first problem as a sentence. */
 export function transitionsProblem(transitions: readonly ZoneTransition[]): string | undefined {
   if (transitions.length > TRANSITIONS_MAX) return `a zone has at most ${TRANSITIONS_MAX} transitions`;
   let previous = Number.NEGATIVE_INFINITY;

@@ -4,12 +4,12 @@ import { templateOf } from "./definition-template.js";
 import { fiscalYear, periodEndDays } from "./period.js";
 import { localDate } from "./time-zone.js";
 
-/** A month before the year ends there is time to see to it. */
+/** A month is enough time to set the zone. */
 const DAYS_BEFORE = 31;
 
 /**
- * Warns when a year is about to end in the default time zone: elsewhere it begins hours earlier or later, and documents
- * of these hours would get numbers of the wrong year. A sentence; "": there is nothing to say.
+ * Warns when a year is about to end in the default time zone; otherwise "". Elsewhere the year begins hours earlier or
+ * later, and documents of those hours would get numbers of the wrong year.
  * @param time ms since the epoch
  */
 export function zoneDoubt(definition: Definition, time: number): string {

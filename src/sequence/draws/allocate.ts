@@ -2,7 +2,7 @@ import type { CommandContext } from "../apply-context.js";
 import { closedProblem } from "../definition/closed-periods.js";
 import { periodStartDays } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template/template.js";
-import { foundedBy, initialDefinition } from "../definition-checks/create.js";
+import { buildSequence, initialDefinition } from "../definition-checks/create.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { type Refused, refused } from "../rejection.js";
 import { lowestFree, putIntoPool, type Reuse, takeFromPool } from "../slots/pool.js";
@@ -20,19 +20,19 @@ import type { SequenceState } from "../state/state.js";
 import { backdatingProblem, type DrawPlace, drawPlace, farDateProblem, validityProblem } from "./select-series.js";
 import { reachedElsewhere } from "./series-spellings.js";
 
-/** What numbers are wanted for, with texts that look equal made equal. */
+/** A request for numbers, with its scope normalized (state/normalize.ts). */
 export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
-/** The same with its texts as they came, and who asks. */
+/** The request's scope as it was sent, and its caller. */
 export type RawRequest = NormalForms & { readonly scope: ScopeValues; readonly provenance: Provenance };
 
-/** From where numbers will be taken: nothing about the request is wrong, and they are there. */
+/** The plan for a valid request: which numbers it will get. */
 export interface Allocation {
   readonly sequence: Sequence;
   /** The draw creates the sequence. */
   readonly created: boolean;
   readonly place: DrawPlace;
   readonly found: Series | undefined;
-  /** The series has to stay above it. */
+  /** New numbers must be above this counter. */
   readonly floor: number;
   /** Released numbers go first. */
   readonly reuse: Reuse | undefined;
@@ -40,16 +40,16 @@ export interface Allocation {
   readonly fresh: NumberRange | undefined;
 }
 
-/** What becomes of numbers that are not simply issued. */
+/** The initial state of reserved or confirmed numbers. */
 export interface Standing {
   readonly state: "reserved" | "confirmed";
-  /** Of reserved ones: the steady time from which on they are free again, ms. */
+  /** For reserved numbers: the steady time at which they expire, ms. */
   readonly freeAt: number;
 }
 
 const ISSUED = { state: "issued", freeAt: 0 } as const;
 
-/** Where the numbers are, or why there are none. Changes nothing. */
+/** Chooses the numbers for a request, or refuses it. Changes nothing. */
 export function planAllocation(
   state: SequenceState,
   wanted: NormalizedRequest,
@@ -91,8 +91,8 @@ export function planAllocation(
     floorFor(ledger, found, periodStart),
     reachedElsewhere(state, { definition, place, scope, found }, given, context.level),
   );
-  // Filled in below: to spread it into another object would take as long as all of the above.
-  const taking: { -readonly [Name in keyof Allocation]: Allocation[Name] } = {
+  // Completed in place below: spreading it into another object would take as long as everything above.
+  const allocation: { -readonly [Name in keyof Allocation]: Allocation[Name] } = {
     sequence,
     created: known === undefined,
     place,
@@ -102,26 +102,29 @@ export function planAllocation(
     fresh: undefined,
   };
   const left = count - (reuse?.count ?? 0);
-  if (left === 0) return taking;
+  if (left === 0) return allocation;
   const first = nextCounter(definition, found?.current, floor);
   const room = first === undefined ? 0 : roomFrom(definition, first);
   if (first === undefined || room < left) return exhausted(wanted, definition.maximum, room + count - left);
   const fresh = { first, last: first + (left - 1) * definition.step };
   const unfit =
     definition.profile === "" ? undefined : profiledDrawProblem(definition, fresh, { ...place, scope }, context.level);
-  taking.fresh = fresh;
-  return unfit ?? taking;
+  allocation.fresh = fresh;
+  return unfit ?? allocation;
 }
 
-/** @param standing absent: they are issued */
+/**
+ * Issues the planned numbers.
+ * @param standing absent for a plain draw
+ */
 export function takeNumbers(
   state: SequenceState,
-  taking: Allocation,
+  allocation: Allocation,
   wanted: NormalizedRequest,
   context: CommandContext,
   standing?: Standing,
 ): Drawn {
-  const { sequence, created, place, found, floor, reuse, fresh } = taking;
+  const { sequence, created, place, found, floor, reuse, fresh } = allocation;
   const { definition, ledger } = sequence;
   const { prefix, count, scope } = wanted;
   const { time, index } = context;
@@ -133,13 +136,13 @@ export function takeNumbers(
     const { step } = definition;
     const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time };
     enterRange(series, fields, (run) => state.sealSegment(series, run));
-    if (standing !== undefined) beginLife(state, taking, series, { ...fresh, step }, context, standing);
+    if (standing !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, standing);
   }
   if (context.level >= DATE_ORDER_LEVEL) series.lastDay = place.day;
-  if (reuse !== undefined) enterReuse(state, taking, series, reuse, context, standing);
+  if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, standing);
   const ranges = rangesOf(reuse, fresh, definition.step);
   enterDraw(ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
-  indexTaking(state, sequence, series, fresh, index);
+  indexAllocation(state, sequence, series, fresh, index);
   const drawn: Drawn = {
     kind: "drawn",
     prefix,
@@ -158,9 +161,9 @@ export function takeNumbers(
   return reuse === undefined ? drawn : { ...drawn, reused: reuse.reused };
 }
 
-function enterReuse(
+function takeReused(
   state: SequenceState,
-  taking: Allocation,
+  allocation: Allocation,
   series: Series,
   { reused, count }: Reuse,
   context: CommandContext,
@@ -169,14 +172,14 @@ function enterReuse(
   for (const { first, last } of reused) {
     const step = runOf(state, series, first)?.step ?? 1;
     takeFromPool(state, series, { first, last, step }, context.level);
-    beginLife(state, taking, series, { first, last, step }, context, standing ?? ISSUED);
+    assignSlots(state, allocation, series, { first, last, step }, context, standing ?? ISSUED);
   }
   series.issued += count;
   series.lastGenerated = context.time;
 }
 
-/** From this command on the slots belong to whom it gives them. */
-function beginLife(
+/** Records this command as the slots' owner. */
+function assignSlots(
   state: SequenceState,
   { sequence: { definition }, place }: Allocation,
   series: Series,
@@ -196,7 +199,7 @@ function beginLife(
   );
 }
 
-/** What was released first, then what is new; one range where they meet. */
+/** The reused numbers followed by the fresh ones, joined where they meet. */
 function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step: number): readonly NumberRange[] {
   if (reuse === undefined) return fresh === undefined ? [] : [fresh];
   const ranges = reuse.ranges.map(({ first, last }) => ({ first, last }));
@@ -214,10 +217,10 @@ export function createSequence(state: SequenceState, sequence: Sequence, level: 
 
 /** From this level on typos are refused: dates years from today, and a sequence in another letter case. */
 const TYPO_CHECKS_LEVEL = 2;
-/** From this level on a series remembers the date of its last draw. */
+/** From this level on, a series remembers the date of its last draw. */
 const DATE_ORDER_LEVEL = 3;
 
-/** The defaults, for a prefix without a definition. Nothing is put before the draw is certain. */
+/** A default sequence for an unknown prefix. It is only stored once the draw succeeds. */
 function newSequence(state: SequenceState, prefix: string, context: CommandContext): Sequence | Refused {
   const problem = prefixProblem(prefix);
   if (problem !== undefined) return problem;
@@ -228,14 +231,14 @@ function newSequence(state: SequenceState, prefix: string, context: CommandConte
     const detail = `there is no sequence ${prefix}, but there is ${meant}: letter case counts. Define ${prefix} if you mean another one`;
     return refused("NOT_FOUND", "prefix", detail);
   }
-  return foundedBy(state, initialDefinition(state, prefix, context.time), context.level);
+  return buildSequence(state, initialDefinition(state, prefix, context.time), context.level);
 }
 
 /**
- * One audit row per sequence and entry, one slot row per series and entry: a busy entry costs no more. Slots that were drawn before
- * are found by their marks.
+ * Writes one audit row per sequence and entry, and one slot row per series and entry, so a busy entry costs no more.
+ * Reused slots are found by their marks.
  */
-function indexTaking(
+function indexAllocation(
   state: SequenceState,
   sequence: Sequence,
   series: Series,
@@ -250,7 +253,7 @@ function indexTaking(
   state.putSeries(series);
 }
 
-/** The entry has something for the sequence's audit trail. */
+/** Indexes the entry in the sequence's audit trail. */
 export function enterAudit(state: SequenceState, sequence: Sequence, entry: number): void {
   const { ledger } = sequence;
   if (ledger.auditedIndex !== entry) {

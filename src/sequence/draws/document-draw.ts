@@ -1,34 +1,39 @@
 import { type Refused, refused } from "../rejection.js";
 import type { Draw } from "../state/draw-request.js";
-import { askedFor, documentFingerprint, type IdempotencyRecord } from "../state/idempotency-record.js";
+import { documentFingerprint, type IdempotencyRecord, parseFingerprint } from "../state/idempotency-record.js";
 import { EQUAL_TEXT_LEVEL, otherSpellings } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
 import {
   DOCUMENTS_KEEP_LEVEL,
-  type Earlier,
+  type DocumentAndScope,
+  type EarlierDraw,
   isEqualScope,
   isForgotten,
-  type Named,
   rangeText,
 } from "./earlier-draw.js";
 
 /**
  * The draw that numbered the document, as long as any of its numbers still belong to it.
- * @param given the draw with its texts as they came
+ * @param given the draw's texts before normalization
  */
-export function documentDraw(state: SequenceState, draw: Named, given: Named, level: number): Earlier | undefined {
+export function findDocumentDraw(
+  state: SequenceState,
+  draw: DocumentAndScope,
+  given: DocumentAndScope,
+  level: number,
+): EarlierDraw | undefined {
   const { prefix, documentRef } = draw;
-  const memo = state.documentDraw(prefix, documentRef) ?? documentSpelledOtherwise(state, draw, given, level);
+  const memo = state.documentDraw(prefix, documentRef) ?? findByOtherSpelling(state, draw, given, level);
   if (memo === undefined) return undefined;
-  const earlier = { memo, asked: askedFor(memo.fingerprint) };
+  const earlier = { memo, request: parseFingerprint(memo.fingerprint) };
   return level >= DOCUMENTS_KEEP_LEVEL && isForgotten(state, draw, earlier) ? undefined : earlier;
 }
 
-/** Documents from before texts that look equal were equal stand under the spelling of their first call. */
-function documentSpelledOtherwise(
+/** Documents from before normalization are stored under the spelling of their first call. */
+function findByOtherSpelling(
   state: SequenceState,
-  { prefix, documentRef }: Named,
-  given: Named,
+  { prefix, documentRef }: DocumentAndScope,
+  given: DocumentAndScope,
   level: number,
 ): IdempotencyRecord | undefined {
   if (level < EQUAL_TEXT_LEVEL || state.sequence(prefix)?.ledger.hasEqualTexts === true) return undefined;
@@ -43,7 +48,7 @@ function documentSpelledOtherwise(
 export function documentMismatch(
   state: SequenceState,
   draw: Draw,
-  earlier: Earlier,
+  earlier: EarlierDraw,
   level: number,
 ): Refused | undefined {
   const { fingerprint, ranges } = earlier.memo;
@@ -54,8 +59,8 @@ export function documentMismatch(
     return refused("IDEMPOTENCY_MISMATCH", "documentRef", detail);
   }
   // The date may differ.
-  const { size, scope } = askedFor(fingerprint);
-  if (size === askedFor(wanted).size && isEqualScope(scope, draw)) return undefined;
+  const { size, scope } = parseFingerprint(fingerprint);
+  if (size === parseFingerprint(wanted).size && isEqualScope(scope, draw)) return undefined;
   const span = { first: ranges.at(0)?.first ?? 0, last: ranges.at(-1)?.last ?? 0 };
   const numbers = rangeText(state, draw.prefix, earlier, span);
   const detail = `this document has ${numbers} already, drawn for another count, site, partition or type`;

@@ -5,7 +5,7 @@ import { numberRenderer } from "../format/render.js";
 import { type Refused, refused } from "../rejection.js";
 import { FIRST_DRAW, isSamePlace, type SlotMark, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
-import { type AskedFor, type IdempotencyRecord, messageIdOf } from "../state/idempotency-record.js";
+import { type IdempotencyRecord, messageIdOf, type RequestFields } from "../state/idempotency-record.js";
 import { looksEqual, type NormalForms } from "../state/normalize.js";
 import type { NumberRange } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
@@ -13,28 +13,31 @@ import type { SequenceState } from "../state/state.js";
 import { dateOf } from "./select-series.js";
 
 /**
- * From this level on a document keeps its number when its date changes, and a reset that was forced to repeat numbers ends
- * what keys and documents remember of the numbers that it repeats.
+ * From this level on, a document keeps its number when its date changes, and a forced reset makes keys and documents
+ * forget the numbers that it repeats.
  */
 export const DOCUMENTS_KEEP_LEVEL = 2;
 
 const ENDED_SHOWN_MAX = 5;
 
-/** What a draw names its document and its site by. */
-export type Named = Pick<Draw, "prefix" | "documentRef" | "scope"> & NormalForms;
+/** The fields that identify a draw's document and scope. */
+export type DocumentAndScope = Pick<Draw, "prefix" | "documentRef" | "scope"> & NormalForms;
 
-/** A draw that was made before, and what it was asked for then. */
-export interface Earlier {
+/**
+ * An earlier draw, found by key, lane or document. `request` always comes from the request that drew the numbers, never
+ * from a retry.
+ */
+export interface EarlierDraw {
   readonly memo: IdempotencyRecord;
-  readonly asked: Pick<AskedFor, "scope" | "documentDate">;
+  readonly request: Pick<RequestFields, "scope" | "documentDate">;
   /** Given for a reservation: numbers that have expired by this steady time no longer belong to it. */
   readonly heldAt?: number | undefined;
 }
 
-/** Its answer again, byte for byte. */
-export function replay(state: SequenceState, draw: Pick<Draw, "prefix" | "count">, earlier: Earlier): Drawn {
-  const { memo, asked } = earlier;
-  const { definition, date, period } = drawnFrom(state, draw.prefix, earlier);
+/** Rebuilds the earlier draw's result, byte for byte. */
+export function replay(state: SequenceState, draw: Pick<Draw, "prefix" | "count">, earlier: EarlierDraw): Drawn {
+  const { memo, request } = earlier;
+  const { definition, date, period } = locateDraw(state, draw.prefix, earlier);
   return {
     kind: "drawn",
     prefix: draw.prefix,
@@ -42,7 +45,7 @@ export function replay(state: SequenceState, draw: Pick<Draw, "prefix" | "count"
     period,
     epoch: memo.epoch,
     date,
-    scope: asked.scope,
+    scope: request.scope,
     ranges: memo.ranges,
     count: draw.count,
     time: memo.place.time,
@@ -53,28 +56,28 @@ export function replay(state: SequenceState, draw: Pick<Draw, "prefix" | "count"
 }
 
 /**
- * Whether none of its numbers belong to it any more: the sequence was deleted and created again, a reset was forced to
- * repeat them, or all were released or voided.
+ * Whether the draw has lost all its numbers: the sequence was deleted and created again, a forced reset repeats them,
+ * or they were all released or voided.
  */
-export function isForgotten(state: SequenceState, draw: Named, earlier: Earlier): boolean {
-  const { memo, asked } = earlier;
+export function isForgotten(state: SequenceState, draw: DocumentAndScope, earlier: EarlierDraw): boolean {
+  const { memo, request } = earlier;
   const { prefix } = draw;
   const former = state.formerSequence(prefix);
   if (former !== undefined && memo.definitionVersion <= former.version && state.sequence(prefix) !== undefined)
     return true;
-  const { definition, period } = drawnFrom(state, prefix, earlier);
-  // The series that goes on for all spellings of its site is the one that is reset.
-  const scope = isEqualScope(asked.scope, draw) ? draw.scope : asked.scope;
+  const { definition, period } = locateDraw(state, prefix, earlier);
+  // A reset applies to the series of the normalized scope, whichever spelling drew the numbers.
+  const scope = isEqualScope(request.scope, draw) ? draw.scope : request.scope;
   const series = state.series(prefix, period, scopeKeyOf(definition.scope, scope));
   if (series !== undefined && series.epoch > memo.epoch) return true;
   return endedNumbers(state, prefix, earlier)?.isAll === true;
 }
 
 /** Refuses to replay a batch that has lost some of its numbers: fewer would not answer the same request. */
-export function endedInPart(
+export function partlyEndedProblem(
   state: SequenceState,
   prefix: string,
-  earlier: Earlier,
+  earlier: EarlierDraw,
   field: "idempotencyKey" | "documentRef",
 ): Refused | undefined {
   const ended = endedNumbers(state, prefix, earlier);
@@ -85,19 +88,19 @@ export function endedInPart(
   return refused("CONFLICT", field, detail);
 }
 
-/** Some of its numbers, for a message. */
+/** Formats a range of the draw's numbers for a message. */
 export function rangeText(
   state: SequenceState,
   prefix: string,
-  earlier: Earlier,
+  earlier: EarlierDraw,
   { first, last }: NumberRange,
 ): string {
-  const { definition, date } = drawnFrom(state, prefix, earlier);
-  const render = numberRenderer(definition, date, earlier.asked.scope);
+  const { definition, date } = locateDraw(state, prefix, earlier);
+  const render = numberRenderer(definition, date, earlier.request.scope);
   return first === last ? render(first) : `${render(first)} to ${render(last)}`;
 }
 
-export function isEqualScope(earlier: ScopeValues, { scope, decomposed }: Named): boolean {
+export function isEqualScope(earlier: ScopeValues, { scope, decomposed }: DocumentAndScope): boolean {
   return (
     looksEqual(earlier.site, scope.site, decomposed?.site) &&
     looksEqual(earlier.partition, scope.partition, decomposed?.partition) &&
@@ -105,26 +108,26 @@ export function isEqualScope(earlier: ScopeValues, { scope, decomposed }: Named)
   );
 }
 
-function drawnFrom(state: SequenceState, prefix: string, { memo, asked }: Earlier) {
+function locateDraw(state: SequenceState, prefix: string, { memo, request }: EarlierDraw) {
   const definition = state.definitionVersion(prefix, memo.definitionVersion);
-  const date = dateOf(definition, asked.documentDate, memo.place.time);
+  const date = dateOf(definition, request.documentDate, memo.place.time);
   invariant(date !== undefined, "a draw that succeeded had a date");
   return { definition, date, period: periodOf(date, definition) };
 }
 
 interface Ended {
   readonly isAll: boolean;
-  /** The first of them. */
+  /** The first few ranges, for a message. */
   readonly shown: readonly NumberRange[];
 }
 
 /** Numbers of an earlier draw that no longer belong to it; undefined if there are none. */
-function endedNumbers(state: SequenceState, prefix: string, earlier: Earlier): Ended | undefined {
-  const { memo, asked } = earlier;
-  const { definition, period } = drawnFrom(state, prefix, earlier);
-  const series = state.series(prefix, period, scopeKeyOf(definition.scope, asked.scope));
+function endedNumbers(state: SequenceState, prefix: string, earlier: EarlierDraw): Ended | undefined {
+  const { memo, request } = earlier;
+  const { definition, period } = locateDraw(state, prefix, earlier);
+  const series = state.series(prefix, period, scopeKeyOf(definition.scope, request.scope));
   if (series === undefined || series.epoch !== memo.epoch) return undefined;
-  // Reservations expire without a command, so the series has no note of it.
+  // Reservations expire without a command, so `endedIndex` doesn't cover them.
   if (earlier.heldAt === undefined && series.endedIndex < memo.place.index) return undefined;
   const shown: NumberRange[] = [];
   let isAll = true;
@@ -139,7 +142,7 @@ function endedNumbers(state: SequenceState, prefix: string, earlier: Earlier): E
 }
 
 /** Whether the slot still belongs to the draw. */
-function isOwn(mark: SlotMark | undefined, { memo, heldAt }: Earlier): boolean {
+function isOwn(mark: SlotMark | undefined, { memo, heldAt }: EarlierDraw): boolean {
   if (mark === undefined) return true;
   const standing = heldAt === undefined ? mark.state : stateOf(mark, heldAt);
   if (standing === "released" || standing === "void") return false;

@@ -8,8 +8,9 @@ import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
 
 /**
- * From this level on an idempotency key stands for one call of its caller to a sequence, whatever the call does. Before it, single draws
- * and batches had keys of their own. Each sequence still has: programs number an order's invoice and its delivery note under one key.
+ * From this level on, an idempotency key identifies one call by one caller to one sequence, whatever the operation.
+ * Below it, single draws and batches had separate keys. Keys stay per sequence, because programs number an order's
+ * invoice and its delivery note under one key.
  */
 export const ONE_CALL_LEVEL = 4;
 
@@ -26,24 +27,28 @@ export interface KeyedCall {
   readonly idempotencyKey: string;
 }
 
-/** What is remembered under the call's key, the call's own first. A key whose time has passed is absent, whether or not its row is still there. */
-export function* memosUnder(
+/**
+ * The live records under the call's key, those of its own operation first. An expired key is absent even if its row
+ * still exists.
+ */
+export function* findKeyRecords(
   state: SequenceState,
   call: KeyedCall,
   { steadyTime, level }: CommandContext,
 ): Generator<IdempotencyRecord, void, undefined> {
   const own = call.operation === "batch" ? "batch" : "draw";
-  if (level < ONE_CALL_LEVEL) return yield* memosOf(state, call, own, { steadyTime, level });
+  if (level < ONE_CALL_LEVEL) return yield* findOlderKeyRecords(state, call, own, { steadyTime, level });
   const memo = state.keyedDraw(scopeOfCall(call, level));
   if (isLive(memo, steadyTime)) yield memo;
   if (olderKeysEnd(state) <= steadyTime) return;
   for (const operation of [own, own === "batch" ? "draw" : "batch"] as const) {
-    for (const older of memosOf(state, call, operation, { steadyTime, level })) yield { ...older, call: operation };
+    for (const older of findOlderKeyRecords(state, call, operation, { steadyTime, level }))
+      yield { ...older, call: operation };
   }
 }
 
-/** From before the level. */
-function* memosOf(
+/** The records stored below ONE_CALL_LEVEL. */
+function* findOlderKeyRecords(
   state: SequenceState,
   { prefix, provenance: { principal }, idempotencyKey }: KeyedCall,
   operation: "draw" | "batch",
@@ -59,7 +64,7 @@ export function isLive(memo: IdempotencyRecord | undefined, steadyTime: number):
   return (memo?.expiresAt ?? 0) > steadyTime;
 }
 
-/** @param memo is kept for as long as the settings say */
+/** Stores the record under the call's key for the retention time. Does nothing at the limit of keys. */
 export function rememberUnderKey(
   state: SequenceState,
   call: KeyedCall,
@@ -74,7 +79,7 @@ export function rememberUnderKey(
   state.putKeyedDraw(scopeOfCall(call, level), { ...memo, expiresAt, ...called });
 }
 
-/** When a key expires that is used at this steady time. */
+/** The expiry of a key that is used at this steady time. */
 export function keyExpiry(state: SequenceState, steadyTime: number): number {
   return steadyTime + (state.settings() ?? DEFAULT_SETTINGS).idempotencyRetentionMs;
 }
@@ -95,19 +100,19 @@ function scopeOfCall({ operation, prefix, provenance, idempotencyKey }: KeyedCal
   return { principal, operation: operation === "batch" ? "batch" : "draw", prefix, key };
 }
 
-/** By when all keys have expired that were remembered before the level: until then they count on. */
+/** The time by which all keys from below ONE_CALL_LEVEL have expired. Until then they still count. */
 function olderKeysEnd(state: SequenceState): number {
   const usage = state.keyUsage();
   return usage.olderKeysEnd ?? lastExpiry(usage);
 }
 
-/** The same for keys from before there were lanes. */
+/** The time by which all keys from below LANE_LEVEL have expired. */
 export function lanelessKeysEnd(state: SequenceState): number {
   const usage = state.keyUsage();
   return usage.lanelessKeysEnd ?? lastExpiry(usage);
 }
 
-/** Whether another key fits, once those that have expired are no longer counted. */
+/** Whether another key fits, not counting expired ones. */
 function hasRoom(state: SequenceState, steadyTime: number): boolean {
   const usage = state.keyUsage();
   if (forgetExpired(usage, steadyTime)) state.putKeyUsage(usage);
@@ -129,7 +134,7 @@ export function fullKeysProblem(
   return refused("NOT_EXECUTED", "idempotencyKey", detail);
 }
 
-export function usedOtherwise(level: number): Refused {
+export function keyMismatch(level: number): Refused {
   const detail = "this idempotency key was used with another request before";
   const advice = level >= ONE_CALL_LEVEL ? ": take a new key for each request" : "";
   return refused("IDEMPOTENCY_MISMATCH", "idempotencyKey", detail + advice);

@@ -2,10 +2,10 @@ import type { CommandContext } from "../apply-context.js";
 import { earlierNames } from "../principal-aliases.js";
 import { isSamePlace } from "../slots/slots.js";
 import type { Draw } from "../state/draw-request.js";
-import { askedFor, type IdempotencyRecord, keyFingerprint, messageIdOf } from "../state/idempotency-record.js";
+import { type IdempotencyRecord, keyFingerprint, messageIdOf, parseFingerprint } from "../state/idempotency-record.js";
 import type { SequenceState } from "../state/state.js";
-import { DOCUMENTS_KEEP_LEVEL, type Earlier, isForgotten, type Named } from "./earlier-draw.js";
-import { type KeyedCall, memosUnder } from "./idempotency-keys.js";
+import { DOCUMENTS_KEEP_LEVEL, type DocumentAndScope, type EarlierDraw, isForgotten } from "./earlier-draw.js";
+import { findKeyRecords, type KeyedCall } from "./idempotency-keys.js";
 
 /**
  * From this level on the key of a reservation follows each of its numbers, however they are confirmed or released, and
@@ -16,23 +16,23 @@ export const HELD_KEYS_LEVEL = 6;
 const KEYS_FOLLOW_DOCUMENTS_LEVEL = 7;
 
 /** A draw, a reservation or a release with an idempotency key. */
-export type KeyedNumbers = KeyedCall & Named;
+export type KeyedNumbers = KeyedCall & DocumentAndScope;
 
 /**
- * The call that the key stands for; undefined: the key is free.
+ * The earlier call that used this key; undefined if the key is free.
  * @param document the draw of the document that the call names
  */
-export function callUnderKey(
+export function findCallByKey(
   state: SequenceState,
   call: KeyedNumbers,
   context: CommandContext,
-  document?: Earlier,
-): Earlier | undefined {
-  for (const memo of memosUnder(state, call, context)) {
+  document?: EarlierDraw,
+): EarlierDraw | undefined {
+  for (const memo of findKeyRecords(state, call, context)) {
     const origin = findOrigin(state, call.prefix, memo, document?.memo, context.level);
     if (origin === undefined) continue;
     const heldAt = memo.call === "reserve" && context.level >= HELD_KEYS_LEVEL ? context.steadyTime : undefined;
-    const earlier = { memo, asked: askedFor(origin.fingerprint), heldAt };
+    const earlier = { memo, request: parseFingerprint(origin.fingerprint), heldAt };
     if (!isFree(state, call, earlier, context)) return earlier;
   }
   return undefined;
@@ -53,43 +53,48 @@ function findOrigin(
 ): IdempotencyRecord | undefined {
   if (current !== undefined && isSamePlace(current.place, keyed.place)) return current;
   if (level < KEYS_FOLLOW_DOCUMENTS_LEVEL || keyed.call === "release") return keyed;
-  const { documentRef } = askedFor(keyed.fingerprint);
+  const { documentRef } = parseFingerprint(keyed.fingerprint);
   if (documentRef === "") return keyed;
   const document = state.documentDraw(prefix, documentRef);
   return document !== undefined && isSamePlace(document.place, keyed.place) ? document : undefined;
 }
 
-/** The same for a draw, whose caller may have been renamed since. */
-export function drawUnderKey(
+/** Like `findCallByKey`, but also looks under the caller's former names. */
+export function findDrawByKey(
   state: SequenceState,
   draw: Draw,
   given: Draw,
   context: CommandContext,
-  document: Earlier | undefined,
-): Earlier | undefined {
-  const own = callUnderKey(state, callOf(draw), context, document);
+  document: EarlierDraw | undefined,
+): EarlierDraw | undefined {
+  const own = findCallByKey(state, toKeyedCall(draw), context, document);
   if (own !== undefined) return own;
   for (const principal of earlierNames(draw, context.level)) {
-    const earlier = callUnderKey(state, callOf(draw, { principal }), context, document);
+    const earlier = findCallByKey(state, toKeyedCall(draw, { principal }), context, document);
     // Callers may have shared a name, such as "anonymous": a different request was another caller's.
     if (earlier !== undefined && isSameRequest(earlier.memo, draw, given)) return earlier;
   }
   return undefined;
 }
 
-/** @param given the draw with its texts as they came, which is how keys from before level 2 remember them */
+/** @param given the draw before normalization, which is how keys from level 1 store it */
 export function isSameRequest({ call, fingerprint }: IdempotencyRecord, draw: Draw, given: Draw): boolean {
-  if (call !== undefined && call !== callOf(draw).operation) return false;
+  if (call !== undefined && call !== toKeyedCall(draw).operation) return false;
   return fingerprint === keyFingerprint(draw) || (given !== draw && fingerprint === keyFingerprint(given));
 }
 
-export function callOf(draw: Draw, provenance: KeyedCall["provenance"] = draw.provenance): KeyedNumbers {
+export function toKeyedCall(draw: Draw, provenance: KeyedCall["provenance"] = draw.provenance): KeyedNumbers {
   const { batch, prefix, idempotencyKey, documentRef, scope, decomposed } = draw;
   return { operation: batch ? "batch" : "draw", prefix, provenance, idempotencyKey, documentRef, scope, decomposed };
 }
 
-/** Whether the key may stand for another call: none of the numbers that it was answered with belong to its caller any more. */
-function isFree(state: SequenceState, call: Named, earlier: Earlier, { steadyTime, level }: CommandContext): boolean {
+/** Whether the key can be used again, because its call has lost all its numbers. */
+function isFree(
+  state: SequenceState,
+  call: DocumentAndScope,
+  earlier: EarlierDraw,
+  { steadyTime, level }: CommandContext,
+): boolean {
   const { memo } = earlier;
   if (level < DOCUMENTS_KEEP_LEVEL || memo.call === "release") return false;
   if (memo.call === "reserve") {

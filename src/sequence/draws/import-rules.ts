@@ -3,7 +3,7 @@ import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
-import { FILL_LEVEL, FILLS_MAX, hasRoomFor, isOfEpoch, PARTS_MAX, type Parts, partsOf } from "../slots/fills.js";
+import { FILL_LEVEL, FILLS_MAX, hasRoomFor, isOfEpoch, PARTS_MAX, type Parts, splitIntoParts } from "../slots/fills.js";
 import { fillFrom, markOf, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
@@ -11,17 +11,17 @@ import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import type { Named } from "./earlier-draw.js";
-import { numbersOf } from "./replay.js";
+import type { DocumentAndScope } from "./earlier-draw.js";
+import { findDocumentNumbers } from "./replay.js";
 import type { DrawPlace } from "./select-series.js";
 import { reachedElsewhere } from "./series-spellings.js";
 
 /** The numbers of one import command, and the series they belong to. */
-export interface OldNumbers {
-  readonly given: Named & { readonly behind?: number };
+export interface ImportRequest {
+  readonly given: DocumentAndScope & { readonly behind?: number };
   readonly sequence: Sequence;
   readonly place: DrawPlace;
-  /** It and the document with texts that look equal made equal. */
+  /** The scope and the document are normalized. */
   readonly scope: ScopeValues;
   readonly documentRef: string;
   readonly range: NumberRange;
@@ -29,18 +29,21 @@ export interface OldNumbers {
 }
 
 /** Which of the numbers are new, or how the list contradicts what the series knows. */
-export function importParts(state: SequenceState, old: OldNumbers, context: CommandContext): Parts | Refused {
+export function importParts(state: SequenceState, old: ImportRequest, context: CommandContext): Parts | Refused {
   const { given, sequence, place, documentRef, range, found } = old;
   const slots = { ...range, step: sequence.definition.step };
-  const document = documentRef === "" ? undefined : numbersOf(state, { ...given, scope: EMPTY_SCOPE }, context.level);
+  const document =
+    documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, context.level);
   const isAgreed = hasNumbers(document, place, range);
   if (found === undefined || context.level < FILL_LEVEL) {
-    if (found === undefined || !wereTaken(state, found, range)) {
+    if (found === undefined || !wereImported(state, found, range)) {
       return secondNumberProblem(old, document) ?? { known: [], skipped: [], unreached: slots };
     }
-    return documentRef === "" || isAgreed ? { known: [slots], skipped: [], unreached: undefined } : takenForOther(old);
+    return documentRef === "" || isAgreed
+      ? { known: [slots], skipped: [], unreached: undefined }
+      : importedForOtherDocument(old);
   }
-  const parts = partsOf(state, found, slots);
+  const parts = splitIntoParts(state, found, slots);
   if (parts.known.length + parts.skipped.length > PARTS_MAX) {
     return invalid("count", `these numbers span more than ${PARTS_MAX} runs and gaps: import fewer at a time`);
   }
@@ -53,10 +56,10 @@ export function importParts(state: SequenceState, old: OldNumbers, context: Comm
   return parts;
 }
 
-/** Why numbers that the series has don't count as the listed ones. No document confirms that they are. */
+/** Checks that numbers the series already has are the listed ones, when no document confirms it. */
 function knownProblem(
   state: SequenceState,
-  old: OldNumbers,
+  old: ImportRequest,
   series: Series,
   known: SlotRange,
   { steadyTime, level }: CommandContext,
@@ -68,13 +71,13 @@ function knownProblem(
   const fill = fillFrom(state, series, first);
   const isImported = last <= (series.takenUntil ?? NO_FLOOR) || (fill !== undefined && fill.first <= first);
   // After a restore or a reset, a full list has Folio's own numbers, too. Otherwise two systems issued the same number.
-  if (!isImported && !wasMoved(series, old.sequence.definition.start)) return drawnHere(old, series);
+  if (!isImported && !wasMoved(series, old.sequence.definition.start)) return drawnByFolio(old, series);
   const unused = isImported ? undefined : unusedProblem(state, old, series, known, steadyTime);
   if (unused !== undefined) return unused;
   // A void number no longer has a document to compare.
   const isVoid = old.range.first === old.range.last && markOf(state, series, first)?.state === "void";
   if (old.documentRef === "" || isVoid) return undefined;
-  if (isImported) return takenForOther(old, first);
+  if (isImported) return importedForOtherDocument(old, first);
   return refused(
     "CONFLICT",
     "documentRef",
@@ -85,7 +88,7 @@ function knownProblem(
 /** A number that is released or reserved may still go to another document. */
 function unusedProblem(
   state: SequenceState,
-  old: OldNumbers,
+  old: ImportRequest,
   series: Series,
   known: SlotRange,
   steadyTime: number,
@@ -113,7 +116,7 @@ export function hasDrawn(series: Series): boolean {
 /** Why the new numbers cannot join their series. */
 export function orderProblem(
   state: SequenceState,
-  old: OldNumbers,
+  old: ImportRequest,
   { skipped, unreached }: Parts,
   floor: number,
   level: number,
@@ -123,7 +126,7 @@ export function orderProblem(
   if (unreached !== undefined) {
     if (series !== undefined && hasDrawn(series)) {
       // A list may go beyond a safety distance, as long as nothing was drawn since.
-      if (level < FILL_LEVEL || series.current === series.segment?.last) return drawnHere(old, series);
+      if (level < FILL_LEVEL || series.current === series.segment?.last) return drawnByFolio(old, series);
       fills.push(unreached);
     }
     const reached = Math.max(series?.current ?? NO_FLOOR, series?.guard ?? NO_FLOOR, floor);
@@ -137,7 +140,7 @@ export function orderProblem(
 
 function fillProblem(
   state: SequenceState,
-  old: OldNumbers,
+  old: ImportRequest,
   fills: readonly SlotRange[],
   level: number,
 ): Refused | undefined {
@@ -158,7 +161,7 @@ function fillProblem(
   return refused("CONFLICT", "first", `imports can fill at most ${FILLS_MAX} separate ranges of one series`);
 }
 
-function behindProblem(state: SequenceState, old: OldNumbers, level: number): Refused | undefined {
+function behindProblem(state: SequenceState, old: ImportRequest, level: number): Refused | undefined {
   const {
     given: { behind },
     range: { first },
@@ -176,7 +179,7 @@ function behindProblem(state: SequenceState, old: OldNumbers, level: number): Re
   return refused("CONFLICT", "behind", `${written(old, behind)} is to be taken over before ${written(old, first)}`);
 }
 
-function wereTaken(state: SequenceState, series: Series, { first, last }: NumberRange): boolean {
+function wereImported(state: SequenceState, series: Series, { first, last }: NumberRange): boolean {
   if (series.takenUntil === undefined || last > series.takenUntil) return false;
   const run = runOf(state, series, first);
   return run !== undefined && last <= run.last;
@@ -192,24 +195,24 @@ function hasNumbers(
   return scopeKeyOf(definition.scope, scope) === scopeKey && ranges[0]?.first === first && ranges[0].last === last;
 }
 
-function secondNumberProblem(old: OldNumbers, document: Drawn | undefined): Refused | undefined {
+function secondNumberProblem(old: ImportRequest, document: Drawn | undefined): Refused | undefined {
   if (document === undefined) return undefined;
   const other = numberRenderer(document.definition, document.date, document.scope)(document.ranges[0]?.first ?? 0);
   const detail = `the document ${old.documentRef} has ${other} already, and cannot have ${written(old, old.range.first)}, too`;
   return refused("CONFLICT", "documentRef", detail);
 }
 
-function takenForOther(old: OldNumbers, counter = old.range.first): Refused {
+function importedForOtherDocument(old: ImportRequest, counter = old.range.first): Refused {
   const detail = `${written(old, counter)} was taken over before, and not for the document ${old.documentRef}`;
   return refused("CONFLICT", "documentRef", detail);
 }
 
-function drawnHere(old: OldNumbers, { segment }: Series): Refused {
+function drawnByFolio(old: ImportRequest, { segment }: Series): Refused {
   const detail = `${old.given.prefix} has drawn ${written(old, segment?.last ?? 0)} by itself: old numbers are taken over before`;
   return refused("CONFLICT", "first", detail);
 }
 
 /** Only for refusals: writing a number is half the work of importing one. */
-function written({ sequence, place, scope }: OldNumbers, counter: number): string {
+function written({ sequence, place, scope }: ImportRequest, counter: number): string {
   return numberRenderer(sequence.definition, place.date, scope)(counter);
 }

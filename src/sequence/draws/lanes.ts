@@ -4,10 +4,10 @@ import { type Refused, refused } from "../rejection.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import { rememberedKey } from "../state/idempotency-key-quoting.js";
 import { recountKey } from "../state/idempotency-key-usage.js";
-import { askedFor, keyFingerprint } from "../state/idempotency-record.js";
+import { keyFingerprint, parseFingerprint } from "../state/idempotency-record.js";
 import type { Lane, LaneTurn } from "../state/lane.js";
 import type { SequenceState } from "../state/state.js";
-import { type Earlier, isForgotten } from "./earlier-draw.js";
+import { type EarlierDraw, isForgotten } from "./earlier-draw.js";
 import { addKey, isLive, keyExpiry, LANE_LEVEL, lanelessKeysEnd } from "./idempotency-keys.js";
 
 /**
@@ -28,7 +28,7 @@ export interface LaneDraw {
 }
 
 /** undefined: the draw has an ordinary key, or none. */
-export function laneOf(state: SequenceState, draw: Draw, context: CommandContext): LaneDraw | undefined {
+export function findLane(state: SequenceState, draw: Draw, context: CommandContext): LaneDraw | undefined {
   const { level, steadyTime } = context;
   if (level < LANE_LEVEL || draw.idempotencyKey === "") return undefined;
   const parts = NUMBERED_KEY.exec(rememberedKey(draw.idempotencyKey, level));
@@ -47,16 +47,16 @@ function liveRow(state: SequenceState, id: string, steadyTime: number): Lane | u
 }
 
 /** The lane's newest draw, if the key is that draw's and it still has its numbers. */
-export function drawInLane(state: SequenceState, draw: Draw, { key, row }: LaneDraw): Earlier | undefined {
+export function findDrawInLane(state: SequenceState, draw: Draw, { key, row }: LaneDraw): EarlierDraw | undefined {
   if (row === undefined) return undefined;
   const { newest, memo } = row;
   if (newest.turn !== key.turn || newest.nonce !== key.nonce || newest.prefix !== key.prefix) return undefined;
-  const earlier = { memo, asked: askedFor(memo.fingerprint) };
+  const earlier = { memo, request: parseFingerprint(memo.fingerprint) };
   return isForgotten(state, draw, earlier) ? undefined : earlier;
 }
 
 /** Refuses a turn that may have drawn before: its lane has moved on, or expired. */
-export function lateTurn({ key, row, mayPredateLanes }: LaneDraw): Refused | undefined {
+export function staleTurnProblem({ key, row, mayPredateLanes }: LaneDraw): Refused | undefined {
   const isNew = row === undefined ? key.turn === 1 || mayPredateLanes : key.turn > row.newest.turn;
   if (isNew) return undefined;
   const detail =
@@ -74,7 +74,7 @@ export function advanceLane(
   const { index, ordinal, time, steadyTime } = context;
   // While `mayPredateLanes` holds, a missing row lets any turn draw, so no row may expire before that.
   const expiresAt = Math.max(keyExpiry(state, steadyTime), lanelessKeysEnd(state));
-  // Written out: spreading another memo would take longer than the rest of the draw.
+  // Written out, because spreading a record would take longer than the rest of the draw.
   const memo = {
     fingerprint: keyFingerprint(draw),
     expiresAt,

@@ -16,31 +16,32 @@ import { numberRenderer } from "../format/render.js";
 import type { Refused } from "../rejection.js";
 import { drawPlace } from "./select-series.js";
 
-/** What numbers of one series, one day and one site have in common. */
+/** The series, date and scope that a full number implies. */
 export interface NumberPlace {
   readonly period: string;
   readonly scopeKey: string;
-  /** YYYY-MM-DD: the last day that the number can be of; "" where it shows none. */
+  /** The latest date that fits the number, YYYY-MM-DD; "" if it shows no date. */
   readonly date: string;
   readonly scope: ScopeValues;
 }
 
 export interface PlacedCounter {
   readonly counter: number;
-  /** The same object for neighbours. */
+  /** Consecutive numbers of one series share this object. */
   readonly place: NumberPlace;
 }
 
-/** Reads full numbers; undefined for a text that the sequence never writes. */
+/** Creates a parser for full numbers. It returns undefined for a text that the sequence never produces. */
 export function placeReader(definition: Definition): (fullNumber: string) => PlacedCounter | undefined {
   const read = numberReader(definition);
   const { dateTokens, items, width } = templateOf(definition);
   const isChecked = items.some(({ kind }) => kind === "check");
-  /** By what their numbers show: mostly a few. */
+  /** Caches `lastDay` by the date tokens shown. There are usually few. */
   const days = new Map<string, string | undefined>();
   let last = { before: "", after: "", place: undefined as NumberPlace | undefined };
   return (fullNumber) => {
-    // There is one way only to read a number (sequence/definition/template/ambiguity.ts): what differs from the last one in its counter is of its series.
+    // A number has only one parse (sequence/definition/template/ambiguity.ts), so one that differs from the last only
+    // in its counter is in the same series.
     const { before, after, place } = last;
     if (place !== undefined && fullNumber.startsWith(before) && fullNumber.endsWith(after)) {
       const counter = counterOf(fullNumber.slice(before.length, fullNumber.length - after.length), width);
@@ -59,7 +60,7 @@ export function placeReader(definition: Definition): (fullNumber: string) => Pla
 
 const DIGITS = /^\d{1,16}$/;
 
-/** Only as it is written: without zeros beyond the width. */
+/** Parses a counter, rejecting leading zeros beyond the width. */
 function counterOf(text: string, width: number): number | undefined {
   const counter = DIGITS.test(text) ? Number(text) : Number.NaN;
   return Number.isSafeInteger(counter) && text.length === Math.max(width, String(counter).length) ? counter : undefined;
@@ -85,7 +86,7 @@ function placeOf(
   return date === undefined ? undefined : { period, scopeKey, scope, date };
 }
 
-/** The place of a counter that stands alone, with the text that its number has. */
+/** Locates a bare counter by date and scope, and formats its full number. */
 export function placeOfCounter(
   definition: Definition,
   template: Template,
@@ -98,13 +99,13 @@ export function placeOfCounter(
   return { counter, place: { period, scopeKey, date, scope }, fullNumber };
 }
 
-/** Two years hold every day that a calendar year and a fiscal year of one name have. */
+/** Two years cover every day of a calendar year and of the fiscal year of the same name. */
 const DAYS_SEARCHED = 732;
 const LONGEST_MONTH = 31;
 /** The last ISO week of a year ends on 3 January at the latest. */
 const DAYS_OF_WEEK_IN_NEXT_YEAR = 3;
 
-/** Found by writing the number again: weeks and quarters, too, then tell what they can. */
+/** The latest day that produces this number. Found by rendering it again, which also covers weeks and quarters. */
 function lastDay(definition: Definition, { slot, date, scope }: ReadNumber, fullNumber: string): string | undefined {
   let day = lastDayPossible(definition, slot.period, date);
   if (day === undefined) return undefined;
@@ -117,8 +118,8 @@ function lastDay(definition: Definition, { slot, date, scope }: ReadNumber, full
 }
 
 /**
- * In days since 1970-01-01; undefined for a month that does not exist, and for years that contradict each other. Where no year is shown,
- * any leap year will do.
+ * An upper bound for `lastDay`, in days since 1970-01-01; undefined for an impossible month or contradictory years. If
+ * no year is shown, any leap year will do.
  */
 function lastDayPossible(definition: Definition, period: string, shown: DateValues): number | undefined {
   const years = yearsShown(shown, definition);

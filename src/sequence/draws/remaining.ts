@@ -4,18 +4,18 @@ import { profiledMaximum } from "../definition-checks/profiles.js";
 /** Once less than this share of its numbers is left, a sequence warns. */
 const WARNING_SHARE = 0.1;
 
-/** How far a counter is on its way from the first number to the last. */
+/** How much of its range a counter has used. */
 export interface RangeUse {
   /** Numbers that can still be drawn. */
   readonly left: number;
-  /** Of all numbers, 0 to 1. */
+  /** The share of all numbers that is used, 0 to 1. */
   readonly usedShare: number;
   readonly isEnding: boolean;
 }
 
 /**
- * Where a counter stands in its range once `last` was drawn, the highest of its numbers.
- * @returns undefined if the maximum is out of reach
+ * How much of the range is used once `last` was drawn.
+ * @returns undefined if the sequence has no maximum
  */
 export function rangeUse(definition: Definition, last: number): RangeUse | undefined {
   const end = Math.min(definition.maximum, profiledMaximum(definition));
@@ -26,7 +26,7 @@ export function rangeUse(definition: Definition, last: number): RangeUse | undef
   return { left, usedShare: Math.min(1, Math.max(0, 1 - left / all)), isEnding: left < all * WARNING_SHARE };
 }
 
-/** Of the counter that a status shows. */
+/** How many numbers are left for the counter that a status shows. */
 export function numbersLeft(status: {
   readonly definition: Definition;
   readonly currentCounter: number;
@@ -34,7 +34,7 @@ export function numbersLeft(status: {
   return rangeUse(status.definition, status.currentCounter)?.left;
 }
 
-/** How many numbers are left, where they are few; undefined otherwise. */
+/** How many numbers are left, if few enough to warn; otherwise undefined. */
 export function fewLeft(definition: Definition, last: number): number | undefined {
   const use = rangeUse(definition, last);
   return use?.isEnding === true ? use.left : undefined;

@@ -47,8 +47,8 @@ export function drawPlace(
 }
 
 /**
- * Why a document is not numbered for its date: most dates years from today are typos, and one such number affects all periods
- * up to it. Documents that are taken over from elsewhere are old: their sequences allow any date.
+ * Refuses dates far from today. Most are typos, and one such number affects every period up to it. Sequences for old
+ * documents can allow any date.
  */
 export function farDateProblem(
   definition: Definition,
@@ -60,14 +60,15 @@ export function farDateProblem(
   const ahead = day - daysFromCivil(localDate(time, definition.zoneTransitions));
   const { daysAhead, daysBack } = definition;
   if (ahead <= daysAhead && ahead >= -daysBack) return undefined;
-  const far = ahead > 0 ? farOff(daysAhead, "a year", "ahead") : farOff(daysBack, "ten years", "back");
+  const far =
+    ahead > 0 ? describeDistance(daysAhead, "a year", "ahead") : describeDistance(daysBack, "ten years", "back");
   return invalid(
     "documentDate",
     `the document date ${documentDate} is ${far}: correct it, or let the sequence ${definition.prefix} take any date`,
   );
 }
 
-/** Where a sequence is for some days only, such as those that a range of numbers was granted for. */
+/** Refuses dates outside the sequence's validity, such as the days for which a range was granted. */
 export function validityProblem({ prefix, validFrom, validUntil }: Definition, date: CivilDate): Refused | undefined {
   if (validFrom === "" && validUntil === "") return undefined;
   const day = formatCivilDate(date);
@@ -77,8 +78,8 @@ export function validityProblem({ prefix, validFrom, validUntil }: Definition, d
 }
 
 /**
- * Where documents are numbered in the order of their dates. Of a number from before level 3 only the
- * day on which it was drawn is known.
+ * Refuses a date before the series' last one, if the sequence is chronological. For numbers from below level 3, only
+ * the day of the draw is known.
  */
 export function backdatingProblem(
   definition: Definition,
@@ -96,14 +97,16 @@ export function backdatingProblem(
   );
 }
 
-/** Refusals are journalled, so those from before the distance could be set stay as they are. */
-function farOff(days: number, initial: string, way: "ahead" | "back"): string {
+/** Refusals are journalled, so the default limits keep the wording they had before they were configurable. */
+function describeDistance(days: number, initial: string, way: "ahead" | "back"): string {
   const isInitial = days === DEFINITION_SETTINGS[way === "ahead" ? "daysAhead" : "daysBack"].initial;
   if (days === 0) return way === "ahead" ? "later than today" : "earlier than today";
   return `more than ${isInitial ? initial : days === 1 ? "one day" : `${days} days`} ${way}`;
 }
 
-/** The document's date (YYYY-MM-DD), or for "" the day that it is in the definition's time zone; undefined for no date at all. */
+/**
+ * The document's date (YYYY-MM-DD), or today in the definition's time zone for ""; undefined if the text is not a date.
+ */
 export function dateOf(definition: Definition, documentDate: string, time: number): CivilDate | undefined {
   return documentDate === "" ? localDate(time, definition.zoneTransitions) : parseCivilDate(documentDate);
 }
@@ -116,8 +119,8 @@ export function dateProblem(definition: Definition, template: Template, date: Ci
 }
 
 /**
- * What the template shows, or what `fields` names of it, must be there and must not hold the
- * character that ends it there.
+ * Checks the scope values that the template shows, or those in `fields`: each must be present and must not contain its
+ * delimiter.
  */
 export function scopeProblem(
   template: Template,

@@ -8,14 +8,14 @@ import type { SequenceState } from "../state/state.js";
 interface Standing {
   readonly definition: Definition;
   readonly place: { readonly period: string };
-  /** As commands go by it. */
+  /** Normalized. */
   readonly scope: ScopeValues;
   readonly found: Series | undefined;
 }
 
 /**
- * How far the series had counted that were kept apart under other spellings of one site, before texts that look equal were equal:
- * the one that goes on counts behind all of them, once. NO_FLOOR if there are none.
+ * Before texts were normalized, each spelling of a site had its own series. Returns the highest counter among those,
+ * which the merged series must pass once; NO_FLOOR if there are none.
  */
 export function reachedElsewhere(
   state: Pick<SequenceState, "series">,

@@ -14,24 +14,23 @@ import {
 import type { Sequence } from "../state/ledger.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 
-/** Where a number stands: its series, and its counter there. */
+/** A number's series and counter. */
 export interface NumberSlot {
   readonly period: string;
   readonly scopeKey: string;
   readonly counter: number;
 }
 
-/** With how many digits at least counters were written; it may have changed, so there is a range. */
+/** The counter's minimum width. It is a range because the padding may have changed. */
 export interface CounterWidths {
   readonly widthLeast: number;
   readonly widthMost: number;
 }
 
 /**
- * Every place in a sequence that the full number can name, in the forms that its numbers were written in up to now: mostly one, and
- * none for a text that the sequence does not write. Whether the number was ever drawn is not looked at.
- *
- * @param versionOf reads any version that the definition had
+ * Every slot that the full number can name, in any form that the sequence has used: usually one, and none for a text it
+ * doesn't produce. Does not check whether the number was drawn.
+ * @param versionOf reads any version of the definition
  */
 export function slotsOfNumber(
   { definition, ledger }: Pick<Sequence, "definition" | "ledger">,
@@ -46,14 +45,14 @@ export function slotsOfNumber(
   return [...slots.values()];
 }
 
-/** The place that the full number names under this definition; undefined if its template does not write such a text. */
+/** The slot that the full number names under this definition; undefined if it doesn't match the template. */
 export function readNumber(definition: Definition, fullNumber: string, widths?: CounterWidths): NumberSlot | undefined {
   return numberReader(definition, widths)(fullNumber)?.slot;
 }
 
 export interface ReadNumber {
   readonly slot: NumberSlot;
-  /** What its date tokens show. */
+  /** The text of its date tokens. */
   readonly date: DateValues;
   readonly scope: ScopeValues;
   /** Where the counter stands in the text. */
@@ -61,7 +60,7 @@ export interface ReadNumber {
   readonly counterTo: number;
 }
 
-/** The same for many numbers: the template is read once. */
+/** Like `readNumber`, but parses the template only once. */
 export function numberReader(
   definition: Definition,
   widths?: CounterWidths,
@@ -94,7 +93,7 @@ interface Values {
   readonly scope: Partial<Record<ScopeField, string>>;
 }
 
-/** undefined where a piece is not what its item writes, or two pieces contradict each other. */
+/** The values in the pieces; undefined if a piece doesn't match its item or two contradict each other. */
 function valuesOf(items: readonly TemplateItem[], pieces: readonly string[]): Values | undefined {
   let before = "";
   let counter = "";
@@ -126,7 +125,7 @@ function mayWrite(item: TemplateItem, piece: string, before: string): boolean {
   }
 }
 
-/** Notes the value; false if another one stood elsewhere in the number. */
+/** Records the value. Returns false if the number showed a different one elsewhere. */
 function agrees<Name extends string, Value>(shown: Partial<Record<Name, Value>>, name: Name, value: Value): boolean {
   shown[name] ??= value;
   return shown[name] === value;

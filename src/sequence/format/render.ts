@@ -7,7 +7,7 @@ import { isSameScope, type ScopeValues, type Template, type TemplateItem } from 
 
 export type RenderNumber = (counter: number) => string;
 
-/** How the numbers of one definition are written on one day for one site, partition and type. */
+/** Creates a formatter for one definition, date and scope. */
 export function numberRenderer(definition: Definition, date: CivilDate, scope: ScopeValues): RenderNumber {
   return renderTemplate(templateOf(definition), definition, date, scope);
 }
@@ -15,21 +15,21 @@ export function numberRenderer(definition: Definition, date: CivilDate, scope: S
 interface Bound {
   readonly template: Template;
   readonly date: CivilDate;
-  /** undefined: the template shows none of it. */
+  /** undefined if the template has no scope tokens. */
   readonly scope: ScopeValues | undefined;
   readonly render: RenderNumber;
 }
 
-/** Of the definitions that were used last. Few: what stays for a while costs the garbage collector more than to make it again. */
+/** The cache is small, because long-lived renderers cost the garbage collector more than creating them again. */
 const RENDERERS_KEPT = 64;
 
 /**
- * The same for repeated rendering: remembers the template and the renderer of each definition's last day. Definitions
- * are immutable, so identity is enough.
+ * Caches each definition's template and its renderer for the last date. Definitions are immutable, so identity is
+ * enough as a key.
  */
 export class NumberRenderers {
   readonly #read: (definition: Definition) => Template;
-  /** No WeakMap: the garbage collector would go through all that it holds again and again. */
+  /** Not a WeakMap, whose entries the garbage collector would scan again and again. */
   #bound = new Map<Definition, Bound>();
 
   /** @param read supplies templates that are already parsed */
@@ -94,7 +94,7 @@ function textOf(item: TemplateItem, definition: Definition, date: CivilDate, sco
   }
 }
 
-/** @param one undefined: none of it is written */
+/** @param one undefined if the template has no scope tokens */
 function isAsBound(one: ScopeValues | undefined, other: ScopeValues): boolean {
   return one === undefined || isSameScope(one, other);
 }

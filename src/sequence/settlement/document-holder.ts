@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import { numbersOf } from "../draws/replay.js";
+import { findDocumentNumbers } from "../draws/replay.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { documentFingerprint } from "../state/idempotency-record.js";
@@ -17,7 +17,7 @@ export function missingDocument(state: SequenceState, prefix: string, level: num
   return invalid("documentRef", `documentRef is required by ${prefix}: confirm the reservation with the document's id`);
 }
 
-/** The document for which a reservation is confirmed: its numbers are the document's, as if they had been drawn for it. */
+/** The document that a reservation is confirmed for. It gets the numbers as if they had been drawn for it. */
 export function documentHolder(
   state: SequenceState,
   given: NormalForms & { readonly documentRef: string },
@@ -25,7 +25,7 @@ export function documentHolder(
 ): Holder {
   const documentRef = equalDocument(given, level);
   const found = (prefix: string) =>
-    documentRef === "" ? undefined : numbersOf(state, { ...given, prefix, scope: EMPTY_SCOPE }, level);
+    documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, prefix, scope: EMPTY_SCOPE }, level);
   return {
     documentRef,
     has: ({ prefix, place, ranges }) => {

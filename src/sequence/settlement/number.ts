@@ -14,12 +14,12 @@ import { type SettledState, settleSlots, settlingProblem } from "./transitions.j
 export interface NumberNamed {
   readonly prefix: string;
   readonly period: string;
-  /** As the series names what the scope chose. */
+  /** The series' scope key, such as "site=HQ". */
   readonly scopeKey: string;
   readonly counter?: number | undefined;
   /** The formatted number, for the journal and error messages; "" if it wasn't looked up. */
   readonly fullNumber: string;
-  /** The draw that it must belong to still; "": whichever it does. */
+  /** The draw that must still own the number; "" for any. */
   readonly messageId: string;
 }
 

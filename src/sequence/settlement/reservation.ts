@@ -14,21 +14,20 @@ import type { SequenceState } from "../state/state.js";
 import type { Settlement } from "./result.js";
 import { type Slots, settleSlots, settlingProblem } from "./transitions.js";
 
-/** What a reservation's holder asks for. */
-export interface ReservationNamed {
+/** Identifies a reservation, or one of its numbers. */
+export interface ReservationRef {
   readonly provenance: Provenance;
-  /** The sequence that it is of. */
   readonly prefix: string;
   /** The message id of the command that reserved. */
   readonly reservation: string;
-  /** One of its numbers; absent, with `fullNumber` "": all that are reserved still. */
+  /** One of its numbers. If absent and `fullNumber` is "", all that are still reserved. */
   readonly counter?: number | undefined;
   readonly fullNumber: string;
 }
 
 type Outcome = "confirmed" | "released";
 
-/** Numbers that a document gets, with what a repeated draw for it will have to answer. */
+/** The numbers that a document gets, with everything needed to replay them. */
 export interface Confirmation extends ReservedNumbers {
   readonly prefix: string;
   readonly scope: Reservation["scope"];
@@ -47,10 +46,10 @@ export interface Holder {
 
 const NO_HOLDER: Holder = { documentRef: "", has: () => true, problem: () => undefined, enter: () => undefined };
 
-/** Confirms or releases what was reserved. Asked again, it answers the same. */
+/** Confirms or releases a reservation. A retry gets the same result. */
 export function settleReservation(
   state: SequenceState,
-  named: ReservationNamed,
+  named: ReservationRef,
   to: Outcome,
   context: CommandContext,
   holder: Holder = NO_HOLDER,
@@ -62,7 +61,7 @@ export function settleReservation(
   }
   const { drawn, prefix, settled } = reservation;
   const isWhole = named.counter === undefined && named.fullNumber === "";
-  if (isWhole && settled !== undefined) return settledBefore(state, id, reservation, to, holder);
+  if (isWhole && settled !== undefined) return replaySettlement(state, id, reservation, to, holder);
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("CONFLICT", "reservation", `the sequence ${prefix} was deleted since`);
   if (drawn === undefined) {
@@ -79,7 +78,7 @@ export function settleReservation(
       `the counter of ${prefix} was reset by force since: its numbers begin anew`,
     );
   }
-  const held = { id, reservation, drawn, sequence, series, ...writtenAs(state, reservation, drawn) };
+  const held = { id, reservation, drawn, sequence, series, ...reservationFormat(state, reservation, drawn) };
   return isWhole ? settleWhole(state, held, to, context, holder) : settleOne(state, held, named, to, context, holder);
 }
 
@@ -91,7 +90,7 @@ interface Held extends Omit<Slots, "stretches"> {
   readonly date: CivilDate;
 }
 
-function writtenAs(state: SequenceState, { prefix, documentDate }: Reservation, drawn: ReservedNumbers) {
+function reservationFormat(state: SequenceState, { prefix, documentDate }: Reservation, drawn: ReservedNumbers) {
   const definition = state.definitionVersion(prefix, drawn.definitionVersion);
   const date = dateOf(definition, documentDate, drawn.time);
   invariant(date !== undefined, "numbers that were reserved have a date");
@@ -108,7 +107,7 @@ function settlementOf(
   return { prefix, period, epoch, scopeKey, ranges, written, repeated: true, drawn: false, earlier: [] };
 }
 
-function settledBefore(
+function replaySettlement(
   state: SequenceState,
   id: string,
   reservation: Reservation,
@@ -126,10 +125,10 @@ function settledBefore(
     return refused("CONFLICT", "documentRef", `the reservation ${id} was confirmed ${whose} before`);
   }
   if (drawn === undefined) return noNumbers(prefix);
-  return settlementOf({ reservation, drawn, ...writtenAs(state, reservation, drawn) }, settled.ranges);
+  return settlementOf({ reservation, drawn, ...reservationFormat(state, reservation, drawn) }, settled.ranges);
 }
 
-/** Of a ticket for which nothing was ever drawn. */
+/** The result for a ticket that never drew numbers. */
 function noNumbers(prefix: string): Settlement {
   const nowhere = { period: "", epoch: 0, scopeKey: "", ranges: [], written: undefined };
   return { prefix, ...nowhere, repeated: true, drawn: false, earlier: [] };
@@ -141,22 +140,22 @@ function returnTicket(state: SequenceState, id: string, reservation: Reservation
   return noNumbers(reservation.prefix);
 }
 
-/** The numbers come now, behind all that were drawn so far: in the order of their days, and without a gap. */
+/** Draws a late reservation's numbers now, after all earlier ones, which keeps them chronological and without gaps. */
 function confirmLate(
   state: SequenceState,
-  { reservation: id, provenance }: ReservationNamed,
+  { reservation: id, provenance }: ReservationRef,
   reservation: Reservation,
   context: CommandContext,
   holder: Holder,
 ): Settlement | Refused {
   const { prefix, count, scope, decomposed, freeAt } = reservation;
-  if (freeAt <= context.steadyTime) return ranOut(id, freeAt, context, "");
+  if (freeAt <= context.steadyTime) return expiredProblem(id, freeAt, context, "");
   const problem = holder.problem(prefix);
   if (problem !== undefined) return problem;
   const wanted = { prefix, count, contiguous: true, scope, documentDate: "" };
-  const taking = planAllocation(state, wanted, { scope, decomposed, provenance }, context);
-  if ("kind" in taking) return taking;
-  const taken = takeNumbers(state, taking, wanted, context, { state: "confirmed", freeAt: 0 });
+  const allocation = planAllocation(state, wanted, { scope, decomposed, provenance }, context);
+  if ("kind" in allocation) return allocation;
+  const taken = takeNumbers(state, allocation, wanted, context, { state: "confirmed", freeAt: 0 });
   const drawn = reservedNumbers(taken, context);
   const { ranges } = drawn;
   holder.enter({ ...drawn, prefix, scope, documentDate: "", count });
@@ -176,7 +175,7 @@ function settleWhole(
   const { id, reservation, drawn, definition, sequence, series } = held;
   const { freeAt } = reservation;
   const hasRunOut = freeAt <= context.steadyTime;
-  if (hasRunOut && to === "confirmed") return ranOut(id, freeAt, context, goneOn(state, held));
+  if (hasRunOut && to === "confirmed") return expiredProblem(id, freeAt, context, describeRedrawn(state, held));
   const own = ownStretches(state, held, drawn.ranges);
   const isOpen = ({ mark }: Stretch) => mark?.state === "reserved" && isSamePlace(mark.life, drawn.place);
   const stretches = own.filter(isOpen);
@@ -201,7 +200,7 @@ function settleWhole(
 function settleOne(
   state: SequenceState,
   held: Held,
-  named: ReservationNamed,
+  named: ReservationRef,
   to: Outcome,
   context: CommandContext,
   holder: Holder,
@@ -227,7 +226,12 @@ function settleOne(
     return refused("CONFLICT", "documentRef", `${render(counter)} was confirmed before, and not for this document`);
   }
   if (standing === "released" && reservation.freeAt <= context.steadyTime) {
-    return ranOut(id, reservation.freeAt, context, isOwn ? "" : `, and ${render(counter)} went on to another draw`);
+    return expiredProblem(
+      id,
+      reservation.freeAt,
+      context,
+      isOwn ? "" : `, and ${render(counter)} went on to another draw`,
+    );
   }
   const slots = { sequence, series, stretches, day: held.day };
   const problem =
@@ -260,7 +264,7 @@ function countersOf(ranges: readonly NumberRange[], step: number): number[] {
   );
 }
 
-/** As ranges in steps of the definition. */
+/** Joins adjacent stretches into ranges with the definition's step. */
 function joined(stretches: readonly Stretch[], step: number): NumberRange[] {
   const ranges: NumberRange[] = [];
   for (const { first, last } of stretches) {
@@ -271,8 +275,8 @@ function joined(stretches: readonly Stretch[], step: number): NumberRange[] {
   return ranges;
 }
 
-/** Whether another caller has some of the numbers by now, in words. */
-function goneOn(state: SequenceState, held: Held): string {
+/** A clause for a message if another draw has taken some of the numbers; otherwise "". */
+function describeRedrawn(state: SequenceState, held: Held): string {
   const { drawn, definition, date, reservation } = held;
   const gone = ownStretches(state, held, drawn.ranges).find(({ mark }) => !belongsTo(mark?.life, drawn.place));
   if (gone === undefined) return "";
@@ -283,7 +287,7 @@ function belongsTo(life: ChangePlace | undefined, place: ChangePlace): boolean {
   return life !== undefined && isSamePlace(life, place);
 }
 
-function ranOut(id: string, freeAt: number, { steadyTime }: CommandContext, more: string): Refused {
+function expiredProblem(id: string, freeAt: number, { steadyTime }: CommandContext, more: string): Refused {
   const seconds = Math.floor((steadyTime - freeAt) / 1000);
   return refused("CONFLICT", "reservation", `the time of the reservation ${id} was over ${seconds} s ago${more}`);
 }

@@ -7,7 +7,7 @@ import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/templ
 import type { LastChange } from "../slots/slots.js";
 import type { NumberRange } from "../state/series.js";
 
-/** What became of numbers that a caller confirmed, released or declared void. */
+/** The result of confirming, releasing or voiding numbers. */
 export interface Settlement {
   readonly prefix: string;
   readonly period: string;
@@ -16,9 +16,9 @@ export interface Settlement {
   readonly ranges: readonly NumberRange[];
   /** For a reservation: how its numbers are formatted. A caller that names a single number already knows. */
   readonly written: Written | undefined;
-  /** It had been done before: the answer is the same, and nothing changed. */
+  /** This was a retry, and nothing changed. */
   readonly repeated: boolean;
-  /** They were drawn by the very command that confirmed them. */
+  /** The confirming command also drew the numbers (late binding). */
   readonly drawn: boolean;
   readonly earlier: readonly LastChange[];
   /** They would be reused, but their period is closed. */
@@ -62,7 +62,7 @@ export const SETTLED_FIELDS = {
   ranges: "ranges",
 } as const;
 
-/** What the audit trail tells of each; undefined where nothing changed. */
+/** The audit fields that all settlements share; undefined if nothing changed. */
 export function settlementDetails({ period, epoch, scopeKey, ranges, repeated }: SettledRecord) {
   return repeated ? undefined : { period, epoch, scopeKey, ranges };
 }

@@ -13,7 +13,7 @@ import { mayBecome } from "../state/slot-states.js";
 import type { SequenceState } from "../state/state.js";
 import type { Settlement } from "./result.js";
 
-/** What callers do to numbers that were drawn. */
+/** The states that callers can move a drawn number to. */
 export type SettledState = "confirmed" | "released" | "void";
 
 export interface Slots {
@@ -24,7 +24,7 @@ export interface Slots {
   readonly day: number | undefined;
 }
 
-/** Why the slots cannot become that; undefined if they can. */
+/** Why the slots can't move to the state `to`; undefined if they can. */
 export function settlingProblem(
   state: SequenceState,
   { sequence, series, stretches }: Slots,
@@ -49,7 +49,7 @@ const REASONS = {
   void: "it stays a gap for good",
 } as const;
 
-/** The caller has checked the transition. */
+/** Moves the slots to the state `to`. The caller has checked the transition. */
 export function settleSlots(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
@@ -65,7 +65,7 @@ export function settleSlots(
     const { first, last } = slots;
     earlier.push({ first, last, ...(mark?.change ?? FIRST_DRAW) });
     if (mark?.state === "reserved" || mark?.state === "released") {
-      // What was released and is in no pool stayed a gap.
+      // A released slot that isn't in the pool was counted as a gap.
       series.gaps -= sizeOf(slots) - takeFromPool(state, series, slots, level);
     }
     if (to === "released") {
@@ -87,7 +87,7 @@ function limitsOf(sequence: Sequence, { period }: Series, level: number): ReuseL
     : reuseLimits(sequence, date, level);
 }
 
-/** undefined: the definition has no such periods any more. */
+/** A day in the period; undefined if the definition no longer has such periods. */
 function dayIn(period: string, definition: Definition): CivilDate | undefined {
   if (definition.resetRule === "never") return period === "" ? civilFromDays(0) : undefined;
   return dayOfPeriod(period, definition);

@@ -11,7 +11,7 @@ export const FILLS_MAX = 20_000;
 /** How often one command's numbers may alternate between known and skipped. */
 export const PARTS_MAX = 1000;
 
-/** A range of numbers, split by what the series knows of them. */
+/** A range of numbers, split into known, skipped and unreached parts. */
 export interface Parts {
   /** Each lies within one run. */
   readonly known: readonly SlotRange[];
@@ -20,8 +20,8 @@ export interface Parts {
   readonly unreached: SlotRange | undefined;
 }
 
-/** Stops after more than PARTS_MAX parts. */
-export function partsOf(state: SequenceState, series: Series, range: SlotRange): Parts {
+/** Splits the range. Stops after more than PARTS_MAX parts. */
+export function splitIntoParts(state: SequenceState, series: Series, range: SlotRange): Parts {
   const { step } = range;
   const known: SlotRange[] = [];
   const skipped: SlotRange[] = [];
@@ -62,7 +62,7 @@ export function hasRoomFor(state: SequenceState, series: Series, fills: readonly
 }
 
 /** Issues slots that no run has. The caller puts the series. */
-export function enterFill(state: SequenceState, series: Series, fill: SlotRange, context: CommandContext): void {
+export function addFill(state: SequenceState, series: Series, fill: SlotRange, context: CommandContext): void {
   const { first, last, step } = fill;
   const fills = state.fills.of(series);
   const place = placeFrom(fills, first);

@@ -7,9 +7,9 @@ import { OFF_STEP_LEVEL, stretchesOf } from "./slots.js";
 
 export type { Pool, PoolRange } from "../state/slot-mark.js";
 
-/** As many ranges may wait in a pool: each draw may look at all of them. */
+/** The most ranges in a pool. Each draw may scan all of them. */
 export const POOL_RANGES_MAX = 20_000;
-/** A draw takes no more pieces from the pool; the rest of a large batch is new. */
+/** The most pieces that one draw takes from the pool. The rest of a large batch is fresh. */
 const PIECES_MAX = 1000;
 
 interface Wanted {
@@ -25,7 +25,7 @@ export interface Reuse {
   readonly count: number;
 }
 
-/** The lowest free numbers, as many as there are and are wanted; undefined if there are none. Changes nothing. */
+/** The lowest free numbers, up to the wanted count; undefined if there are none. Changes nothing. */
 export function lowestFree(state: SequenceState, series: Series, wanted: Wanted): Reuse | undefined {
   if (series.pooled === 0) return undefined;
   const pool = state.pool(series);
@@ -33,7 +33,7 @@ export function lowestFree(state: SequenceState, series: Series, wanted: Wanted)
   const reused: LastChange[] = [];
   let left = wanted.count;
   for (const piece of freePieces(state, series, pool, wanted)) {
-    // With another step in force each number is a range by itself.
+    // If the step has changed, each number becomes its own range.
     const most = piece.step === wanted.step ? left : Math.min(left, PIECES_MAX - ranges.length);
     const count = Math.min(most, sizeOf(piece));
     const { first, step, index, ordinal } = piece;
@@ -46,7 +46,7 @@ export function lowestFree(state: SequenceState, series: Series, wanted: Wanted)
   return reused.length === 0 ? undefined : { ranges, reused, count: wanted.count - left };
 }
 
-/** The place of the first range that is free. What is passed over is remembered: it may be thousands, and the next draw comes soon. */
+/** The index of the first free range. Caches how far it searched, since thousands of ranges may be reserved. */
 function firstFree(pool: Pool, steadyTime: number, limits: ReuseLimits): number {
   const { ranges, earliest } = pool;
   const isPassed = earliest !== undefined && steadyTime < earliest.until && closeSameDays(earliest, limits);
@@ -88,7 +88,7 @@ function* freePieces(
   }
 }
 
-/** Adds slots as ranges in steps of the definition. */
+/** Appends slots as ranges with the definition's step. */
 function addRanges(ranges: SlotRange[], { first, last, step }: SlotRange, stepInForce: number): void {
   if (step !== stepInForce) {
     for (let counter = first; counter <= last; counter += step) {
@@ -101,12 +101,12 @@ function addRanges(ranges: SlotRange[], { first, last, step }: SlotRange, stepIn
   else ranges.push({ first, last, step });
 }
 
-/** Slots that are in no pool go into it. */
+/** Adds slots that are not in the pool yet. */
 export function putIntoPool(state: SequenceState, series: Series, range: PoolRange, level: number): void {
   changePool(state, series, range, range, level);
 }
 
-/** @returns how many of the slots were there */
+/** Removes slots from the pool, and returns how many were in it. */
 export function takeFromPool(state: SequenceState, series: Series, range: SlotRange, level: number): number {
   if (series.pooled === 0) return 0;
   return changePool(state, series, range, undefined, level).reduce((count, taken) => count + sizeOf(taken), 0);
@@ -165,8 +165,8 @@ export function tidyPool(state: SequenceState, series: Series, steadyTime: numbe
   putPool(state, series, pool);
 }
 
-/** Whatever is in the pool may have been handed out again elsewhere: none of it comes back, and it all stays gaps. */
-export function holdBackPool(state: SequenceState, series: Series, steadyTime: number): void {
+/** Turns the whole pool into gaps. After a recovery, the lost entries may have reused any of it. */
+export function freezePool(state: SequenceState, series: Series, steadyTime: number): void {
   if (series.pooled === 0) return;
   const pool = state.pool(series);
   pool.ranges.forEach((range, place) => {
@@ -180,7 +180,7 @@ function isGap({ freeAt, stays, last, day }: PoolRange, steadyTime: number, limi
   return freeAt <= steadyTime && (stays || last <= limits.floor || isClosedDay(limits, day));
 }
 
-/** Whether no further range has room, even once it is tidied. */
+/** Whether the pool has no room for another range, even after tidying. */
 export function isPoolFull(
   state: Pick<SequenceState, "pool">,
   series: Series,

@@ -9,9 +9,9 @@ const CLOSED_NUMBERS_LEVEL = 6;
 
 /** Which released numbers of a series are not drawn again. */
 export interface ReuseLimits {
-  /** Those up to here (sequence/definition-checks/uniqueness.ts). */
+  /** Counters up to this one (sequence/definition-checks/uniqueness.ts). */
   readonly floor: number;
-  /** Those whose documents were dated in these. */
+  /** Numbers dated in these closed periods. */
   readonly closings: readonly Closing[];
   /** The series' period. */
   readonly days: Days;
@@ -36,7 +36,7 @@ export function closeSameDays(one: Omit<ReuseLimits, "floor">, other: ReuseLimit
   return one.closings === other.closings && one.days.first === other.days.first && one.days.last === other.days.last;
 }
 
-/** What the pool stores of a document's date. */
+/** The document date to store in the pool at this level. */
 export function pooledDay(day: number | undefined, level: number): number | undefined {
   return level < CLOSED_NUMBERS_LEVEL ? undefined : day;
 }

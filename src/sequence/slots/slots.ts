@@ -14,7 +14,7 @@ export interface Stretch extends SlotRange {
 
 export const FIRST_DRAW: ChangePlace = { index: 0, ordinal: 0 };
 
-/** Marks stand together for as many slots of a run. */
+/** The marks of this many slots of a run share a row. */
 const SLOTS_PER_ROW = 1024;
 
 type Runs = Pick<SequenceState, "sealedSegment"> & { readonly fills: Pick<Fills, "of"> };
@@ -69,7 +69,7 @@ function countedRunFrom(state: Runs, series: Series, counter: number): Segment |
   return low === series.sealedSegments ? segment : state.sealedSegment(series, low);
 }
 
-/** @param steadyTime decides whether a reservation has run out */
+/** @param steadyTime decides whether a reservation has expired */
 export function stateOf(mark: SlotMark | undefined, steadyTime: number): MarkedState {
   if (mark === undefined) return "issued";
   return mark.state === "reserved" && mark.freeAt <= steadyTime ? "released" : mark.state;
@@ -88,7 +88,7 @@ export function slotState(
   return stateOf(stretch?.mark, steadyTime);
 }
 
-/** undefined: it was only drawn, or not even that. */
+/** The slot's mark; undefined if the slot is unchanged since its first draw, or was never drawn. */
 export function markOf(
   state: Runs & Pick<SequenceState, "slotMarks">,
   series: Series,
@@ -101,7 +101,7 @@ export function markOf(
   return mark !== undefined && mark.first <= counter ? mark : undefined;
 }
 
-/** The past of slots that were drawn, in order. Their marks must not change meanwhile. */
+/** Splits drawn slots into stretches with the same mark, in order. The marks must not change during the iteration. */
 export function* stretchesOf(
   state: Runs & Pick<SequenceState, "slotMarks">,
   series: Series,
@@ -127,7 +127,7 @@ export function* stretchesOf(
   }
 }
 
-/** All of them are in one run. */
+/** Sets the mark of slots, which must all be in one run. */
 export function markSlots(state: SequenceState, series: Series, mark: SlotMark): void {
   const { first, last, step } = mark;
   const run = runOf(state, series, first);
@@ -142,7 +142,7 @@ export function markSlots(state: SequenceState, series: Series, mark: SlotMark):
   }
 }
 
-/** The marks of a run that needs no more than one row for them; undefined for a longer one. */
+/** The marks of a run that fits in one row; undefined for a longer run. */
 export function marksOfShortRun(
   state: Pick<SequenceState, "slotMarks">,
   series: Series,
@@ -151,7 +151,7 @@ export function marksOfShortRun(
   return (last - first) / step < SLOTS_PER_ROW ? state.slotMarks(series, first) : undefined;
 }
 
-/** The first slot of those whose marks stand in one row. */
+/** The first slot of the row that holds the counter's mark. */
 function rowOf({ first, step }: Segment, counter: number): number {
   const place = (counter - first) / step;
   return first + (place - (place % SLOTS_PER_ROW)) * step;

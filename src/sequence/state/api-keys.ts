@@ -7,22 +7,22 @@ export interface HeldKey {
   readonly digest: string;
   /** ms since the epoch. */
   readonly madeAt: number;
-  /** By the time that never goes back; undefined: it does not end by itself. */
+  /** When the key expires, in steady time; undefined: never. */
   readonly endsAt?: number | undefined;
 }
 
 export interface KeyLimits {
-  /** Of the sequences that it may change and read; none: of all. */
+  /** The sequences that it may change and read; empty: all. */
   readonly prefixes: readonly string[];
   /** The sites that it may change; empty: all, including draws without a site. */
   readonly sites: readonly string[];
-  /** Per node, enforced by the edges. 0: the default limit. */
+  /** Per node, enforced by the API. 0: the default limit. */
   readonly callsPerMinute: number;
 }
 
 export const NO_LIMITS: KeyLimits = { prefixes: [], sites: [], callsPerMinute: 0 };
 
-/** The one role whose keys leave draws without a key open. */
+/** The only role whose keys don't make keys mandatory for draws. */
 export const ADMINISTRATOR = "administrator";
 
 /** Why these limits can't be enforced for a key of this role. */
@@ -35,10 +35,10 @@ export function limitsProblem(role: string, { prefixes = [], sites = [] }: Parti
   return invalid("sites", "sites must be left out for a reader: they restrict what a key changes, not what it reads");
 }
 
-/** A caller that has keys. It stays the same one whatever it is called, and whichever it sends. */
+/** A caller with API keys. Its identity survives renames and key rotations. */
 export interface KeyHolder {
   readonly name: string;
-  /** Enforced by the edges. */
+  /** Enforced by the API. */
   readonly role: string;
   readonly limits: KeyLimits;
   readonly formerNames: readonly string[];
@@ -47,7 +47,6 @@ export interface KeyHolder {
   readonly changedBy: string;
 }
 
-/** All of them. */
 export interface KeyHoldersAnswer {
   readonly kind: "keyHolders";
   readonly holders: readonly KeyHolder[];
@@ -60,12 +59,12 @@ export interface Held {
 
 const ID_DIGITS = 16;
 
-/** By which commands name the key that they came with. */
+/** The id by which a command names the API key it was sent with. */
 export function keyIdOf(digest: string): string {
   return digest.slice(0, ID_DIGITS);
 }
 
-/** All keys that the cluster holds. Never changed: another one takes its place. */
+/** All API keys stored in the cluster. Immutable: a change replaces the ring. */
 export class KeyRing {
   readonly holders: readonly KeyHolder[];
   readonly roles: ReadonlySet<string>;
@@ -80,7 +79,7 @@ export class KeyRing {
     for (const holder of holders) for (const key of holder.keys) this.#byId.set(keyIdOf(key.digest), { holder, key });
   }
 
-  /** @param time by which keys end */
+  /** The key with this id, unless it has expired at `time`. */
   key(id: string, time: number): Held | undefined {
     const held = this.#byId.get(id);
     return held === undefined || hasEnded(held.key, time) ? undefined : held;
@@ -99,16 +98,15 @@ export function hasEnded({ endsAt }: HeldKey, time: number): boolean {
 /** The principal of a caller without a key. */
 const ANONYMOUS = "anonymous";
 
-/** Why a command is not carried out that came without a key: the node that took it may not have known yet that all need one. */
+/** Refuses a command without an API key once keys are mandatory. The node that accepted it may not have known yet. */
 export function keylessProblem(ring: KeyRing, principal: string): Refused | undefined {
   if (!ring.isClosed || principal !== ANONYMOUS) return undefined;
   return refused("UNAUTHENTICATED", "", "this call needs a key in X-API-Key");
 }
 
 /**
- * Why a command is not carried out that came with a key of the ring: the node that took it may not have known yet that the
- * key has ended.
- * @param about the sequence that it changes, and for which site
+ * Refuses a command whose API key has expired or doesn't cover it. The node that accepted it may not have known yet.
+ * @param about the sequence and site that the command changes
  */
 export function keyProblem(
   ring: KeyRing,
@@ -116,7 +114,7 @@ export function keyProblem(
   about: {
     readonly prefix: string | undefined;
     readonly site: () => string;
-    /** Where no sequence is meant: it changes what all of them depend on. */
+    /** For a command without a sequence: it changes something that all sequences depend on. */
     readonly isOfCluster?: boolean;
   },
   time: number,

@@ -9,11 +9,11 @@ import type { NumberRange } from "./series.js";
 import type { LastChange } from "./slot-mark.js";
 
 export interface EarlierPrincipals {
-  /** What the caller may have been called before: what it drew under the same idempotency key then is found. Given with a key only. */
+  /** The caller's former names, under which a retry's key may be stored. Only sent with a key. */
   readonly earlierPrincipals?: readonly string[];
 }
 
-/** What a draw asks for, and what comes of it; what it does is in commands/draw.ts. */
+/** A request for numbers. commands/draw.ts applies it. */
 export interface Draw extends NormalForms, EarlierPrincipals {
   readonly kind: "draw";
   readonly provenance: Provenance;
@@ -22,7 +22,7 @@ export interface Draw extends NormalForms, EarlierPrincipals {
   readonly count: number;
   /** A batch of one and a single draw are different operations for an idempotency key. */
   readonly batch: boolean;
-  /** One range, past the pool. */
+  /** The numbers must form one range, so the pool is bypassed. */
   readonly contiguous: boolean;
   readonly scope: ScopeValues;
   /** YYYY-MM-DD, a date that exists; empty: the entry's time decides. */
@@ -40,7 +40,7 @@ export interface Drawn {
   /** "" when the sequence never resets, else 2026, 2026-11 or 2026-11-20. */
   readonly period: string;
   readonly epoch: number;
-  /** What date tokens of the template show. */
+  /** The date that the template's date tokens show. */
   readonly date: CivilDate;
   readonly scope: ScopeValues;
   readonly ranges: readonly NumberRange[];
@@ -52,13 +52,13 @@ export interface Drawn {
   readonly replayed: boolean;
   /** This draw created the sequence. */
   readonly created: boolean;
-  /** Which of the numbers had been drawn before, and released; absent: none. */
+  /** The numbers that came from the pool; absent if none did. */
   readonly reused?: readonly LastChange[];
 }
 
 const COUNT_MAX = 1_000_000;
 
-/** What is wrong with a draw whatever the state is. */
+/** The checks of a draw that don't depend on the state. */
 export function drawProblem(draw: Pick<Draw, "count" | "documentDate">): Refused | undefined {
   if (!Number.isSafeInteger(draw.count) || draw.count < 1 || draw.count > COUNT_MAX) {
     return invalid("count", `count must be an integer from 1 to ${COUNT_MAX}`);

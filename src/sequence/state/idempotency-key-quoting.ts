@@ -1,6 +1,6 @@
 /**
- * An idempotency key may stand in quotes: IETF's draft writes it as a structured string (RFC 8941 §3.3.3), most callers
- * plain. From this level on both are one key; before it, each was a key of its own.
+ * The IETF draft writes an idempotency key in quotes, as a structured string (RFC 8941 §3.3.3), but most callers send
+ * it plain. From this level on both are the same key.
  */
 const ONE_KEY_LEVEL = 2;
 
@@ -14,7 +14,7 @@ export function rememberedKey(key: string, level: number): string {
   return STRUCTURED.test(plain) ? key : plain;
 }
 
-/** Where to look for a key, its own spelling first: keys in quotes that are remembered from before the level count on. */
+/** The spellings to look a key up by, its own first. Quoted keys from below ONE_KEY_LEVEL still count. */
 export function spellingsOf(key: string, level: number): readonly string[] {
   const plain = rememberedKey(key, level);
   if (plain !== key) return [key, plain];

@@ -1,7 +1,7 @@
 /**
- * How many idempotency keys are remembered, in buckets by the hour of their expiry: whole hours
- * are forgotten at once, by the entries' steady time, so every node counts the same whatever it has deleted
- * from its disk. Keys that expired within the current hour still count.
+ * Counts idempotency keys in buckets by their hour of expiry. Whole hours are dropped at once, by the entries' steady
+ * time, so every node has the same count whatever it has swept from disk. Keys that expired within the current hour
+ * still count.
  */
 export interface KeyUsage {
   /** Hours since the epoch -> keys that expire in that hour. */
@@ -9,9 +9,9 @@ export interface KeyUsage {
   total: number;
   /** Buckets before this hour are forgotten. */
   hour: number;
-  /** By when all keys have expired that were remembered before level 4, ms; undefined: all were. */
+  /** The time by which all keys from below level 4 have expired, ms; undefined if no key has been stored since. */
   olderKeysEnd?: number | undefined;
-  /** The same for level 6. */
+  /** Like `olderKeysEnd`, for level 6. */
   lanelessKeysEnd?: number | undefined;
 }
 
@@ -21,7 +21,7 @@ export function emptyKeyUsage(): KeyUsage {
   return { buckets: new Map(), total: 0, hour: 0 };
 }
 
-/** Forgets the buckets that lie wholly in the past: whether it changed anything. Costs nothing within one hour. */
+/** Drops the buckets that are entirely in the past, and returns whether the usage changed. Free within one hour. */
 export function forgetExpired(usage: KeyUsage, time: number): boolean {
   const hour = Math.floor(time / HOUR_MS);
   if (hour <= usage.hour) return false;
@@ -59,7 +59,7 @@ export function keysAt(usage: KeyUsage, time: number): number {
   return copy.total;
 }
 
-/** By when all keys that are remembered now have expired, ms. */
+/** The time by which all current keys have expired, ms. */
 export function lastExpiry({ buckets }: KeyUsage): number {
   let last = -1;
   for (const bucket of buckets.keys()) last = Math.max(last, bucket);

@@ -3,33 +3,38 @@ import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.j
 import type { Draw, Drawn } from "./draw-request.js";
 import type { NumberRange } from "./series.js";
 
-/** What a draw that may be repeated has to answer again: under an idempotency key, or for a document. */
+/** What a retry needs to replay a draw. Keys, lanes and documents all store this record. */
 export interface IdempotencyRecord {
   /** The request's business fields. */
   readonly fingerprint: string;
-  /** Steady time from which on the memo counts as absent, ms; undefined: never. */
+  /** The steady time at which the record expires, ms; undefined: never. */
   readonly expiresAt: number | undefined;
-  /** Where the draw stands in the log, and the entry's time. */
+  /** The draw's position in the log, and its entry's time. */
   readonly place: CommandPlace;
   readonly definitionVersion: number;
   readonly epoch: number;
   readonly ranges: readonly NumberRange[];
-  /** The entry that confirmed them for a document; absent: they were drawn for it. */
+  /** The entry that confirmed reserved numbers for a document; absent if they were drawn for it. */
   readonly confirmedIndex?: number;
   /**
-   * Under a key: what was called, and for which sequence (sequence/draws/idempotency-keys.ts). Absent before level 4, when the row's place implied it.
+   * The operation that used the key (sequence/draws/idempotency-keys.ts). Absent below level 4, where the row's key
+   * implied it.
    */
   readonly call?: string;
 }
 
-/** The memo of numbers that the command at this place drew. */
-export function memoOf(fingerprint: string, drawn: Drawn, { index, ordinal, time }: CommandPlace): IdempotencyRecord {
+/** The record for numbers that the command at this position drew. */
+export function toIdempotencyRecord(
+  fingerprint: string,
+  drawn: Drawn,
+  { index, ordinal, time }: CommandPlace,
+): IdempotencyRecord {
   const { definition, epoch, ranges } = drawn;
   const place = { index, ordinal, time };
   return { fingerprint, expiresAt: undefined, place, definitionVersion: definition.version, epoch, ranges };
 }
 
-/** Whose key it is, and for what. */
+/** The namespace of an idempotency key, and the key itself. */
 export interface KeyScope {
   readonly principal: string;
   /** "call" stands for any operation. A lane belongs to no sequence: its prefix is "". */
@@ -38,7 +43,7 @@ export interface KeyScope {
   readonly key: string;
 }
 
-/** The business fields under a key: all but who asked, on whose behalf, and under which key. Short for plain draws. */
+/** The fields that a retry under a key must repeat: all except the provenance and the key. Short for plain draws. */
 export function keyFingerprint(draw: Draw): string {
   // A single number is contiguous either way.
   const size = draw.batch ? `${draw.count}${draw.contiguous ? " contiguous" : ""}` : "";
@@ -48,24 +53,24 @@ export function keyFingerprint(draw: Draw): string {
   );
 }
 
-/** For a document, how it was asked for does not matter, only what for and how many. */
+/** The fields stored for a document. It doesn't matter whether they came in a single draw or a batch. */
 export function documentFingerprint(draw: Pick<Draw, "count" | "scope" | "documentDate">): string {
   const size = draw.count === 1 ? "" : String(draw.count);
   return size + textsOf([draw.scope.site, draw.scope.partition, draw.scope.documentType, draw.documentDate]);
 }
 
-/** What the first draw was asked for. */
-export interface AskedFor {
+/** The request fields in a fingerprint. */
+export interface RequestFields {
   readonly scope: ScopeValues;
   readonly documentDate: string;
   /** Only in the fingerprint of a draw's key; "" otherwise. */
   readonly documentRef: string;
-  /** As the fingerprint has it: the number of numbers, and how they were to be drawn. */
+  /** The count and the way of drawing, as the fingerprint spells them. */
   readonly size: string;
 }
 
-/** Reads it from a fingerprint of either kind. */
-export function askedFor(fingerprint: string): AskedFor {
+/** Parses a key's or a document's fingerprint. */
+export function parseFingerprint(fingerprint: string): RequestFields {
   const end = fingerprint.indexOf("[");
   if (end === -1) return { scope: EMPTY_SCOPE, documentDate: "", documentRef: "", size: fingerprint };
   // Both kinds begin with these.
@@ -75,7 +80,7 @@ export function askedFor(fingerprint: string): AskedFor {
   return { scope: { site, partition, documentType }, documentDate, documentRef, size: fingerprint.slice(0, end) };
 }
 
-/** "" when all are empty; begins with a bracket otherwise, so that nothing runs together. */
+/** "" if all texts are empty. Otherwise a JSON array, so that no two lists give the same text. */
 function textsOf(texts: readonly string[]): string {
   return texts.every((text) => text === "") ? "" : JSON.stringify(texts);
 }

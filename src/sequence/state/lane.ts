@@ -17,7 +17,7 @@ export interface Lane {
 }
 
 export interface Lanes {
-  /** A lane that has expired may or may not be there any more: apply must not care. */
+  /** An expired lane may or may not have been swept: apply must not depend on that. */
   get(id: string): Lane | undefined;
   put(id: string, lane: Lane): void;
 }

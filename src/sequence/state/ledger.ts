@@ -3,7 +3,7 @@ import type { Definition } from "../definition/definition.js";
 import type { Template } from "../definition/template/template.js";
 import { NO_FLOOR, type Series } from "./series.js";
 
-/** What all series of one sequence have used together. Changed in place by apply. */
+/** Totals over all series of a sequence. Changed in place by apply. */
 export interface Ledger {
   readonly prefix: string;
   /** Numbers drawn, over all series and epochs. */
@@ -21,17 +21,17 @@ export interface Ledger {
   floor: Floor;
   /** The newest entry with an audit row for this sequence; 0 before the first. */
   auditedIndex: number;
-  /** Series that took up no floor from this one on belong to a deleted sequence of this name; 0: there was none. */
+  /** Series with a lower floor generation belong to a deleted sequence of this name; 0 if there was none. */
   readonly firstGeneration: number;
-  /** Founded when texts that look equal were equal already (normalize.ts): no document stands under another spelling. */
+  /** Created after texts were normalized (normalize.ts), so no document is stored under another spelling. */
   readonly hasEqualTexts: boolean;
 }
 
-/** What is left of a deleted sequence, for a later one of its name. */
+/** What a later sequence of the same name needs from a deleted one. */
 export interface FormerSequence {
-  /** Of its last definition. */
+  /** The version of its last definition. */
   readonly version: number;
-  /** Of its last floor. */
+  /** The generation of its last floor. */
   readonly generation: number;
 }
 
@@ -45,11 +45,11 @@ export interface FormUse {
   highest: number;
 }
 
-/** Series count on behind `counter`, except those of periods that begin after `latestDay`. */
+/** Series continue above `counter`, except those whose periods begin after `latestDay`. */
 export interface Floor {
   readonly counter: number;
   readonly latestDay: number;
-  /** 0: there is no floor. Each later floor has the next number, so that a series takes it up once. */
+  /** 0 if there is no floor. Each new floor gets the next number, so that a series applies it once. */
   readonly generation: number;
 }
 
@@ -60,7 +60,9 @@ export interface Sequence {
   readonly ledger: Ledger;
   /** Ascending; most sequences have none. */
   closings: readonly Closing[];
-  /** Kept here by sequence/machine/tables/series.ts: of those without a scope, the one that was changed last. Mostly it is the only one. */
+  /**
+   * A cache (sequence/machine/tables/series.ts): the unscoped series that changed last. Most sequences have only one.
+   */
   series: Series | undefined;
 }
 
@@ -87,7 +89,7 @@ export function emptyLedger(prefix: string, width: number, former?: FormerSequen
   };
 }
 
-/** The counter that the series has to stay above; NO_FLOOR if there is none, or the series took it up already. */
+/** The counter that the series must stay above; NO_FLOOR if there is none or the series has applied it already. */
 export function floorFor(ledger: Ledger, series: Series | undefined, periodStartDays: number): number {
   const { counter, latestDay, generation } = ledger.floor;
   if (generation === (series?.floorGeneration ?? 0)) return NO_FLOOR;
@@ -95,8 +97,8 @@ export function floorFor(ledger: Ledger, series: Series | undefined, periodStart
 }
 
 /**
- * Released numbers of the period up to this one are not handed out again: since they were drawn, the sequence may have written the
- * same texts elsewhere (sequence/definition-checks/uniqueness.ts).
+ * Released numbers of the period up to this counter are not reused: another series may have produced the same texts
+ * since they were drawn (sequence/definition-checks/uniqueness.ts).
  */
 export function reuseFloor({ floor }: Ledger, periodStartDays: number): number {
   return periodStartDays > floor.latestDay ? NO_FLOOR : floor.counter;
@@ -108,7 +110,7 @@ export function enterDraw(ledger: Ledger, draw: { last: number; count: number; d
   enterReach(ledger, draw);
 }
 
-/** Numbers up to `last` are out, or may be, in the form that is in force and for days up to `day`. */
+/** Records that numbers up to `last` were or may have been issued, in the current form and for days up to `day`. */
 export function enterReach(ledger: Ledger, { last, day }: { readonly last: number; readonly day: number }): void {
   if (last > ledger.highest) ledger.highest = last;
   if (last > ledger.form.highest) ledger.form.highest = last;

@@ -1,17 +1,18 @@
 import type { ScopeValues } from "../definition/template/template.js";
 
 /**
- * Texts that look equal are one site, one document. From this level on draws and resets go by the composed text (NFC) with plain
- * blanks and none at its ends. Apply never asks the platform's Unicode tables: the node that a call came to composes.
+ * From this level on, sites and documents that look the same are the same: commands use the composed text (NFC), with
+ * plain spaces and none at the ends. Apply never uses the platform's Unicode tables, so the node that receives a call
+ * composes its texts.
  */
 export const EQUAL_TEXT_LEVEL = 2;
 
-/** What callers name counters and documents by. */
+/** The texts that identify counters and documents. */
 export interface Texts extends ScopeValues {
   readonly documentRef: string;
 }
 
-/** The same texts in Unicode's two normal forms. Absent where all are ASCII: then they are as given. */
+/** The texts in both Unicode normal forms. Absent if they are all ASCII. */
 export interface NormalForms {
   readonly composed?: Texts | undefined;
   readonly decomposed?: Texts | undefined;
@@ -24,20 +25,20 @@ const BLANKS = new RegExp(BLANK, "g");
 const ENDS = new RegExp(`^${BLANK}+|${BLANK}+$`, "g");
 const NO_BREAK = "\u00a0";
 
-/** For the node that a call comes to, before the log. */
+/** Computes the normal forms. Called by the node that receives a call, before the log. */
 export function normalForms(
   scope: ScopeValues,
   documentRef: string,
 ): { readonly [Form in keyof Required<NormalForms>]: Texts | undefined } {
   const { site, partition, documentType } = scope;
-  // Every draw comes by here: a loop over names with a closure costs more than all the rest of its encoding.
+  // This is on every draw's path, where a loop with a closure would cost more than the rest of the encoding.
   if (ASCII.test(site) && ASCII.test(partition) && ASCII.test(documentType) && ASCII.test(documentRef)) return AS_GIVEN;
   const texts: Texts = { site, partition, documentType, documentRef };
   const composed = mapped(texts, (text) => text.normalize("NFC"));
   return { composed, decomposed: mapped(texts, (text) => text.normalize("NFD")) };
 }
 
-/** Without blanks at its ends, and with plain ones within. */
+/** Trims the text and replaces special spaces with plain ones. */
 export function withPlainBlanks(text: string): string {
   if (text === "") return text;
   return text.replace(ENDS, "").replace(BLANKS, " ");
@@ -47,7 +48,7 @@ interface Worded extends NormalForms {
   readonly scope: ScopeValues;
 }
 
-/** The scope that a command goes by, the very object where it is as given. */
+/** The command's normalized scope. Returns the same object if nothing changes. */
 export function equalScope(command: Worded, level: number): ScopeValues {
   if (level < EQUAL_TEXT_LEVEL) return command.scope;
   const { site, partition, documentType } = command.composed ?? command.scope;
@@ -62,13 +63,13 @@ export function equalScope(command: Worded, level: number): ScopeValues {
   return isAsGiven ? given : scope;
 }
 
-/** The document that a draw goes by. */
+/** The command's normalized document reference. */
 export function equalDocument(draw: NormalForms & Pick<Texts, "documentRef">, level: number): string {
   if (level < EQUAL_TEXT_LEVEL || draw.documentRef === "") return draw.documentRef;
   return withPlainBlanks(draw.composed?.documentRef ?? draw.documentRef);
 }
 
-/** Whether a text from before the level is the same one. */
+/** Whether a text stored below EQUAL_TEXT_LEVEL normalizes to `equal`. */
 export function looksEqual(earlier: string, equal: string, decomposed: string | undefined): boolean {
   if (earlier === equal) return true;
   const plain = withPlainBlanks(earlier);
@@ -76,8 +77,8 @@ export function looksEqual(earlier: string, equal: string, decomposed: string | 
 }
 
 /**
- * Under which other spellings the text may stand in data from before the level: as it was given, decomposed, with a blank at an
- * end, with no-break spaces.
+ * The other spellings under which data from below EQUAL_TEXT_LEVEL may hold the text: as sent, decomposed, with a space
+ * at either end, or with no-break spaces.
  */
 export function otherSpellings(equal: string, ...known: readonly (string | undefined)[]): readonly string[] {
   const spellings = new Set<string>();

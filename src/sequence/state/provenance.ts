@@ -1,14 +1,17 @@
-/** Who asked, as the journal keeps it. Never part of a decision, except `principal` in the scope of a key, `isAdministrator` and `keyId`. */
+/**
+ * Who sent a command, as the journal records it. Only `principal` (for idempotency keys), `isAdministrator` and `keyId`
+ * affect decisions.
+ */
 export interface Provenance {
-  /** Who the access layer says it is: "anonymous", or the name of a key. Never the key. */
+  /** The authenticated caller: "anonymous" or the name of an API key, never the key itself. */
   readonly principal: string;
   readonly clientId: string;
   readonly generatedBy: string;
   readonly correlationId: string;
   readonly requestId: string;
-  /** The call came with an administrator's key: periods that are closed softly are open to it. */
+  /** The call had an administrator's key, so soft-closed periods are open to it. */
   readonly isAdministrator?: boolean | undefined;
-  /** Of which of the keys that the state holds the call came with; absent: none of them. */
+  /** The id of the call's API key, if that key is stored in the cluster. */
   readonly keyId?: string | undefined;
   /** W3C Trace Context of the call, if it is traced. */
   readonly traceparent?: string | undefined;

@@ -6,7 +6,7 @@ import type { NumberRange } from "./series.js";
 import { scopeKeyOf } from "./series-identity.js";
 import type { ChangePlace } from "./slot-mark.js";
 
-/** As many numbers of a series may be reserved at a time: each may become a range of its own in the pool. */
+/** The most numbers of a series that can be reserved at once. Each may become its own range in the pool. */
 export const RESERVED_MAX = 10_000;
 export const RESERVED_MS_MAX = 366 * 86_400_000;
 
@@ -16,19 +16,19 @@ export interface Reservation {
   readonly count: number;
   /** Its numbers are drawn when they are confirmed. */
   readonly late: boolean;
-  /** The steady time from which on it can no longer be confirmed, ms. */
+  /** The steady time at which it expires, ms. */
   readonly freeAt: number;
   readonly scope: ScopeValues;
   /** The scope in Unicode's normal form NFD; absent where it is ASCII. */
   readonly decomposed: Texts | undefined;
   readonly documentDate: string;
-  /** undefined: not before it is confirmed. */
+  /** undefined for a late reservation until it is confirmed. */
   readonly drawn: ReservedNumbers | undefined;
-  /** Confirmed or released as a whole: what is answered when that is asked again. */
+  /** Set once it is confirmed or released as a whole. Retries get this result. */
   readonly settled: SettledReservation | undefined;
 }
 
-/** Numbers, and what tells how they are written. */
+/** A reservation's numbers, and what is needed to format them. */
 export interface ReservedNumbers extends Pick<Drawn, "period" | "epoch" | "ranges"> {
   readonly scopeKey: string;
   readonly definitionVersion: number;
@@ -44,7 +44,7 @@ export interface SettledReservation {
   readonly documentRef: string;
 }
 
-/** @param place of the command that drew them */
+/** @param place the position of the command that drew them */
 export function reservedNumbers(drawn: Drawn, { index, ordinal, time }: CommandPlace): ReservedNumbers {
   const { period, epoch, ranges, definition, scope } = drawn;
   const scopeKey = scopeKeyOf(definition.scope, scope);

@@ -9,8 +9,8 @@ import {
 } from "../definition/template/template.js";
 
 /**
- * What tells the series of a sequence apart: the period by the reset rule, and the value of what
- * the numbering scope names. A template must show both, or two series would write the same number.
+ * The settings that divide a sequence into series: the reset rule and the scope. A template must show both the period
+ * and the scope's value, or two series would produce the same number.
  */
 type Identity = PeriodRule & Pick<Definition, "scope">;
 
@@ -25,17 +25,17 @@ const SCOPE_TOKENS: Readonly<Record<ScopeField, string>> = {
   documentType: "{TYPE}",
 };
 
-/** The values that choose the series: one, or none. */
+/** The fields that select the series: one or none. */
 export function seriesFields(scope: NumberingScope): readonly ScopeField[] {
   return scope === "global" ? [] : [SCOPE_FIELDS[scope]];
 }
 
-/** "" or what and which: "site=HQ". A site and a partition of one name are different series. */
+/** "site=HQ", or "" if the scope is global. A site and a partition of the same name are different series. */
 export function scopeKeyOf(scope: NumberingScope, values: ScopeValues): string {
   return scope === "global" ? "" : `${scope}=${values[SCOPE_FIELDS[scope]]}`;
 }
 
-/** The values that choose that series under the numbering scope; undefined if they never do. */
+/** The inverse of `scopeKeyOf`; undefined if the key belongs to another scope. */
 export function scopeValuesOf(scope: NumberingScope, scopeKey: string): ScopeValues | undefined {
   if (scope === "global") return scopeKey === "" ? EMPTY_SCOPE : undefined;
   const what = `${scope}=`;
@@ -43,7 +43,7 @@ export function scopeValuesOf(scope: NumberingScope, scopeKey: string): ScopeVal
   return { ...EMPTY_SCOPE, [SCOPE_FIELDS[scope]]: scopeKey.slice(what.length) };
 }
 
-/** Two definitions with equal texts count in the same series. */
+/** Two definitions share their series exactly if this text is equal. */
 export function identityText(identity: Identity): string {
   return `${ruleText(identity)}, ${identity.scope}`;
 }
@@ -73,15 +73,15 @@ export function seriesProblem(identity: Identity, template: Template): string | 
 
 const FISCAL_TOKENS: readonly DateToken[] = ["FY", "FYYY", "FYSTART", "FYSTARTYY"];
 
-/** It writes a year that begins when the definition says. */
+/** Whether the token depends on the start of the fiscal year. */
 export function isFiscal(token: DateToken): boolean {
   return FISCAL_TOKENS.includes(token);
 }
 
 /**
- * Whether the date tokens determine the period. {YY} is as good as {YYYY}, because dates of a
- * template with {YY} are held to one hundred years (sequence/definition/template/date-tokens.ts), and so are all years of two digits.
- * {WW} needs the year of the week: a calendar year can have two weeks 1.
+ * Whether the date tokens determine the period. Two-digit years count as years, because such templates only accept
+ * dates within one century (sequence/definition/template/date-tokens.ts). {WW} needs the ISO year, since a calendar
+ * year can have two weeks numbered 1.
  */
 function showsPeriod(rule: PeriodRule, tokens: ReadonlySet<DateToken>): boolean {
   const month = tokens.has("MM");
@@ -103,7 +103,7 @@ function showsPeriod(rule: PeriodRule, tokens: ReadonlySet<DateToken>): boolean 
   }
 }
 
-/** The calendar year. */
+/** Whether the tokens determine the calendar year. */
 function showsYear(rule: PeriodRule, tokens: ReadonlySet<DateToken>): boolean {
   if (hasAny(tokens, ["YYYY", "YY", "BBBB", "BB"])) return true;
   if (tokens.has("G") && hasAny(tokens, ["E", "EE"])) return true;
@@ -112,7 +112,7 @@ function showsYear(rule: PeriodRule, tokens: ReadonlySet<DateToken>): boolean {
   return tokens.has("MM") && (beginsMonth(rule) || (tokens.has("DD") && isSteady(rule)));
 }
 
-/** By the fiscal year: each of its quarters has one name then. */
+/** Whether the fiscal year and {Q} determine the quarter. */
 function showsQuarters(rule: FiscalStart, tokens: ReadonlySet<DateToken>): boolean {
   return hasAny(tokens, FISCAL_TOKENS) && beginsMonth(rule) && rule.fiscalYearStart % 3 === 1;
 }
@@ -125,7 +125,10 @@ function beginsMonth({ fiscalYearStartDay }: FiscalStart): boolean {
   return fiscalYearStartDay === 1;
 }
 
-/** The last of February is another day in leap years: between two such days lie two 28 Februaries, or none. */
+/**
+ * False if the fiscal year starts on the last of February, which moves in leap years: such a year can contain 28
+ * February twice or not at all.
+ */
 function isSteady({ fiscalYearStart, fiscalYearStartDay }: FiscalStart): boolean {
   return fiscalYearStart !== 2 || fiscalYearStartDay <= 28;
 }

@@ -11,15 +11,12 @@ export interface NumberRange {
 /** No floor; below every counter. */
 export const NO_FLOOR = -1;
 
-/**
- * One counter: (prefix, period, scope). Changed in place by apply; it comes to exist with its first
- * draw or reset, and until then it follows its definition.
- */
+/** One counter: (prefix, period, scope). Created by its first draw or reset, and changed in place by apply. */
 export interface Series {
   readonly prefix: string;
   readonly period: string;
   readonly scopeKey: string;
-  /** 0, and one more with every reset that was forced to repeat numbers. */
+  /** Starts at 0, and grows with every forced reset that repeats numbers. */
   epoch: number;
   /** The last number drawn, or what a reset set: the next number is one step further. */
   current: number;
@@ -27,7 +24,7 @@ export interface Series {
   guard: number;
   /** The run of numbers drawn last in this epoch; undefined before the epoch's first. */
   segment: Segment | undefined;
-  /** How many earlier runs of this epoch are kept apart (SequenceState.sealSegment). */
+  /** How many earlier runs of this epoch have their own rows (SequenceState.sealSegment). */
   sealedSegments: number;
   /** Numbers drawn, over all epochs. */
   issued: number;
@@ -35,19 +32,19 @@ export interface Series {
   lastGenerated: number | undefined;
   /** The date that the last draw was for, in days since 1970-01-01; undefined if that was before level 3. */
   lastDay: number | undefined;
-  /** The floor that is taken into account (ledger.ts). */
+  /** The generation of the last floor that it applied (ledger.ts). */
   floorGeneration: number;
-  /** It counts on behind those that were kept apart under other spellings of its scope (series-spellings.ts). */
+  /** It has passed the series of other spellings of its scope (series-spellings.ts). */
   hasEqualText: boolean;
   /** The entry of the last draw; 0 before the first. */
   lastIndex: number;
-  /** How many ranges this epoch's pool has (pool.ts): most series have none, and their draws look at none. */
+  /** How many ranges this epoch's pool has (pool.ts). Draws skip the pool if this is 0. */
   pooled: number;
   /** Numbers of this epoch that were released and stay gaps. */
   gaps: number;
-  /** The newest entry that ended what documents and keys answer for some of its numbers; 0: none did. */
+  /** The newest entry that released or voided any of its numbers; 0 if none did. */
   endedIndex: number;
-  /** The last number that was taken over from another system; undefined: this epoch has none. */
+  /** The last number that an import added at the end of the series; undefined if this epoch has none. */
   takenUntil: number | undefined;
   /** Imports have filled skipped slots of this epoch (slots/fills.ts). */
   hasFills: boolean;
@@ -98,8 +95,8 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
 }
 
 /**
- * The next number; undefined when it would be past the maximum. Slots up to the floor are passed
- * over. Nothing here leaves the safe integers: what is compared is never a sum beyond the maximum.
+ * The next counter above the floor; undefined if it would exceed the maximum. Never computes a sum beyond the maximum,
+ * so it stays within the safe integers.
  */
 export function nextCounter(slots: Slots, current: number | undefined, floor: number): number | undefined {
   const { start, step, maximum } = slots;
@@ -115,13 +112,16 @@ export function roomFrom(slots: Slots, next: number): number {
   return (distance - (distance % slots.step)) / slots.step + 1;
 }
 
-/** The number before the next one, as a status shows it: possibly below 0 before the first. */
+/** The counter before the next one, as a status shows it. May be negative before the first draw. */
 export function currentCounter(slots: Slots, series: Series | undefined, floor: number): number {
   if (series !== undefined) return series.current;
   return (nextCounter(slots, undefined, floor) ?? slots.start) - slots.step;
 }
 
-/** @param seal keeps a run that the draw does not continue */
+/**
+ * Appends fresh numbers to the series.
+ * @param seal stores the previous run if the draw doesn't continue it
+ */
 export function enterRange(
   series: Series,
   draw: { readonly range: NumberRange; readonly count: number; readonly step: number; readonly time: number },
@@ -146,8 +146,8 @@ export function enterRange(
 }
 
 /**
- * What a reset to `newValue` would do. Backwards over slots that were only skipped is free: they
- * count as skipped once a draw has passed them.
+ * Plans a reset to `newValue`. Going back over skipped slots needs no force: they only stay skipped once a draw has
+ * passed them.
  */
 export function planReset(
   slots: Slots,
@@ -166,7 +166,7 @@ export function planReset(
   return { oldValue, newEpoch: false, skipped: skippedSlots(slots, series, floor, newValue) };
 }
 
-/** Every slot above what was drawn, here or below the floor, and up to the new value. */
+/** The slots above everything drawn and above the floor, up to the new value. */
 function skippedSlots(
   slots: Slots,
   series: Series | undefined,
@@ -179,7 +179,7 @@ function skippedSlots(
   return { first, last: newValue - ((newValue - first) % slots.step) };
 }
 
-/** @param seal keeps the last run of the epoch that ends */
+/** @param seal stores the last run of the epoch that ends */
 export function enterReset(
   series: Series,
   newValue: number,
@@ -199,12 +199,12 @@ export function enterReset(
   series.hasFills = false;
 }
 
-/** Everything up to where the series stands may be issued, drawn here or not: no reset goes back without force. */
+/** Treats everything up to the current counter as issued, so that no reset goes back without force. */
 export function guardCurrent(series: Series): void {
   series.guard = series.current;
 }
 
-/** The series has counted past the floor, or will from now on. */
+/** Records that the series stays above the floor. */
 export function takeUpFloor(series: Series, floor: number, generation: number): void {
   series.floorGeneration = generation;
   if (floor > series.guard) series.guard = floor;

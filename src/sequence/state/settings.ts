@@ -1,11 +1,11 @@
 import type { ZoneTransition } from "../definition/definition.js";
 
-/** What apply reads beside the sequences: replicated, seeded once (SeedSettings). */
+/** The cluster-wide settings that apply reads. Replicated, and initialized once by SeedSettings. */
 export interface Settings {
   /** A draw creates an unknown sequence with the defaults. */
   readonly autoCreate: boolean;
   readonly idempotencyRetentionMs: number;
-  /** Keys that are remembered at one time, over all sequences. */
+  /** The most idempotency keys stored at once, over all sequences. */
   readonly idempotencyKeysMax: number;
   /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;

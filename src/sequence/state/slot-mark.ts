@@ -4,43 +4,43 @@ import type { MarkedState } from "./slot-states.js";
 
 /** What is stored about slots that changed after their first draw. */
 
-/** A command's place in the log. Index 0 stands for the first draw of a slot: who needs to know finds it by the slot's index row. */
+/** A command's position in the log. Index 0 stands for a slot's first draw, which its index row identifies. */
 export interface ChangePlace {
   readonly index: number;
   readonly ordinal: number;
 }
 
-/** What became of slots that more happened to than their first draw: what has no mark, and was drawn, is issued. */
+/** The state of slots that changed after their first draw. A drawn slot without a mark is issued. */
 export interface SlotMark extends SlotRange {
   readonly state: MarkedState;
   /** The command that drew them for their current holder. */
   readonly life: ChangePlace;
   /** The command that changed them last; its record names the one before, and so on to the first. */
   readonly change: ChangePlace;
-  /** Of reserved ones: the steady time from which on they are released, ms. */
+  /** For reserved slots: the steady time at which they expire, ms. */
   readonly freeAt: number;
 }
 
-/** Slots and the command that had changed them last, before another one did. */
+/** Slots, and the command that had changed them before the current one. */
 export interface LastChange extends ChangePlace {
   readonly first: number;
   readonly last: number;
 }
 
-/** Numbers that were released, or will be once a reservation runs out: no sweep has to bring them back. */
+/** Numbers that are released, or will be when their reservation expires. Expiry therefore needs no sweep. */
 export interface PoolRange extends SlotRange {
-  /** The steady time from which on they are free, ms; 0: at once. */
+  /** The steady time at which they become free, ms; 0: now. */
   readonly freeAt: number;
-  /** They stay a gap then: the gap policy was `keep` when they were reserved. */
+  /** They become a gap instead, because the gap policy was `keep` when they were reserved. */
   readonly stays: boolean;
   /** The date that they were drawn for, in days since 1970-01-01; absent: unknown. */
   readonly day?: number | undefined;
 }
 
-/** Of one epoch of a series, in order. Changed in place by apply. */
+/** The reusable numbers of one epoch of a series, ascending. Changed in place by apply. */
 export interface Pool {
   readonly ranges: PoolRange[];
-  /** Where the search for free ones may begin; undefined: with the first. */
+  /** A cache of where the search for free ranges can start; undefined: at the first. */
   earliest: EarliestFree | undefined;
 }
 
@@ -48,7 +48,7 @@ export interface Pool {
 export interface EarliestFree {
   readonly counter: number;
   readonly until: number;
-  /** It holds only while these are in force. */
+  /** The cache is only valid for these closings and days. */
   readonly closings: readonly Closing[];
   readonly days: Days;
 }

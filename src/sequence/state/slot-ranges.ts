@@ -16,7 +16,7 @@ export function within({ first, last, step }: SlotRange, bounds: NumberRange): S
   return from > to ? undefined : { first: from, last: to - ((to - from) % step), step };
 }
 
-/** The place of the first range that ends at `counter` or later. Ranges are in order and have no slot in common. */
+/** The index of the first range that ends at `counter` or later. The ranges must be ascending and disjoint. */
 export function placeFrom(ranges: readonly NumberRange[], counter: number): number {
   let low = 0;
   let high = ranges.length;
@@ -29,10 +29,9 @@ export function placeFrom(ranges: readonly NumberRange[], counter: number): numb
 }
 
 /**
- * Takes these slots out of whatever ranges hold them, and puts a range in their place, if one is given. Neighbours that are alike
- * become one.
- *
- * @returns what was taken out
+ * Removes the slots from the ranges, and inserts `by` in their place if given. Adjacent ranges that are alike are
+ * joined.
+ * @returns the removed parts
  */
 export function replaceSlots<Range extends SlotRange>(
   ranges: Range[],
@@ -54,7 +53,7 @@ export function replaceSlots<Range extends SlotRange>(
   return cut.map((range) => ({ ...range, first: Math.max(first, range.first), last: Math.min(last, range.last) }));
 }
 
-/** Makes one of the range at that place and the one before it, if they are alike and nothing lies between. */
+/** Joins the range at this index with the one before it, if they are adjacent and alike. */
 function joinAt<Range extends SlotRange>(
   ranges: Range[],
   place: number,

@@ -3,25 +3,25 @@
  * only. docs/documents.md shows the same table to users, which a test compares.
  */
 export const SLOT_STATES = {
-  /** The series has not come to it yet. */
+  /** The series has not reached it yet. */
   unreached: ["issued", "reserved", "skipped"],
   /** Drawn for a caller. */
   issued: ["confirmed", "released", "void"],
-  /** Drawn for a while: it is released by itself once its time is over. */
+  /** Held for a limited time, then released automatically. */
   reserved: ["confirmed", "released", "void"],
-  /** In use for good. */
+  /** Permanently in use. */
   confirmed: ["void"],
   /** Given back: drawn again under the gap policy `reuse`, an explained gap under `keep`. */
   released: ["issued", "reserved", "void"],
-  /** Passed over; a reset back may bring the series before it again, and an import may fill it. */
+  /** Passed over. A reset back can make it unreached again, and an import can fill it. */
   skipped: ["unreached", "issued"],
-  /** A gap for good, with a reason. */
+  /** A permanent gap, with a reason. */
   void: [],
 } as const satisfies Readonly<Record<string, readonly string[]>>;
 
 export type SlotState = keyof typeof SLOT_STATES;
 
-/** States that a slot which was drawn can be in. Their places are stored: new ones go to the end. */
+/** The states of a drawn slot. Their indexes are stored, so append new ones. */
 export const MARKED_STATES = ["issued", "reserved", "confirmed", "released", "void"] as const;
 export type MarkedState = (typeof MARKED_STATES)[number];
 

@@ -11,9 +11,9 @@ import type { Settings } from "./settings.js";
 import type { Pool, SlotMark } from "./slot-mark.js";
 
 /**
- * All that apply reads and changes; synchronous. Sequences, series and the key usage are changed in
- * place and put afterwards; the state may keep them in memory as long as it likes. Nothing is put
- * by a command that is refused, save that keys whose time has passed are no longer counted.
+ * Everything that apply reads and changes, synchronously. Sequences, series and the key usage are changed in place and
+ * then put; the state may cache them for as long as it likes. A refused command puts nothing, except that it may stop
+ * counting expired keys.
  */
 export interface SequenceState {
   /** undefined: not seeded yet. */
@@ -24,42 +24,42 @@ export interface SequenceState {
   putKeyRing(ring: KeyRing): void;
 
   sequence(prefix: string): Sequence | undefined;
-  /** One whose prefix differs from this one in nothing but the case of letters. */
+  /** An existing prefix that differs from this one only in letter case. */
   sequenceInOtherCase(prefix: string): string | undefined;
-  /** A sequence was founded: `sequenceInOtherCase` finds it. */
+  /** Lets `sequenceInOtherCase` find a new sequence. */
   indexLetterCase(prefix: string): void;
-  /** Its definition becomes the one in force; every version stays readable. The ledger is put by itself. */
+  /** Stores the definition as the current version. Earlier versions stay readable. The ledger is put separately. */
   putDefinition(sequence: Sequence): void;
   putLedger(sequence: Sequence): void;
   putClosings(sequence: Sequence): void;
-  /** @throws InvariantViolation for a version that never was */
+  /** @throws InvariantViolation for an unknown version */
   definitionVersion(prefix: string, version: number): Definition;
-  /** Deletes the sequence; every version of its definition, and what was drawn for documents and keys, stays readable. */
-  endSequence(sequence: Sequence): void;
-  /** The one that was ended last, of those with this prefix. */
+  /** Deletes the sequence. Its definition versions and the records of its documents and keys stay readable. */
+  deleteSequence(sequence: Sequence): void;
+  /** The most recently deleted sequence with this prefix. */
   formerSequence(prefix: string): FormerSequence | undefined;
 
   series(prefix: string, period: string, scopeKey: string): Series | undefined;
-  /** One that is not there yet. It goes on with the epochs of the one that an ended sequence had in its place. */
+  /** Creates a series. If a deleted sequence had one in its place, it starts with the next epoch. */
   newSeries(prefix: string, period: string, scopeKey: string): Series;
   putSeries(series: Series): void;
-  /** Keeps a finished run of the series' epoch, as number `series.sealedSegments`. */
+  /** Stores a finished run of the series' epoch, as number `series.sealedSegments`. */
   sealSegment(series: Series, segment: Segment): void;
-  /** One of those, by its number; their counters ascend. */
+  /** A finished run by its number. Their counters ascend. */
   sealedSegment(series: Series, ordinal: number): Segment;
   readonly fills: Fills;
 
-  /** Of slots of the series' epoch that stand together (slots.ts), the first of them being `first`; to be put once it is changed. */
+  /** The row of marks that starts at slot `first` in the series' epoch (slots.ts). Put it after changing it. */
   slotMarks(series: Series, first: number): SlotMark[];
   putSlotMarks(series: Series, first: number, marks: SlotMark[]): void;
-  /** Of the series' epoch; to be put once it is changed. */
+  /** The pool of the series' epoch. Put it after changing it. */
   pool(series: Series): Pool;
   putPool(series: Series, pool: Pool): void;
   /** @param id the message id of the command that reserved */
   reservation(id: string): Reservation | undefined;
   putReservation(id: string, reservation: Reservation): void;
 
-  /** A memo that has expired may or may not be there any more: apply must not care. */
+  /** An expired record may or may not have been swept: apply must not depend on that. */
   keyedDraw(scope: KeyScope): IdempotencyRecord | undefined;
   putKeyedDraw(scope: KeyScope, memo: IdempotencyRecord): void;
   readonly lanes: Lanes;
@@ -68,27 +68,27 @@ export interface SequenceState {
   documentDraw(prefix: string, documentRef: string): IdempotencyRecord | undefined;
   putDocumentDraw(prefix: string, documentRef: string, memo: IdempotencyRecord): void;
 
-  /** The newest entry that set the cluster's time back: the times of later ones ascend. 0: none did. */
+  /** The newest entry that set the cluster's time back, or 0. The times of later entries ascend. */
   clockSetBackAt(): number;
   putClockSetBack(index: number): void;
 
   putLastBackup(backup: LastBackup): void;
 
-  /** The entry holds something that the sequence's audit trail shows. */
+  /** Indexes the entry in the sequence's audit trail. */
   indexAudit(prefix: string, index: number): void;
-  /** The entry explains something about a document, whose own row tells only where it was numbered. */
+  /** Indexes an explanation of a document. The document's own row only names the entry that numbered it. */
   indexExplanation(prefix: string, index: number): void;
-  /** The entry's first draw from this epoch of the series began with that slot. */
+  /** Records that the entry drew or skipped slots of this epoch, starting at `first`. */
   indexSlot(series: Series, first: number, index: number): void;
 }
 
 /** The runs that imports added between the runs of a series' epoch. */
 export interface Fills {
-  /** Ascending. To be put once it is changed. */
+  /** The fills, ascending. Put them after changing them. */
   of(series: Series): Segment[];
   put(series: Series, runs: Segment[]): void;
-  /** The entry filled slots, starting with that one. */
+  /** Records that the entry filled slots, starting at `first`. */
   index(series: Series, first: number, index: number): void;
-  /** Whether an entry of this epoch drew or skipped slots, starting with that one. */
+  /** Whether an entry of this epoch drew or skipped slots starting at `first`. */
   isSlotIndexed(series: Series, first: number): boolean;
 }

@@ -8,18 +8,16 @@ import {
 } from "./template.js";
 
 /**
- * Whether full numbers can be read back: from the text alone, which characters are the counter,
- * which the date, which the site. A template for which that cannot be proved is refused, because
- * then two different draws might write the same number.
+ * Proves that full numbers can be parsed: that the text alone shows which characters are the counter, the date and the
+ * site. A template without such a proof is refused, because two draws might produce the same number.
  *
- * The proof is an order in which a reader could strip items from both ends of a number:
- * items of fixed width at once; a counter where something that is no digit ends its run of digits,
- * with nothing but a known number of digits between them (and likewise a number of one or two digits); free text where a literal ends it,
- * provided that the text does not hold a certain character of that literal, which draws are held
- * to (`delimiters`); and last, whatever single item remains.
+ * The proof is an order in which a parser can strip items from both ends of a number. Fixed-width items come off at
+ * once. A counter comes off if a non-digit ends its run of digits, with only a known number of digits in between
+ * (likewise a number of one or two digits). Free text comes off if a literal ends it and the text doesn't contain a
+ * certain character of that literal, which draws must respect (`delimiters`). Last comes whichever single item remains.
  *
- * It depends on the items only and not on widths, reset rule or scope, so that the same items read
- * the same in every version of a definition (sequence/definition-checks/uniqueness.ts builds on that).
+ * The proof depends only on the items, not on widths, reset rule or scope, so the same items parse the same way in
+ * every version of a definition. sequence/definition-checks/uniqueness.ts relies on that.
  */
 export function readingOf(items: readonly TemplateItem[]): readonly Delimiter[] | TemplateProblem {
   const order = strippingOrder(items);
@@ -31,11 +29,11 @@ export type Side = "left" | "right";
 
 export interface Stripping {
   readonly side: Side;
-  /** Of free text: the character that ends it. */
+  /** For free text: the character that ends it. */
   readonly delimiter: Delimiter | undefined;
 }
 
-/** In which order items come off, until one remains (sequence/format/parse.ts reads by it). */
+/** The order in which items are stripped until one remains. sequence/format/parse.ts follows it. */
 export function strippingOrder(items: readonly TemplateItem[]): readonly Stripping[] | TemplateProblem {
   const order: Stripping[] = [];
   let rest = items;
@@ -48,7 +46,7 @@ export function strippingOrder(items: readonly TemplateItem[]): readonly Strippi
   return order;
 }
 
-/** Which end comes off next; what needs no promise about values comes first. */
+/** The end to strip next. Items that need no delimiter come first. */
 function nextToStrip(items: readonly TemplateItem[]): readonly [Side | undefined, Delimiter?] {
   const mirrored = [...items].reverse();
   if (endsByItself(items)) return ["left"];
@@ -64,7 +62,7 @@ function endsByItself(items: readonly TemplateItem[]): boolean {
   return near !== undefined && (fixedWidth(near) !== undefined || countsUpToMark(items));
 }
 
-/** A growing number at the near end, then only digits of a known number, then something that is no digit. */
+/** Whether the items start with a variable-width number, then a fixed number of digits, then a non-digit. */
 function countsUpToMark(items: readonly TemplateItem[]): boolean {
   if (!isGrowing(items[0])) return false;
   for (const item of items.slice(1)) {
@@ -75,8 +73,8 @@ function countsUpToMark(items: readonly TemplateItem[]): boolean {
 }
 
 /**
- * Free text beside a literal ends where one of the literal's characters comes for the first time
- * (or, read from the right, for the last): the nearest that is neither letter nor digit, if any.
+ * The delimiter of free text next to a literal: the literal's nearest character that is neither a letter nor a digit,
+ * if it has one. The text ends at its first occurrence, or its last when read from the right.
  */
 function endOfText(
   item: TemplateItem | undefined,

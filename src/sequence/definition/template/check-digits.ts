@@ -1,7 +1,6 @@
 /**
- * Check digits over what stands before the token. Luhn (ISO/IEC 7812-1 annex B) and Damm look at
- * the decimal digits only; ISO 7064 MOD 97-10 at digits and the letters A to Z (A = 10 … Z = 35,
- * small letters like large ones). Every other character is passed over.
+ * Check digits over the text before the token. Luhn (ISO/IEC 7812-1 annex B) and Damm use only decimal digits. ISO 7064
+ * MOD 97-10 also uses the letters A to Z in either case (A = 10 … Z = 35). Other characters are ignored.
  */
 export type CheckAlgorithm = "luhn" | "damm" | "mod97";
 

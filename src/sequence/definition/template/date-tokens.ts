@@ -3,8 +3,8 @@ import { type FiscalStart, fiscalYear, fiscalYearBegun, quarterOf } from "../per
 import type { DateToken } from "./template.js";
 
 /**
- * Two digits name a year within one hundred years only, so a template with {YY} writes dates of
- * these years and no others: it would repeat its numbers otherwise.
+ * Two digits only identify a year within one century, so a template with {YY} accepts only these years. Otherwise it
+ * would repeat numbers.
  */
 const SHORT_YEAR_MIN = 1970;
 const SHORT_YEAR_MAX = 2069;
@@ -25,7 +25,7 @@ const ERAS: readonly Era[] = [
   { letter: "S", firstDay: { year: 1926, month: 12, day: 25 } },
 ];
 
-/** What a date token writes; only dates without a `dateTextProblem` can be written. */
+/** Formats a date token. The date must have passed `dateTextProblem`. */
 export function dateText(token: DateToken, date: CivilDate, start: FiscalStart): string {
   switch (token) {
     case "YYYY":
@@ -88,7 +88,7 @@ export function dateTextProblem(
   return undefined;
 }
 
-/** The whole year that the token shows two digits of; undefined if it shows none like that. */
+/** The full year of a two-digit year token; undefined for other tokens. */
 function shortYear(token: DateToken, date: CivilDate, start: FiscalStart): number | undefined {
   switch (token) {
     case "YY":
@@ -111,7 +111,7 @@ export function longYear(short: number): number {
   return short <= SHORT_YEAR_MAX % 100 ? century + short : century - 100 + short;
 }
 
-/** The calendar year that a Buddhist year begins with, by all of its digits or by two. */
+/** Converts a Buddhist year, full or two-digit, to the calendar year. */
 export function yearOfBuddhist(year: number): number {
   return year > 99 ? year - BUDDHIST_YEARS : longYear((((year - BUDDHIST_YEARS) % 100) + 100) % 100);
 }

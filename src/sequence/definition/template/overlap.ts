@@ -1,13 +1,13 @@
 import { isDigit } from "../../text.js";
 import { fixedWidth, type TemplateItem } from "./template.js";
 
-/** One character of what a template may write. */
+/** One character position in a template's pattern. */
 export interface Cell {
   readonly kind: "exactly" | "digit" | "capital" | "any";
   readonly character: string;
   /** May be left out. */
   readonly optional: boolean;
-  /** May stand again and again. */
+  /** May repeat any number of times. */
   readonly repeats: boolean;
 }
 
@@ -16,13 +16,13 @@ export interface CounterDigits {
   readonly most: number;
 }
 
-/** What a template may write, with counters of that many digits: more rather than less (any digits pass for a month). */
+/** A template's items and counter widths. Their pattern over-approximates: any two digits pass for a month. */
 export interface Writings {
   readonly items: readonly TemplateItem[];
   readonly digits: CounterDigits;
 }
 
-/** Whether some text may be written both ways. */
+/** Whether both patterns can produce the same text. */
 export function mayCoincide(one: Writings, other: Writings): boolean {
   return commonText(cellsOf(one), cellsOf(other)) !== undefined;
 }
@@ -30,15 +30,15 @@ export function mayCoincide(one: Writings, other: Writings): boolean {
 const UNREACHED = -1;
 
 /**
- * A text that may be written both ways; undefined if there is none. Both are chains of cells, so it is the question
- * whether the two end together on some common path. A place is i * width + j: i cells of the left and j of the right are
- * behind. Every step leads to a later place, so one pass over them finds all that can be reached.
+ * A text that matches both patterns; undefined if there is none. Both are chains of cells, so this searches for a
+ * common path on which they end together. A position is i * width + j, with i cells of the left and j of the right
+ * consumed. Every step leads to a later position, so one pass finds all that are reachable.
  */
 export function commonText(left: readonly Cell[], right: readonly Cell[]): string | undefined {
   if (partsAtAnEnd(left, right)) return undefined;
   const width = right.length + 1;
   const end = (left.length + 1) * width - 1;
-  /** The place that each was reached from first. */
+  /** The position from which each position was first reached. */
   const from = new Int32Array(end + 1).fill(UNREACHED);
   from[0] = 0;
   let furthest = 0;
@@ -73,7 +73,7 @@ function partsAtAnEnd(left: readonly Cell[], right: readonly Cell[]): boolean {
   return false;
 }
 
-/** Whether what the cells stand for may begin with the text; true where it takes more than a glance. */
+/** Whether the pattern can start with the text. Errs on the side of true. */
 export function mayBegin(cells: readonly Cell[], text: string): boolean {
   for (let place = 0; place < text.length; place++) {
     const cell = cells[place];
@@ -84,7 +84,7 @@ export function mayBegin(cells: readonly Cell[], text: string): boolean {
   return true;
 }
 
-/** Perhaps: one of them may stand for another number of characters than one. */
+/** Whether two cells match. "perhaps" if either can stand for more or fewer than one character. */
 function fitOf(a: Cell | undefined, b: Cell | undefined): "always" | "never" | "perhaps" {
   if (a === undefined || b === undefined || a.optional || a.repeats || b.optional || b.repeats) return "perhaps";
   return meet(a, b) ? "always" : "never";
@@ -101,7 +101,7 @@ function textTo(
     const a = way.left[Math.floor(before / width)];
     const b = way.right[before % width];
     const step = place - before;
-    // Where a cell is left out, nothing is written.
+    // An omitted cell produces no character.
     const isLeftOut = step === width ? a?.optional : step === 1 && b?.optional;
     if (!isLeftOut && a !== undefined && b !== undefined) text = sharedBy(a, b) + text;
     place = before;
@@ -156,7 +156,7 @@ function cell(kind: Cell["kind"], traits: Partial<Omit<Cell, "kind">> = {}): Cel
   return { kind, character: "", optional: false, repeats: false, ...traits };
 }
 
-/** Made once: a definition may be held against hundreds of thousands of others. */
+/** Created once, because a definition may be compared with hundreds of thousands of others. */
 const DIGIT = cell("digit");
 const OPTIONAL_DIGIT = cell("digit", { optional: true });
 const CAPITAL = [cell("capital")];

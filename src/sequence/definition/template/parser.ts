@@ -10,10 +10,10 @@ export const TEMPLATE_LENGTH_MAX = 200;
 /** Counters have at most 16 digits. */
 export const PADDING_MAX = 16;
 
-/** A template as it was written: its pieces still know their text, so that a width can be rewritten. */
+/** A piece of a template. It keeps its source text, so that the counter's width can be rewritten. */
 interface Piece {
   readonly text: string;
-  /** Mostly one: {FY:YY-YY} writes two years and what stands between them. */
+  /** Usually one item; {FY:YY-YY} has two years and a separator. */
   readonly items: readonly TemplateItem[];
 }
 
@@ -21,7 +21,7 @@ export interface Notation {
   readonly items: readonly TemplateItem[];
   /** The counter's width was written out, as in {SEQ:6} and %06d, and not left open, as in {SEQ} and %d. */
   readonly widthIsWritten: boolean;
-  /** The same template with another width of its counter. */
+  /** Returns the template with another counter width. */
   readonly withWidth: (width: number) => string;
 }
 
@@ -32,7 +32,7 @@ const TOKEN = /\{[A-Z]+(?::[^{}]*)?\}/i;
 const PRINTF_PIECE = /%%|%s|%\d*d|%.?|[^%]+/gu;
 const TOKEN_PIECE = /\{[^{}]*\}|[{}]|[^{}]+/g;
 const YEAR_WIDTH_MAX = 4;
-/** What dates are written by, and the level that it came with. */
+/** The date tokens, and the level that introduced each. */
 const DATE_TOKENS: ReadonlyMap<string, { readonly token: DateToken; readonly since: number }> = new Map([
   ["YYYY", { token: "YYYY", since: 1 }],
   ["YY", { token: "YY", since: 1 }],
@@ -64,7 +64,8 @@ const SCOPE_FIELDS: ReadonlyMap<string, ScopeField> = new Map([
 ]);
 
 /**
- * @param level what a definition may be changed to; any level for one that was accepted: what it holds was known then
+ * Parses a template in either notation.
+ * @param level rejects tokens of later levels; omit it for a stored template
  */
 export function readNotation(
   template: string,
@@ -86,7 +87,7 @@ export function readNotation(
   return notation(pieces, hasTokens);
 }
 
-/** The level from which on its tokens are known. */
+/** The lowest level that supports all of the template's tokens. */
 export function levelOfTemplate(template: string): number {
   if (!TOKEN.test(template)) return 1;
   const levels = (template.match(TOKEN_PIECE) ?? []).map((piece) => levelOfToken(piece.slice(1, -1)));
@@ -159,7 +160,7 @@ function otherItem(text: string, prefix: string, level: number): TemplateItem | 
   return field === undefined ? unknownToken(text, level) : { kind: "scope", field };
 }
 
-/** Refusals are journalled: nodes of all versions say the same at one level. */
+/** Refusals are journalled, so the list of tokens in the message depends on the level. */
 function unknownToken(text: string, level: number): TemplateProblem {
   const dates = [...DATE_TOKENS].flatMap(([name, { since }]) => (since <= level ? [`{${name}}`] : []));
   if (level >= BOTH_YEARS_LEVEL) dates.push("{FY:YY-YY} {FY:YYYY-YY} {FY:YYYY-YYYY}");

@@ -3,10 +3,13 @@ import { dayOfPeriod, fiscalYear, isCalendarYear, type PeriodRule, periodOf, yea
 import { longYear, yearOfBuddhist, yearOfEra } from "./date-tokens.js";
 import type { DateToken } from "./template.js";
 
-/** What the date tokens of a number hold, as they are written there. */
+/** The text of each date token in a number. */
 export type DateValues = Readonly<Partial<Record<DateToken, string>>>;
 
-/** The period is in the date tokens (sequence/state/series-identity.ts); undefined where they name none, or two different ones. */
+/**
+ * The period that the date tokens show (sequence/state/series-identity.ts); undefined if they show none or contradict
+ * each other.
+ */
 export function periodShown(shown: DateValues, rule: PeriodRule): string | undefined {
   if (rule.resetRule === "never") return "";
   const years = yearsShown(shown, rule);
@@ -23,7 +26,7 @@ export function periodShown(shown: DateValues, rule: PeriodRule): string | undef
 /** The calendar year, the one in which the fiscal year ends, and the one of the ISO week. */
 export type Years = Partial<Record<"calendar" | "fiscal" | "week", number>>;
 
-/** undefined where two tokens contradict each other. */
+/** The years that the tokens show; undefined if two contradict each other. */
 export function yearsShown(shown: DateValues, rule: PeriodRule): Years | undefined {
   const years: Years = {};
   for (const token of Object.keys(shown) as DateToken[]) {
@@ -69,7 +72,7 @@ function yearShown(token: DateToken, shown: DateValues, rule: PeriodRule): [keyo
   }
 }
 
-/** A day that shows these values, as far as they tell. */
+/** Any day that matches the tokens. */
 function dayShown(shown: DateValues, { calendar, fiscal }: Years, rule: PeriodRule): CivilDate | undefined {
   const { Q: quarter = "1", DD: day = "1", DOY: dayOfYear } = shown;
   const month = Number(shown.MM ?? Number(quarter) * 3 - 2);

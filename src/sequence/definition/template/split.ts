@@ -3,8 +3,8 @@ import { type Stripping, strippingOrder } from "./ambiguity.js";
 import { endsDigits, fixedWidth, isGrowing, type TemplateItem } from "./template.js";
 
 /**
- * Cuts a full number into what each item of its template wrote, by the order that proves that there is one way only
- * (ambiguity.ts). What the pieces hold is not looked at. undefined if the text is too short, or lacks what ends an item.
+ * Splits a full number into one piece per template item, in the order that ambiguity.ts proved unique. The pieces'
+ * contents are not checked. Returns undefined if the text is too short or lacks a delimiter.
  */
 export function splitNumber(items: readonly TemplateItem[], fullNumber: string): readonly string[] | undefined {
   const order = strippingOrder(items);
@@ -42,7 +42,7 @@ function digitsAtStart(text: readonly string[]): number {
   return end === -1 ? text.length : end;
 }
 
-/** Between a counter and the first character that is no digit. */
+/** How many digits stand between a counter and the next non-digit. */
 function digitsBehind(items: readonly TemplateItem[]): number {
   let digits = 0;
   for (const item of items) {

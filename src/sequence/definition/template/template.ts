@@ -1,10 +1,7 @@
 import { isDigit } from "../../text.js";
 import { type CheckAlgorithm, checkWidth } from "./check-digits.js";
 
-/**
- * A template, read: what a full number is made of, from left to right. Both notations
- * (parser.ts) become this.
- */
+/** One part of a parsed template. Both notations (parser.ts) become a list of these, from left to right. */
 export type TemplateItem =
   | { readonly kind: "literal"; readonly text: string }
   /** The counter in decimal, with leading zeros up to the width; it grows past that. */
@@ -13,7 +10,7 @@ export type TemplateItem =
   | { readonly kind: "scope"; readonly field: ScopeField }
   | { readonly kind: "check"; readonly algorithm: CheckAlgorithm };
 
-/** What a date writes (date-tokens.ts). */
+/** The date tokens. date-tokens.ts formats them. */
 export type DateToken = keyof typeof DATE_WIDTHS;
 export type ScopeField = "site" | "partition" | "documentType";
 
@@ -26,12 +23,12 @@ export interface ScopeValues {
 
 export const EMPTY_SCOPE: ScopeValues = { site: "", partition: "", documentType: "" };
 
-/** undefined where all are empty: what is not written costs nothing. */
+/** undefined if all values are empty, so that the scope takes no space when encoded. */
 export function presentScope(scope: ScopeValues): ScopeValues | undefined {
   return scope.site === "" && scope.partition === "" && scope.documentType === "" ? undefined : scope;
 }
 
-/** Only what is there: most draws name none of them. */
+/** The non-empty values. Most draws have none. */
 export function givenScope({ site, partition, documentType }: ScopeValues) {
   return {
     site: site || undefined,
@@ -72,9 +69,9 @@ export const DATE_WIDTHS = {
 } as const satisfies Readonly<Record<string, number | undefined>>;
 
 export interface Template {
-  /** Neighbouring literals are one; the prefix is a literal, too. */
+  /** Adjacent literals are merged, including the prefix. */
   readonly items: readonly TemplateItem[];
-  /** Least number of digits of the counter. */
+  /** The counter's minimum number of digits. */
   readonly width: number;
   readonly dateTokens: ReadonlySet<DateToken>;
   /** A draw must give these. */
@@ -108,18 +105,18 @@ export function fixedWidth(item: TemplateItem): number | undefined {
   }
 }
 
-/** Digits, more or fewer of them. */
+/** Whether the item is a number of variable width. */
 export function isGrowing(item: TemplateItem | undefined): boolean {
   return item?.kind === "counter" || (item?.kind === "date" && DATE_WIDTHS[item.token] === undefined);
 }
 
-/** Whether it always writes something that is no digit, so that digits before and behind it end there. */
+/** Whether the item always contains a non-digit, which ends the digits on either side. */
 export function endsDigits(item: TemplateItem): boolean {
   if (item.kind === "literal") return [...item.text].some((character) => !isDigit(character));
   return item.kind === "date" && item.token === "G";
 }
 
-/** Most templates show neither: thousands of them share these. */
+/** Most templates have no date or scope tokens, and share these empty sets. */
 const NO_DATES: ReadonlySet<DateToken> = new Set();
 const NO_FIELDS: ReadonlySet<ScopeField> = new Set();
 

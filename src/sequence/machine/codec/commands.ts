@@ -8,15 +8,15 @@ import type { Provenance } from "../../state/provenance.js";
 const NO_PROVENANCE: Provenance = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
 
 /**
- * What the log carries of a command. Empty fields cost nothing.
- * @param writer is left empty, to be used again: a new one costs more than the command
- * @throws InvariantViolation for a number that is no safe integer from 0 on: edges let none pass.
+ * Encodes a command for the log. Empty fields take no space.
+ * @param writer is left empty for reuse, since a new one costs more than the command
+ * @throws InvariantViolation for a number that is not a non-negative safe integer; the API rejects those
  */
 export function encodeCommand(command: Command, writer?: BinaryWriter): Uint8Array {
   const provenance = Object.values(command.provenance).some((text) => text !== "") ? command.provenance : undefined;
   const value = kindNamed(command.kind).toMessage(command);
   requireCounts(value);
-  // A kind makes the message of its own name.
+  // Each kind produces the message of its own name.
   const body = { $case: command.kind, value } as CommandMessage;
   return CommandBytes.encode({ provenance, body }, writer).finish();
 }
@@ -32,7 +32,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
   return withoutAbsent(command) as Command;
 }
 
-/** Without what is absent of it. */
+/** Drops the provenance's absent fields. */
 function present(provenance: Provenance): Provenance {
   const { principal, clientId, generatedBy, correlationId, requestId, isAdministrator, traceparent, keyId } =
     provenance;
@@ -62,7 +62,7 @@ export function prefixOfCommand(bytes: Uint8Array): string | undefined {
   return undefined;
 }
 
-/** These two see every draw: a loop over names costs a third of a list of values. */
+/** These two functions run for every draw. A loop over names costs a third as much as a list of values. */
 function requireCounts<Message extends object>(message: Message): void {
   for (const name in message) {
     const value: unknown = message[name];

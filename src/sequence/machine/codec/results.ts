@@ -6,16 +6,16 @@ import { type Command, type CommandResult, kindNamed, kindOfResult } from "../..
 import type { History, ResultMessage } from "../../command-kind.js";
 import { isRefusalCode } from "../../rejection.js";
 
-/** What the journal keeps of an outcome: enough, with the command beside it, to tell it again. */
+/** The journal record of a result. Together with the command, it is enough to rebuild the result. */
 export function recordOf(result: CommandResult, command: Command): ResultMessage {
   const value = result.kind === "refused" ? result : kindOfResult(result.kind).toRecord(result, command);
-  // A kind makes the record of its result's name.
+  // Each kind produces the record named after its result.
   return { $case: result.kind, value } as ResultMessage;
 }
 
 /**
- * Never empty.
- * @param writer is left empty, to be used again: a new one costs more than the record
+ * Encodes a record. The result is never empty.
+ * @param writer is left empty for reuse, since a new one costs more than the record
  */
 export function encodeResult(record: ResultMessage, writer?: BinaryWriter): Uint8Array {
   return Result.encode({ body: record }, writer).finish();
@@ -27,10 +27,7 @@ export function decodeResult(bytes: Uint8Array): ResultMessage {
   return body;
 }
 
-/**
- * The result that apply returned for the command, rebuilt from its record: of the definition that was in force then,
- * whatever it has become since.
- */
+/** Rebuilds the result that apply returned, using the definition that was in force at the time. */
 export function outcomeOf(
   command: Command,
   { $case, value }: ResultMessage,

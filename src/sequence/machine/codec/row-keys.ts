@@ -5,8 +5,8 @@ import type { KeyScope } from "../../state/idempotency-record.js";
 import type { Series } from "../../state/series.js";
 
 /**
- * Where the rows of the domain stand. Printable ASCII; parts are set apart by "/", which no escaped
- * part holds; numbers have a fixed width where their order matters.
+ * The keys of the domain's rows, in printable ASCII. "/" separates the parts, and no escaped part contains it. Numbers
+ * have a fixed width where their order matters.
  *
  * | key | row |
  * |---|---|
@@ -15,14 +15,14 @@ import type { Series } from "../../state/series.js";
  * | m1/d/prefix | StoredDefinition in force |
  * | m1/v/prefix/version | StoredDefinition of an earlier version |
  * | m1/t/prefix | StoredLedger |
- * | m1/c/prefix in lower case | StoredPrefix: the sequence that was founded last of those that differ in letter case only |
+ * | m1/c/prefix in lower case | StoredPrefix: the sequence that was created last among those that differ in letter case only |
  * | m1/l/prefix | StoredClosings; absent: none |
- * | m1/x/prefix | StoredFormerSequence: what a later sequence of a deleted one's name goes on from |
+ * | m1/x/prefix | StoredFormerSequence: what a later sequence of a deleted one's name continues from |
  * | m1/s/prefix/period/scope | StoredSeries |
  * | m1/g/prefix/period/scope/epoch/ordinal | Segment: a finished run of the series |
  * | m1/k//call/principal/key | StoredMemo under an idempotency key; before level 4 m1/k/prefix/operation/principal/key |
  * | m1/k//lane/principal/lane | StoredMemo of a lane's newest draw |
- * | m1/r/prefix/document | StoredMemo of a document, for ever |
+ * | m1/r/prefix/document | StoredMemo of a document, forever |
  * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before level 3 |
  * | m1/h/prefix | StoredAuditHead |
  * | m1/n/prefix/entry | the entry explains something about a document; empty |
@@ -31,7 +31,7 @@ import type { Series } from "../../state/series.js";
  * | m1/j/prefix/period/scope/epoch/first | StoredSlotIndex: the entry that filled slots from that one on |
  * | m1/e/prefix/period/scope/epoch/first | StoredMarks: what became of slots from that one on |
  * | m1/p/prefix/period/scope/epoch | StoredPool: numbers that may be drawn again |
- * | m1/o/entry-ordinal | StoredReservation, for ever |
+ * | m1/o/entry-ordinal | StoredReservation, forever |
  */
 export const SETTINGS_KEY = "m1/settings";
 export const KEY_USAGE_KEY = "m1/keys";
@@ -40,7 +40,7 @@ export const BACKUP_KEY = "m1/backup";
 export const KEY_RING_KEY = "m1/callers";
 
 const PLAIN = /^[A-Za-z0-9._=~-]*$/;
-/** Longer texts stand as their hash: LevelDB compares whole keys, and callers choose these. */
+/** Longer texts are replaced by their hash: LevelDB compares whole keys, and callers choose these texts. */
 const PART_LENGTH_MAX = 120;
 const WIDTH = 16;
 
@@ -82,7 +82,7 @@ export function formerKey(prefix: string): string {
   return `m1/x/${prefix}`;
 }
 
-/** Deleted sequences by prefix, ascending, after the given one; whether or not there is a later one of the name. */
+/** Deleted sequences by prefix, ascending, after the given one, including those that were created again. */
 export function formerRange(after: string): RowRange {
   return { gte: after === "" ? "m1/x/" : `m1/x/${after}!`, lt: "m1/x0" };
 }
@@ -119,13 +119,13 @@ export function slotRange(series: SeriesPlace): RowRange {
   return { gte: `m1/i/${seriesPath(series)}/`, lt: `m1/i/${seriesPath(series)}0` };
 }
 
-/** Those of epochs before the given one, and with a counter, those of the epoch itself that begin no later. */
+/** The slot rows of earlier epochs and, with a counter, those of this epoch that start at or before it. */
 export function slotRangeUpTo(series: SeriesPlace, epoch: number, counter?: number): RowRange {
   const { gte } = slotRange(series);
   return { gte, lt: `${gte}${fixed(epoch)}/${counter === undefined ? "" : `${fixed(counter)}!`}` };
 }
 
-/** The epoch that the row of a slot or of a run is of. */
+/** The epoch in the key of a slot row or a run. */
 export function epochOfRow(key: string): number {
   return Number(key.slice(-2 * WIDTH - 1, -WIDTH - 1));
 }
@@ -163,7 +163,7 @@ export function marksRangeUpTo(series: SeriesPlace, epoch: number, counter: numb
   return { gte, lt: `${gte}${fixed(counter)}!` };
 }
 
-/** All of the series' epoch. */
+/** All rows of marks in the series' epoch. */
 export function marksRangeFrom(series: Series): RowRange {
   const path = `m1/e/${seriesPath(series)}/${fixed(series.epoch)}`;
   return { gte: `${path}/`, lt: `${path}0` };
@@ -173,7 +173,7 @@ export function poolKey(series: Series): string {
   return `m1/p/${seriesPath(series)}/${fixed(series.epoch)}`;
 }
 
-/** @param id as a caller gave it: no other text than a message id has a row */
+/** @param id as sent by a caller; only a message id can have a row */
 export function reservationKey(id: string): string {
   return `m1/o/${escapePart(id)}`;
 }
@@ -201,12 +201,12 @@ export function auditHeadKey(prefix: string): string {
   return `m1/h/${prefix}`;
 }
 
-/** Of the prefixes after it. */
+/** The chain heads of the prefixes after the given one. */
 export function auditHeadRange(after: string): RowRange {
   return { gte: after === "" ? "m1/h/" : `m1/h/${after}!`, lt: "m1/h0" };
 }
 
-/** Audit rows of a prefix, those of both entries included. */
+/** A prefix's audit rows between two entries, inclusive. */
 export function auditRange(
   prefix: string,
   { first, last }: { readonly first: number; readonly last: number },
@@ -218,7 +218,7 @@ export function explanationKey(prefix: string, index: number): string {
   return `m1/n/${prefix}/${indexKey(index)}`;
 }
 
-/** Of one sequence, or of all. */
+/** The explanation rows of one sequence, or of all. */
 export function explanationRange(prefix: string | undefined): RowRange {
   return prefix === undefined ? { gte: "m1/n/", lt: "m1/n0" } : { gte: `m1/n/${prefix}/`, lt: `m1/n/${prefix}0` };
 }

@@ -12,7 +12,7 @@ import { invariant } from "../../../lib/assert.js";
 import type { StateRow } from "../../../raft/storage/state-store.js";
 import type { Closing } from "../../definition/closed-periods.js";
 import { DEFINITION_SETTINGS, type Definition, hasKnownWords } from "../../definition/definition.js";
-import type { NumberLook } from "../../definition/definition-template.js";
+import type { NumberFormat } from "../../definition/definition-template.js";
 import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
 import type { KeyUsage } from "../../state/idempotency-key-usage.js";
 import type { IdempotencyRecord } from "../../state/idempotency-record.js";
@@ -22,11 +22,10 @@ import type { Series } from "../../state/series.js";
 import { seriesKey } from "./row-keys.js";
 
 /**
- * The domain's objects as rows of the state, and back. A `writer` is left empty, to be used again: a new one costs more than
- * the row.
+ * Encodes and decodes the domain's rows. A `writer` is left empty for reuse, since a new one costs more than the row.
  */
 
-/** Their initial value is written as nothing, so that rows from before there were these settings say the same, byte for byte. */
+/** These settings are omitted at their default, so that rows from before they existed stay identical. */
 const ABSENT_IF_INITIAL = ["fiscalYearStartDay", "daysAhead", "daysBack", "suppressedSeconds"] as const;
 
 export function encodeDefinition(definition: Definition, writer?: BinaryWriter): Uint8Array {
@@ -38,7 +37,7 @@ export function encodeDefinition(definition: Definition, writer?: BinaryWriter):
 }
 
 export function decodeDefinition(bytes: Uint8Array): Definition {
-  // Filled in where it is: to spread so many fields into another object takes ten times as long as to decode them.
+  // Completed in place: spreading this many fields takes ten times as long as decoding them.
   const stored = StoredDefinition.decode(bytes);
   for (const name of ABSENT_IF_INITIAL) stored[name] ??= DEFINITION_SETTINGS[name].initial;
   const whole = stored as StoredDefinition & Record<(typeof ABSENT_IF_INITIAL)[number], number>;
@@ -46,13 +45,13 @@ export function decodeDefinition(bytes: Uint8Array): Definition {
   return whole;
 }
 
-/** The least that tells what its numbers look like: the rest may be hundreds of transitions. */
-export function decodeLook(bytes: Uint8Array): NumberLook {
+/** Decodes only the format. The rest of a definition may hold hundreds of zone transitions. */
+export function decodeFormat(bytes: Uint8Array): NumberFormat {
   const look = { prefix: "", template: "", padding: 0, separator: "" };
   const reader = new BinaryReader(bytes);
   while (reader.pos < reader.len) {
     const [field] = reader.tag();
-    // Fields stand in the order of their numbers.
+    // Fields are encoded in the order of their numbers.
     if (field === 1) look.prefix = reader.string();
     else if (field === 2) look.template = reader.string();
     else if (field === 3) look.padding = reader.uint32();
@@ -103,7 +102,7 @@ export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array 
 
 export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">, bytes: Uint8Array): Series {
   const stored = StoredSeries.decode(bytes);
-  // Field by field, as `newSeries` makes it: spreading takes twenty times as long.
+  // Field by field, in the order of `newSeries`: spreading takes twenty times as long.
   return {
     prefix: key.prefix,
     period: key.period,
@@ -127,7 +126,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
   };
 }
 
-/** The series of a row, whose key alone may not tell which it is. */
+/** Decodes a series row. The scope key comes from the value, since the row's key may hold only its hash. */
 export function seriesOfRow({ key, value }: StateRow): Series {
   const [, , prefix = "", period = ""] = key.split("/");
   const { scopeKey } = StoredSeries.decode(value);

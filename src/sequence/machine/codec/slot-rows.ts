@@ -7,7 +7,7 @@ import type { SlotMark } from "../../slots/slots.js";
 import type { Reservation } from "../../state/reservation.js";
 import { MARKED_STATES } from "../../state/slot-states.js";
 
-/** What became of numbers, as rows of the state, and back. A `writer` is left empty, to be used again. */
+/** Encodes and decodes marks, pools and reservations. A `writer` is left empty for reuse. */
 
 export function encodeMarks(marks: readonly SlotMark[], writer?: BinaryWriter): Uint8Array {
   const stored = marks.map(({ first, last, state, life, change, freeAt }) => ({

@@ -12,12 +12,12 @@ import type { SequenceTables } from "./tables.js";
 const ROWS_PER_SCAN = 500;
 /** With more series than this, reading the journal is faster. */
 const SERIES_MAX = 10_000;
-/** What a document's memo tells where to find. */
+/** The kinds of records that can be found without scanning the journal. */
 const REMEMBERED_KINDS: readonly AuditKind[] = ["drawn", "confirmed", "takenOver", "explained"];
 
 /**
- * Finds the draws of a document without reading the journal: what a document has is remembered for ever, and with it where
- * it was drawn. Only a draw that a release, a forced reset or a deletion let happen again took the place of an earlier one.
+ * Finds a document's entries without scanning the journal: its record is kept forever and names the entry that drew it.
+ * That fails only if a release, a forced reset or a deletion let the document draw again, which replaces the record.
  */
 export class DocumentEntries {
   readonly #state: StateStore;
@@ -28,7 +28,9 @@ export class DocumentEntries {
     this.#tables = tables;
   }
 
-  /** All entries that may hold a record for the filter's document, ascending; undefined: only the journal tells. */
+  /**
+   * All entries that may hold a record for the filter's document, ascending; undefined if the journal must be scanned.
+   */
   async find(
     prefix: string | undefined,
     filter: AuditFilter,
@@ -44,7 +46,7 @@ export class DocumentEntries {
     for await (const one of prefix === undefined ? eachPrefix(this.#state, this.#tables, pause) : [prefix]) {
       const found = spellings.flatMap((text) => this.#tables.documentDraw(one, text) ?? []);
       if (found.length > 0 && (await this.#hasBegunAnew(one, pause))) return undefined;
-      // What was reserved became the document's later.
+      // Reserved numbers became the document's when they were confirmed.
       for (const { place, confirmedIndex = place.index } of found) entries.add(confirmedIndex);
     }
     // Explanations are rare, so all are returned and the reader filters them by document.

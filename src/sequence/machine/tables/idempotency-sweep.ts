@@ -6,15 +6,15 @@ import { decodeMemo } from "../codec/rows.js";
 export interface Swept {
   readonly examined: number;
   readonly deleted: number;
-  /** The end was reached; the next run begins anew. */
+  /** The sweep reached the last row, and the next run starts over. */
   readonly wrapped: boolean;
 }
 
 /**
- * Walks round and round over the rows of idempotency keys. "Passed" is judged by the steady time of an
- * entry that was applied: whatever is applied later, or again after a restart from a checkpoint
- * that holds the deletion, has that time or a later one, and so takes the row for absent anyway. The same
- * holds when a snapshot replaced the rows: it is of a later entry, and only what stands there is judged.
+ * Deletes expired idempotency keys, cycling through their rows. Expiry is judged by the steady time of an applied
+ * entry. Everything applied afterwards, even after a restart from a checkpoint that holds the deletion, has at least
+ * that time and treats the row as absent anyway. The same holds after a snapshot is installed, since it is of a later
+ * entry.
  */
 export class KeySweep {
   readonly #state: StateStore;
@@ -26,7 +26,7 @@ export class KeySweep {
     this.#state = state;
   }
 
-  /** @param time of an applied entry, by the clock that never goes back, ms */
+  /** @param time the steady time of an applied entry, ms */
   run(rowsMax: number, time: number): Promise<Swept> {
     invariant(!this.#running, "one sweep at a time");
     this.#running = true;
@@ -43,7 +43,7 @@ export class KeySweep {
   #finish(rows: readonly StateRow[], rowsMax: number, time: number): Swept {
     let deleted = 0;
     for (const { key } of rows) {
-      // The row may have been replaced since it was read: only what stands there now counts.
+      // The row may have been replaced since the scan, so read it again.
       const bytes = this.#state.get(key);
       if (bytes === undefined) continue;
       const { expiresAt } = decodeMemo(bytes);

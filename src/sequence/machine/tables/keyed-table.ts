@@ -1,7 +1,7 @@
 import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 
-/** A table whose keys are those of the state. */
+/** A table that uses the state store's keys as its own. */
 export function storedUnderKey<Row extends object>(
   state: Pick<StateStore, "get" | "put">,
   capacity: number,

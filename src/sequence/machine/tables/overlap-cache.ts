@@ -1,23 +1,20 @@
 import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import { type NumberLook, numberHead } from "../../definition/definition-template.js";
+import { type NumberFormat, numberHead } from "../../definition/definition-template.js";
 import { NumbersInUse } from "../../definition/overlap-index.js";
 import { definitionKey, definitionRange, versionRange } from "../codec/row-keys.js";
-import { decodeLook } from "../codec/rows.js";
+import { decodeFormat } from "../codec/rows.js";
 import type { DefinitionListener } from "./tables.js";
 
 const ROWS_PER_SLICE = 250;
-/** Compared without a pause, some milliseconds. */
+/** Prefixes compared between two pauses, a few milliseconds' worth. */
 const PREFIXES_PER_SLICE = 50_000;
 
-/**
- * What the numbers of all sequences look like, in memory. Read from the state on first use; from then on apply reports
- * every change, so it is always as new as the state.
- */
+/** The formats of all sequences, in memory. Loaded on first use, then kept current by apply. */
 export class KnownNumbers implements DefinitionListener {
   readonly #state: StateStore;
   #numbers = new NumbersInUse();
-  /** With what its numbers began otherwise, in earlier versions of its definition or before it was deleted; most have none. */
+  /** The texts that a sequence's numbers started with in earlier versions or before a deletion. Most have none. */
   #formerHeads = new Map<string, readonly string[]>();
   /** Sequences deleted while the rows are being read, which may still contain them. */
   #ended: Set<string> | undefined;
@@ -27,7 +24,7 @@ export class KnownNumbers implements DefinitionListener {
     this.#state = state;
   }
 
-  defined(definition: NumberLook): void {
+  defined(definition: NumberFormat): void {
     if (this.#reading === undefined) return;
     const before = this.#numbers.headOf(definition.prefix);
     this.#numbers.add(definition);
@@ -42,7 +39,7 @@ export class KnownNumbers implements DefinitionListener {
     this.#ended?.add(prefix);
   }
 
-  /** The store's content was replaced. */
+  /** Drops the cache after the store's content was replaced. */
   reload(): void {
     this.#numbers = new NumbersInUse();
     this.#formerHeads = new Map();
@@ -87,7 +84,7 @@ export class KnownNumbers implements DefinitionListener {
       for await (const { key, value } of eachRow(this.#state, { ...range, limit: ROWS_PER_SLICE }, pause)) {
         // Its rows were replaced meanwhile: the caller reads the new ones.
         if (numbers !== this.#numbers) return numbers;
-        const look = decodeLook(value);
+        const look = decodeFormat(value);
         const isInForce = key === definitionKey(look.prefix);
         if (isInForce && !numbers.has(look.prefix) && !ended.has(look.prefix)) numbers.add(look);
         else this.#addFormerHead(look.prefix, numberHead(look));

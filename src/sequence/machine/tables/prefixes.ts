@@ -5,7 +5,7 @@ import type { SequenceTables } from "./tables.js";
 
 const PREFIXES_PER_SLICE = 100;
 
-/** The prefixes of all sequences that are or were, each once. */
+/** The prefixes of all existing and deleted sequences, each once. */
 export async function* eachPrefix(
   state: StateStore,
   tables: SequenceTables,

@@ -7,8 +7,8 @@ import { type SeriesPlace, seriesKey } from "../codec/row-keys.js";
 import { decodeSeries, encodeSeries } from "../codec/rows.js";
 
 /**
- * Series, decoded in memory. Mostly a sequence has one at a time, without a scope: that one stands beside its sequence and is
- * written with it, so that a draw need not look for it among hundreds of thousands. All others are in a table.
+ * Caches decoded series. Most sequences have one unscoped series at a time. That one is kept on its sequence and stored
+ * with it, so a draw needs no lookup among hundreds of thousands. All others are in a table.
  */
 export class SeriesTable {
   readonly #state: Pick<StateStore, "get" | "put">;
@@ -30,14 +30,14 @@ export class SeriesTable {
     });
   }
 
-  /** @param sequence undefined: there is none of that name, or no more */
+  /** @param sequence undefined if it doesn't exist */
   get(sequence: Sequence | undefined, place: SeriesPlace): Series | undefined {
     const series = sequence?.series;
     const isBeside = series !== undefined && series.period === place.period && series.scopeKey === place.scopeKey;
     return isBeside ? series : this.#others.get(pathOf(place));
   }
 
-  /** The series was changed, or is new. */
+  /** Stores a new or changed series. */
   put(series: Series): void {
     const sequence = series.scopeKey === "" ? this.#sequences.get(series.prefix) : undefined;
     if (sequence === undefined) {
@@ -46,14 +46,14 @@ export class SeriesTable {
     }
     if (sequence.series !== series) {
       this.setApart(sequence);
-      // It stands in one place only.
+      // A series is cached in one place only.
       this.#others.remove(pathOf(series));
       sequence.series = series;
     }
     this.#sequences.put(series.prefix, sequence);
   }
 
-  /** The series beside the sequence goes to the others. */
+  /** Moves the sequence's own series to the table. */
   setApart(sequence: Sequence): void {
     if (sequence.series !== undefined) this.#others.put(pathOf(sequence.series), sequence.series);
     sequence.series = undefined;

@@ -75,7 +75,7 @@ import { SeriesTable } from "./series.js";
 import { SharedZones } from "./zone-cache.js";
 
 const VERSIONS_KEPT = 1000;
-/** Rows of marks, of a thousand slots each. */
+/** How many rows of marks are cached. Each covers about a thousand slots. */
 const MARKS_KEPT = 500;
 const POOLS_KEPT = 200;
 const NOTHING = new Uint8Array(0);
@@ -85,15 +85,15 @@ type Rows = Pick<StateStore, "get" | "put" | "delete">;
 /** The default: about 30 MB. */
 export const SEQUENCES_KEPT = 30_000;
 
-/** Hears of each definition that comes into force, and of each sequence that ends. */
+/** Is notified of every new definition version and every deleted sequence. */
 export interface DefinitionListener {
   defined(definition: Definition): void;
   ended(prefix: string): void;
 }
 
 /**
- * The domain's state over a state store. Ledgers, series and the count of keys are hot: they stay
- * decoded in memory and become rows in `flush`. Everything else is written as it happens.
+ * The domain's state on top of a state store. Ledgers, series and the key count change often, so they stay decoded in
+ * memory and become rows in `flush`. Everything else is written at once.
  */
 export class SequenceTables implements SequenceState {
   readonly lanes: LaneTable;
@@ -106,17 +106,17 @@ export class SequenceTables implements SequenceState {
   readonly #marks: Table<SlotMark[]>;
   readonly #pools: Table<Pool>;
   readonly #zones = new SharedZones();
-  /** Used again and again: empty between two rows. */
+  /** Reused for every row. */
   readonly #writer = new WireWriter();
   /** The prefixes for which the current command has audit records. */
   readonly #audited: string[] = [];
   #settings: Settings | undefined;
-  /** undefined: not asked for yet. */
+  /** undefined until first used. */
   #keyRing: KeyRing | undefined;
   #keyUsage: KeyUsage = emptyKeyUsage();
   #keyUsageIsDirty = false;
 
-  /** @param sequencesKept so many stay decoded in memory, with a series of each */
+  /** @param sequencesKept how many sequences stay decoded in memory, each with one series */
   constructor(state: Rows, listener?: DefinitionListener, sequencesKept = SEQUENCES_KEPT) {
     this.#state = state;
     this.#listener = listener;
@@ -137,7 +137,7 @@ export class SequenceTables implements SequenceState {
     this.#loadWhole();
   }
 
-  /** Forgets every row: the store's content was replaced. What was not flushed belonged to the old one. */
+  /** Drops all caches after the store's content was replaced. Unflushed changes belonged to the old content. */
   reload(): void {
     this.#sequences.clear();
     this.#series.clear();
@@ -149,7 +149,7 @@ export class SequenceTables implements SequenceState {
     this.#loadWhole();
   }
 
-  /** What is in memory as a whole. */
+  /** Loads the singleton rows. */
   #loadWhole(): void {
     const settings = this.#state.get(SETTINGS_KEY);
     this.#settings = settings && StoredSettings.decode(settings);
@@ -200,7 +200,7 @@ export class SequenceTables implements SequenceState {
   sequenceInOtherCase(prefix: string): string | undefined {
     const indexed = this.#state.get(letterCaseKey(prefix));
     const lower = prefix.toLowerCase();
-    // Those that were founded before there was an index are mostly written like this.
+    // Sequences from before the index existed usually have one of these spellings.
     const others = [prefix.toUpperCase(), lower, lower.slice(0, 1).toUpperCase() + lower.slice(1)];
     if (indexed !== undefined) others.unshift(StoredPrefix.decode(indexed).prefix);
     return others.find((other) => other !== prefix && this.#sequences.get(other) !== undefined);
@@ -238,13 +238,13 @@ export class SequenceTables implements SequenceState {
     return definition;
   }
 
-  /** Of any version of a definition. */
+  /** The template of any version of a definition. */
   templateOf(definition: Definition): Template {
     const current = this.#sequences.get(definition.prefix);
     return current?.definition === definition ? current.template : templateOf(definition);
   }
 
-  endSequence(sequence: Sequence): void {
+  deleteSequence(sequence: Sequence): void {
     const { definition, ledger, closings } = sequence;
     const { prefix, version } = definition;
     if (closings.length > 0) this.#state.delete(closingsKey(prefix));
@@ -265,7 +265,7 @@ export class SequenceTables implements SequenceState {
 
   series(prefix: string, period: string, scopeKey: string): Series | undefined {
     const sequence = this.#sequences.get(prefix);
-    // A sequence that is only about to be founded has no series yet, whatever an ended one left.
+    // A sequence that is about to be created has no series yet, whatever a deleted one left behind.
     if (sequence === undefined) return undefined;
     const series = this.#series.get(sequence, { prefix, period, scopeKey });
     return series === undefined || series.floorGeneration < sequence.ledger.firstGeneration ? undefined : series;
@@ -367,8 +367,8 @@ export class SequenceTables implements SequenceState {
   }
 
   /**
-   * The command was applied: its audit records are indexed.
-   * @param linked undefined: none; of this one, the audit chain writes the row
+   * Indexes the audit records of the command that was just applied.
+   * @param linked the prefix whose row the audit chain writes instead, if any
    */
   endCommand(index: number, linked: string | undefined): void {
     for (const prefix of this.#audited) {

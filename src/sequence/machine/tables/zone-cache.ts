@@ -2,22 +2,22 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import type { Definition, ZoneTransition } from "../../definition/definition.js";
 import { decodeDefinition } from "../codec/rows.js";
 
-/** A zone's table as definitions have it. */
+/** A zone's transitions, encoded and decoded. */
 interface ZoneTable {
   readonly bytes: Uint8Array;
   readonly transitions: readonly ZoneTransition[];
 }
 
-/** The fields of a stored definition, which stand in the order of their numbers. */
+/** Field numbers of a stored definition, whose fields are encoded in that order. */
 const ZONE_FIELD = 9;
 const TABLE_FIELD = 10;
 
 /**
- * Reads definitions that are kept by the thousand: those of one time zone share its table. It may have hundreds of
- * transitions, and is most of a definition's row.
+ * Decodes definitions so that those in one time zone share its transitions. A zone can have hundreds, which make up
+ * most of a definition's row.
  */
 export class SharedZones {
-  /** By the zone's name, the table that was read last. */
+  /** The most recently read transitions of each zone, by name. */
   readonly #tables = new Map<string, ZoneTable>();
 
   decode(row: Uint8Array): Definition {
