@@ -19,6 +19,14 @@ groups:
           description: Stop this node, keep its folder, and let it join anew. Its log says what differs.
           runbook: docs/operations/alerts.md#foliostatediverged
 
+      - alert: FolioCommandFailed
+        expr: time() - max by (message_id, command) (command_failure_timestamp_seconds{job="folio"}) < 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "Entry {{ $labels.message_id }} ({{ $labels.command }}) hit a bug in Folio"
+          description: The command changed nothing, and all other requests go on. Report the bug with a node's log line for this entry.
+          runbook: docs/operations/alerts.md#foliocommandfailed
+
       - alert: FolioNodeDown
         expr: up{job="folio"} == 0
         for: 1m

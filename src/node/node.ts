@@ -22,6 +22,7 @@ import { HeldKeys } from "./cluster-keys.js";
 import type { NodeConfig } from "./config/config.js";
 import { clearDirectory, writeClaim } from "./data-dir/identity.js";
 import { closeStores, directoriesOf, openStores, type Stores } from "./data-dir/stores.js";
+import { reportFailedCommands } from "./failed-commands.js";
 import { joinCluster, joiningOf, NodeMembership } from "./join/membership.js";
 import { askNamedPeers, namedPeers, ownPeerAddress } from "./join/peers.js";
 import { requirePorts } from "./join/port-check.js";
@@ -138,8 +139,8 @@ async function startOn(
   });
   const watches = [watchRanges(metrics.ranges, logger), watchTypos(inner, logger)];
   const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, ...watches);
-  registerViews(metrics, options, { backend, transport });
-  registerKeyGauges(metrics.registry, () => sequence.idempotencyKeys(systemClock.wall()));
+  registerViews(metrics, options, { backend, transport, sequence });
+  reportFailedCommands(sequence, { state, registry: metrics.registry, logger });
   const administration = administrationOf(config, replica, security);
   const joining = joiningOf(config, logger, security);
   const members = () => replica.view().members;
@@ -213,9 +214,10 @@ async function listen({ replica, rest, grpc, workers, plugins }: Parts, { config
 function registerViews(
   { registry }: NodeMetrics,
   { config, logLines, security }: SecuredOptions,
-  { backend, transport }: { readonly backend: Backend; readonly transport: GrpcTransport },
+  { backend, transport, sequence }: { backend: Backend; transport: GrpcTransport; sequence: SequenceMachine },
 ): void {
   registerClusterGauges(registry, () => backend.cluster());
+  registerKeyGauges(registry, () => sequence.idempotencyKeys(systemClock.wall()));
   registerCertificateGauge(registry, () => security.certificates());
   registerDiskGauges(registry, config.dataDir);
   registerTransportCounters(registry, () => transport.stats);

@@ -21,7 +21,7 @@ export function proposed(
   if (replica.level < level) return Promise.reject(levelFailure(replica));
   return new Promise((resolve, reject) => {
     replica.propose(command, deadlineMs, {
-      settle: resolve,
+      settle: (result) => (result instanceof OperatingFailure ? reject(result) : resolve(result)),
       fail: (code, message, retryAfterMs) => reject(new OperatingFailure(code, message, retryAfterMs)),
     });
   });

@@ -1,4 +1,4 @@
-import { AUDIT_KINDS, type AuditKind } from "./audit-trail.js";
+import { AUDIT_KINDS, type AuditKind, COMMAND_FAILED } from "./audit-trail.js";
 import { kindOfResult } from "./command.js";
 import type { AuditValues } from "./command-kind.js";
 import { calledSetting, SETTING_NAMES } from "./definition/definition.js";
@@ -74,6 +74,7 @@ const UNHASHED_FIELDS: ReadonlySet<string> = new Set(["remaining"]);
 const FIELDS = new Map(AUDIT_KINDS.map((kind) => [kind, fieldsOf(kind)]));
 
 function fieldsOf(kind: AuditKind): readonly HashedField[] {
+  if (kind === COMMAND_FAILED) return [];
   const proven = Object.entries(kindOfResult(kind).audit?.fields ?? {}).filter(([name]) => !UNHASHED_FIELDS.has(name));
   const fields = proven.map(([name, type]) => ({
     name,

@@ -15,7 +15,10 @@ type Together<Union> = (Union extends unknown ? (one: Union) => void : never) ex
   ? All
   : never;
 
-export type AuditKind = EventOf<Kinds>;
+/** The record of a command, of any machine, whose rules threw. Its `action` names the command. */
+export const COMMAND_FAILED = "commandFailed";
+
+export type AuditKind = EventOf<Kinds> | typeof COMMAND_FAILED;
 /** A field name means the same in every command that uses it. */
 type AllFields = Together<NonNullable<Kinds["audit"]>["fields"]>;
 
@@ -29,10 +32,15 @@ export interface AuditRecord extends Provenance, Partial<AuditDetails<AllFields>
 
 const audited = Object.values(COMMANDS).filter(({ audit }) => audit !== undefined);
 
-export const AUDIT_KINDS = audited.map(({ result }) => result) as readonly AuditKind[];
+export const AUDIT_KINDS = [...audited.map(({ result }) => result), COMMAND_FAILED] as readonly AuditKind[];
 export const AUDIT_FIELDS = Object.assign({}, ...audited.map(({ audit }) => audit?.fields)) as AllFields;
 /** Records about the cluster, not a sequence. They are only listed on request. */
-export const CLUSTER_KINDS = ["keyChanged", "memberChanged", "clockSetBack"] as const satisfies readonly AuditKind[];
+export const CLUSTER_KINDS = [
+  "keyChanged",
+  "memberChanged",
+  "clockSetBack",
+  COMMAND_FAILED,
+] as const satisfies readonly AuditKind[];
 
 export function isOfCluster(kind: AuditKind): boolean {
   return CLUSTER_KINDS.some((one) => one === kind);

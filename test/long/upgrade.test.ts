@@ -23,10 +23,10 @@ async function levelAt(cluster: LocalCluster, id: number): Promise<number | unde
   return (await getJson<ClusterBody>(`${cluster.rest(id)}/api/v1/cluster`)).level;
 }
 
-async function post(cluster: LocalCluster, path: string, body: object): Promise<Record<string, unknown>> {
+async function post(cluster: LocalCluster, path: string, body: object, key?: string): Promise<Record<string, unknown>> {
   const response = await fetch(`${cluster.rest(1)}/api/v1/${path}`, {
     method: "POST",
-    headers: { "content-type": "application/json", "x-api-key": ADMIN_KEY },
+    headers: { "content-type": "application/json", "x-api-key": ADMIN_KEY, ...(key && { "idempotency-key": key }) },
     body: JSON.stringify(body),
   });
   if (!response.ok) throw new Error(`${path} answered ${response.status}: ${await response.text()}`);
@@ -62,13 +62,56 @@ async function storedIn(cluster: LocalCluster): Promise<unknown[]> {
   return stored;
 }
 
+function skipWithout(commit: string): string | false {
+  return hasCommit(commit) ? false : `this checkout has no history: git fetch --unshallow brings ${commit}`;
+}
+
 /** This version's nodes are only stopped in order, so they need no process unless they get options. */
 function run(options: NodeProcessOptions): Promise<NodeRun> {
   return isDeepStrictEqual(options.command, nodeCommand()) ? NodeHere.start(options) : NodeProcess.start(options);
 }
 
+const CRASHING = "65fb1376";
+
+t.test(
+  `a cluster that ${CRASHING} can no longer start has all its numbers`,
+  { skip: skipWithout(CRASHING) },
+  async (t) => {
+    let command = commandOfVersion(CRASHING);
+    const { cluster } = await realClusterIn(t, { command: () => command, run });
+    const draw = (document_ref: string, document_date: string, key?: string) =>
+      post(cluster, "next", { prefix: "A", document_ref, document_date }, key);
+    const year = new Date().getUTCFullYear();
+    const [december, january] = [`${year - 1}-12-31`, `${year}-01-01`];
+    await post(cluster, "config/A", { format_template: "{PREFIX}{YYYY}-{SEQ}", reset_rule: "yearly" });
+    await draw("w", december);
+    await draw("x", december);
+    await draw("y", january);
+    await draw("x", january, "k");
+    for (const number of [`A${year - 1}-2`, `A${year}-1`])
+      await post(cluster, "void", { prefix: "A", full_number: number, reason: "test" });
+    const fatal = draw("x", january, "k").catch(() => undefined);
+    await until(() => cluster.ids.filter((id) => cluster.pid(id) === undefined).length >= 2);
+    t.pass("this request ends a majority of the old nodes");
+
+    for (const id of cluster.ids) if (cluster.pid(id) !== undefined) await cluster.kill(id);
+    await Promise.all([cluster.stop(), fatal]);
+    command = nodeCommand();
+    await cluster.start();
+    await until(async () => (await levelAt(cluster, 1)) === NEWEST_LEVEL);
+    t.match(await draw("w", december), { full_number: `A${year - 1}-1` });
+    t.match(await draw("x", january, "k"), { full_number: `A${year}-2` });
+    const server = ["--server", cluster.rest(1), "--api-key", ADMIN_KEY];
+    t.match(await folio(["validate", "A", ...server]), { code: 0 });
+    const trail = await folio(["audit", "--kind", "commandFailed", ...server]);
+    const entry = /\b\d+-0\b/.exec(trail.stdout)?.[0];
+    t.ok(entry, "the audit trail names the entry", trail);
+    t.match((await folio(["doctor", ...server])).stdout, `entry ${entry} (draw A)`);
+  },
+);
+
 for (const { commit, level } of EARLIER_LEVELS) {
-  const skip = hasCommit(commit) ? false : `this checkout has no history: git fetch --unshallow brings ${commit}`;
+  const skip = skipWithout(commit);
   t.test(
     `a cluster of ${commit} is upgraded node by node under load, and keeps all it has`,
     { skip },

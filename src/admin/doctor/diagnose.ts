@@ -50,6 +50,7 @@ export function diagnose(looks: readonly NodeReport[], now: number): readonly Fi
     ...ofVersions(cluster),
     ...ofKeys(best),
     ...ofBackup(cluster, now),
+    ...failedCommands(best, now),
     ...certificates.filter(({ isOver }) => !isOver).map(({ finding }) => finding),
     ...answering.flatMap(ofMetrics),
   ];
@@ -169,6 +170,18 @@ function ofKeys({ metrics }: NodeReport): readonly Finding[] {
   return [
     { about: CLUSTER, problem: `${count} of ${max} idempotency keys are in use`, remedy, alert: "FolioKeysRunOut" },
   ];
+}
+
+function failedCommands({ metrics }: NodeReport, now: number): readonly Finding[] {
+  return samplesOf(metrics, "command_failure_timestamp_seconds")
+    .filter(({ value }) => now / 1000 - value < DAY_SECONDS)
+    .map(({ labels }) => ({
+      about: CLUSTER,
+      problem: `entry ${labels["message_id"]} (${labels["command"]}) hit a bug in Folio, and changed nothing`,
+      remedy:
+        "report the bug with a node's log line for that entry; folio audit --kind commandFailed lists all such entries",
+      alert: "FolioCommandFailed",
+    }));
 }
 
 function ofBackup(cluster: unknown, now: number): readonly Finding[] {

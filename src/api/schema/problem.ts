@@ -159,7 +159,7 @@ export function noSequence(prefix: string, { wasDeleted = false }: Absent): Prob
 /** Whatever was thrown, as a problem. An unexpected error becomes an INTERNAL_ERROR without details. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
-  if (error instanceof OperatingFailure && error.code !== "INTERNAL_ERROR") {
+  if (error instanceof OperatingFailure) {
     return new Problem(error.code, error.message, { retryAfterMs: error.retryAfterMs });
   }
   return new Problem("INTERNAL_ERROR", "the request failed for a reason that the log of this node holds", {

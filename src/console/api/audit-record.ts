@@ -69,6 +69,8 @@ export function happened(record: TrailRecord): string {
       return `key of ${name} ${KEY_ACTIONS[action] ?? action}`;
     case "memberChanged":
       return `node ${node} ${MEMBER_ACTIONS[action] ?? action}`;
+    case "commandFailed":
+      return `${action} failed because of a bug, and changed nothing`;
     case "clockSetBack":
       return "clock set back";
     default:

@@ -1,4 +1,5 @@
 import { Batch, Group, SessionCommand } from "../../generated/folio/log/v1/log.js";
+import { OperatingFailure } from "../../lib/errors.js";
 import type { ProposedCommand } from "../../raft/replica/requests/proposals.js";
 import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
 import { ReplicatedState, SESSION_MACHINE_ID } from "../../raft/state-machine/replicated-state.js";
@@ -77,6 +78,7 @@ export class MemoryState {
       },
     };
     this.#replicated.apply({ index: this.appliedIndex + 1, term: 1, body: { kind: "command", payload } }, own);
+    if (outcome instanceof OperatingFailure) throw outcome;
     return outcome;
   }
 }

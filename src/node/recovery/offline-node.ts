@@ -81,10 +81,10 @@ export class OfflineNode {
     await this.#append({ kind: "command", payload: Batch.encode({ time, groups: [group] }).finish() });
     return tagged.map(({ request }) => {
       invariant(this.#results.has(request), "every command of an open session acts");
-      // What the sequence machine's apply returns.
-      const result = this.#results.get(request) as CommandResult;
+      const result = this.#results.get(request);
       this.#results.delete(request);
-      return result;
+      if (result instanceof Error) throw result;
+      return result as CommandResult;
     });
   }
 

@@ -21,6 +21,8 @@ export interface JournaledCommand {
   readonly record: Uint8Array;
   /** A further part of the command before it. */
   readonly joined: boolean;
+  /** Describes the command if its rules threw (command-failure.ts). */
+  readonly failure: string | undefined;
 }
 
 export interface JournalEntry {
@@ -71,7 +73,8 @@ export function journalEntryOf(bytes: Uint8Array): JournalEntry {
       const ordinal = commands.length;
       const record = block.results[ordinal];
       invariant(record !== undefined, "a journal block has one record per command");
-      commands.push({ ordinal, session: group.session, request, machine, payload, record, joined });
+      const failure = block.failures.find((failed) => failed.ordinal === ordinal)?.description;
+      commands.push({ ordinal, session: group.session, request, machine, payload, record, joined, failure });
     }
   }
   return { index: block.index, time: block.time, commands };
@@ -117,8 +120,8 @@ export class Journal {
     return this.#headHash;
   }
 
-  append(entry: { index: LogIndex; time: number; payload: Uint8Array; results: Uint8Array[] }): void {
-    const block = JournalBlock.encode({ ...entry, previousHash: this.#headHash }, this.#writer).finish();
+  append(entry: Omit<JournalBlock, "previousHash" | "failures"> & Partial<Pick<JournalBlock, "failures">>): void {
+    const block = JournalBlock.encode({ failures: [], ...entry, previousHash: this.#headHash }, this.#writer).finish();
     this.#headHash = hash("sha256", block, "buffer");
     this.#state.put(journalKey(entry.index), block);
   }

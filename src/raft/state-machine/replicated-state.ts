@@ -1,86 +1,85 @@
-import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import {
   Batch,
   Group,
   type RaiseLevel,
   type RegisterSession,
   SessionCommand,
-  StateHeader,
   type TaggedCommand,
 } from "../../generated/folio/log/v1/log.js";
 import { invariant } from "../../lib/assert.js";
-import { encodeConfiguration, fromConfigurationRecord, toConfigurationRecord } from "../configuration-codec.js";
 import type { Configuration, Entry, LogIndex, Position } from "../core/types.js";
 import type { StateStore } from "../storage/state-store.js";
-import { FIRST_LEVEL, NEWEST_LEVEL } from "./feature-levels.js";
-import { Journal, type JournalEntry, readJournal } from "./journal.js";
-import { isMemberStore, type JournalPlace, SessionTable } from "./sessions.js";
-import { digestOf, type StateDigest } from "./state-digest.js";
-import type { CommandContext, Machine } from "./state-machine.js";
+import { internalError, isDeterministic, RulesError, writeLastFailure } from "./command-failure.js";
+import { NEWEST_LEVEL } from "./feature-levels.js";
+import { digestHeader, type Header, readHeader, type StateDigest, writeHeader } from "./header.js";
+import { type JournalEntry, readJournal } from "./journal.js";
+import { isMemberStore, type JournalPlace } from "./sessions.js";
+import type { Applied, CommandContext, Machine } from "./state-machine.js";
 import { atOnce, type Steps } from "./steps.js";
 import { applyJointly, type JointResults } from "./transaction.js";
 
-/** Commands of the replicated state itself (sessions, the level); mounted machines have numbers from 1 on. */
+/** The machine id of commands about sessions and the level. Mounted machines have ids from 1 on. */
 export const SESSION_MACHINE_ID = 0;
 
-const HEADER_KEY = "h/header";
 const NOTHING = new Uint8Array(0);
 const ACTED = Uint8Array.of(1);
-const OPEN: SessionLookup = { kind: "open" };
 
-/** What the node itself waits for in an entry: it finds its own tags and answers from its own apply. */
+/** A savepoint follows this many commands or payload bytes, which bounds the work of a rollback to a few milliseconds. */
+const REDO_COMMANDS_MAX = 512;
+const REDO_BYTES_MAX = 128 * 1024;
+
+/** Tells this node about its own commands, which it responds to from its own apply. */
 export interface OwnOutcomes {
   /** The node's open session; 0 before it has one. */
   readonly session: number;
   /** The nonce of the node's registration. */
   readonly nonce: string;
   registered(session: number): void;
-  /** The request acted in this entry, with this result: JointResults where it had several parts. */
+  /** The request acted. The result is a JointResults if it had several parts, and an OperatingFailure if its rules threw. */
   settled(request: number, result: unknown): void;
 }
 
-/** What the header row says, beside sessions and journal. */
-interface Header {
-  applied: Position;
-  time: number;
-  /** By how much commands set the time back, all in all. */
-  setBackMs: number;
-  configuration: Configuration | undefined;
-  configurationIndex: LogIndex;
-  level: number;
-}
+const ALREADY_REPORTED: OwnOutcomes = { session: 0, nonce: "", registered: () => undefined, settled: () => undefined };
 
-/** What became of a tag, as the session table and the journal tell it. */
+/** The fate of a tag, according to the session table and the journal. */
 export type SessionLookup =
-  /** It acted: with the very result that its apply returned. */
+  /** The request acted, and apply returned this result. */
   | { readonly kind: "acted"; readonly result: unknown }
-  /** Below the mark: whether it acted is no longer known; it never acts (again). */
+  /** The request is below the low-water mark: it never acts again, and whether it did is unknown. */
   | { readonly kind: "finished" }
-  /** It did not act, and still may. */
+  /** The request has not acted, and still may. */
   | { readonly kind: "open" }
-  /** The session was closed, or never was: it never acts again, and whether it did is not known. */
+  /** The session is closed or unknown: the request never acts again, and whether it did is unknown. */
   | { readonly kind: "closed" };
 
+/** An entry, and its commands that are skipped because their rules threw. */
+interface Attempt {
+  readonly entry: Entry;
+  /** By ordinal. The error is dropped once it has been reported. */
+  readonly failed: Map<number, { readonly description: string; error: Error | undefined }>;
+}
+
+type Parts = readonly [TaggedCommand, ...TaggedCommand[]];
+
 /**
- * The replicated state of one node: applies committed entries in order, once each, to the session
- * table, the mounted machines and the journal. Deterministic: its only inputs are entries.
+ * The replicated state of one node. It applies committed entries in order, once each, to the session table, the mounted
+ * machines and the journal. Its only inputs are entries.
  */
 export class ReplicatedState {
   readonly #state: StateStore;
-  readonly #writer = new BinaryWriter();
   readonly #machines: ReadonlyMap<number, Machine>;
   readonly #newestLevel: number;
-  #sessions: SessionTable;
-  #journal: Journal;
   #header: Header;
-  /** The block read last by `recall`: one block answers for many commands. */
+  /** The block that `recall` read last: one block serves many commands. */
   #recalled: JournalEntry | undefined;
-  /** Own requests that acted in the entry that is being applied, with their results: reported once the whole entry is applied. */
+  /** This node's requests that acted in the current entry. They are reported once the whole entry is applied. */
   #settled: [request: number, result: unknown][] = [];
+  /** The entries since the store's savepoint, which a rollback applies again. */
+  #redo = { attempts: [] as Attempt[], commands: 0, bytes: 0 };
 
   /**
-   * @param newestLevel that this node knows
-   * @throws InvariantViolation if two machines claim one number, or the state goes by a level that this node does not know.
+   * @param newestLevel the highest level that this node supports
+   * @throws InvariantViolation if two machines have the same id, or this node doesn't support the state's level
    */
   constructor(state: StateStore, machines: readonly Machine[], newestLevel: number = NEWEST_LEVEL) {
     this.#state = state;
@@ -88,16 +87,24 @@ export class ReplicatedState {
     this.#machines = new Map(machines.map((machine) => [machine.id, machine]));
     invariant(this.#machines.size === machines.length, "every mounted machine has a number of its own");
     invariant(!this.#machines.has(SESSION_MACHINE_ID), "number 0 is the session table's");
-    ({ sessions: this.#sessions, journal: this.#journal, header: this.#header } = readStored(state));
+    this.#header = readHeader(state);
     this.#requireKnown(this.#header.level);
   }
 
-  /** The store's content was replaced: everything that was read from it is read again. */
+  /** Drops everything that was read from the store, after its content was replaced. */
   reload(): void {
-    ({ sessions: this.#sessions, journal: this.#journal, header: this.#header } = readStored(this.#state));
+    this.#header = readHeader(this.#state);
     this.#requireKnown(this.#header.level);
+    this.#redo = { attempts: [], commands: 0, bytes: 0 };
     this.#recalled = undefined;
     for (const machine of this.#machines.values()) machine.reload();
+  }
+
+  /** Moves all changes that are only in caches into the store's overlay, for a checkpoint or a savepoint. */
+  flush(): void {
+    for (const machine of this.#machines.values()) machine.flush();
+    writeHeader(this.#state, this.#header);
+    this.#redo = { attempts: [], commands: 0, bytes: 0 };
   }
 
   /** The newest applied entry. */
@@ -105,29 +112,19 @@ export class ReplicatedState {
     return this.#header.applied;
   }
 
-  /** What the cluster's time goes on from: that of the newest applied entry, ms since the epoch, or less where a command set it back. */
+  /** The cluster's time in ms since the epoch: that of the newest entry, or less if a command set it back. */
   get time(): number {
     return this.#header.time;
   }
 
-  /** By how much commands set the time back, all in all: with it, time never goes back. */
+  /** The total by which commands have set the time back. Added to `time`, it gives a clock that never goes back. */
   get setBackMs(): number {
     return this.#header.setBackMs;
   }
 
-  /** What apply decides by from the next command on (feature-levels.ts). */
+  /** The level whose rules apply to the next command (feature-levels.ts). */
   get level(): number {
     return this.#header.level;
-  }
-
-  /** A node that continued without knowing the level would diverge from the others. */
-  #requireKnown(level: number): void {
-    invariant(
-      level <= this.#newestLevel,
-      () =>
-        `the cluster goes by level ${level}, and this version of Folio knows levels up to ${this.#newestLevel}: ` +
-        "start the version that the other nodes run",
-    );
   }
 
   /** The newest applied configuration; undefined before the first. */
@@ -135,44 +132,182 @@ export class ReplicatedState {
     return this.#header.configuration;
   }
 
-  /** Of everything applied so far; equal on all nodes at one index. Costs a hash over a hundred bytes. */
+  /** A digest of everything applied so far. It is the same on all nodes at one index. */
   get digest(): StateDigest {
-    const { applied, time, configuration, configurationIndex } = this.#header;
-    return digestOf({
-      applied,
-      time,
-      journalHead: this.#journal.headHash,
-      configuration: configuration === undefined ? NOTHING : encodeConfiguration(configuration),
-      configurationIndex,
-      sessions: this.#sessions.size,
-    });
+    return digestHeader(this.#header);
   }
 
-  /** What became of a tag, for a waiter whose entry was not applied here but came with a snapshot. */
+  isSessionOpen(session: number): boolean {
+    return this.#header.sessions.isOpen(session);
+  }
+
+  /** Looks up a tag, for a waiter whose entry came with a snapshot and was never applied here. */
   recall(session: number, request: number): SessionLookup {
-    const admission = this.#sessions.admit(session, request);
-    if (admission.kind === "execute") return OPEN;
+    const admission = this.#header.sessions.admit(session, request);
+    if (admission.kind === "execute") return { kind: "open" };
     if (admission.kind !== "repeated") return admission;
     return { kind: "acted", result: this.#resultAt(admission.place) };
   }
 
   #resultAt({ index, ordinal }: JournalPlace): unknown {
     if (this.#recalled?.index !== index) this.#recalled = readJournal(this.#state, index);
-    invariant(this.#recalled !== undefined, "what acted stands in the journal");
+    invariant(this.#recalled !== undefined, "a command that acted is in the journal");
     const { commands, time } = this.#recalled;
-    const resultOf = (place: number) => {
-      const command = commands[place];
-      invariant(command !== undefined, "what acted stands in the journal");
-      const { machine, payload, record } = command;
-      return this.#machine(machine).outcomeOf(payload, record, { index, ordinal: place, time });
-    };
-    if (commands[ordinal + 1]?.joined !== true) return resultOf(ordinal);
-    const results = new Map<number, unknown>();
-    for (let place = ordinal; place === ordinal || commands[place]?.joined === true; place++) {
-      const part = commands[place];
-      if (part !== undefined && part.record.length > 0) results.set(part.machine, resultOf(place));
+    if (commands[ordinal]?.failure !== undefined) return internalError({ index, ordinal });
+    const parts = partsAt(commands, ordinal);
+    const results = parts
+      .filter(({ record }) => record.length > 0)
+      .map(({ machine, payload, record, ordinal: place }) => {
+        return [machine, this.#machine(machine).outcomeOf(payload, record, { index, ordinal: place, time })] as const;
+      });
+    return parts.length === 1 ? results[0]?.[1] : (new Map(results) satisfies JointResults);
+  }
+
+  /** Applies an entry, and returns how many commands it held. */
+  apply(entry: Entry, own: OwnOutcomes): number {
+    return atOnce(this.applying(entry, own));
+  }
+
+  /**
+   * Like `apply`, but pauses after each command, and within long ones. Until the last step, the entry's rows are there and its
+   * journal block is not: the caller must not write, compare or replace the state, or apply another entry.
+   */
+  *applying(entry: Entry, own: OwnOutcomes): Steps<number> {
+    const { applied } = this.#header;
+    invariant(entry.index === applied.index + 1, () => `entry ${entry.index} is applied after ${applied.index}`);
+    invariant(entry.term >= applied.term, "terms never go back in what is applied");
+    if (this.#redo.attempts.length === 0) this.#state.savepoint();
+    const attempt: Attempt = { entry, failed: new Map() };
+    const commands = yield* this.#applySkippingFailures(attempt, own);
+    const redo = this.#redo;
+    redo.attempts.push(attempt);
+    redo.commands += Math.max(1, commands);
+    if (entry.body.kind === "command") redo.bytes += entry.body.payload.length;
+    if (redo.commands >= REDO_COMMANDS_MAX || redo.bytes >= REDO_BYTES_MAX) this.flush();
+    for (const [request, result] of this.#settled.splice(0)) own.settled(request, result);
+    return commands;
+  }
+
+  /**
+   * Starts the entry over whenever a command's rules throw. A command is skipped only if it throws again on freshly loaded
+   * rows. If it doesn't, the fault was in this node's memory, the other nodes won't see it, and this node must end.
+   */
+  *#applySkippingFailures(attempt: Attempt, own: OwnOutcomes): Steps<number> {
+    for (let suspect: RulesError | undefined; ; this.#rollBack()) {
+      try {
+        const commands = yield* this.#applyEntry(attempt, own);
+        if (suspect === undefined) return commands;
+      } catch (error) {
+        if (!(error instanceof RulesError)) throw error;
+        if (suspect === undefined) {
+          suspect = error;
+          continue;
+        }
+        if (suspect.ordinal === error.ordinal) {
+          attempt.failed.set(error.ordinal, { description: error.description, error: error.error });
+          suspect = undefined;
+          continue;
+        }
+      }
+      throw suspect.error;
     }
-    return results satisfies JointResults;
+  }
+
+  /** Returns to the state before the current entry. */
+  #rollBack(): void {
+    const { attempts } = this.#redo;
+    this.#state.rollBack();
+    this.reload();
+    for (const attempt of attempts) atOnce(this.#applyEntry(attempt, ALREADY_REPORTED));
+    this.#settled = [];
+    // Another failure in this entry needn't redo the earlier ones.
+    this.flush();
+    this.#state.savepoint();
+  }
+
+  *#applyEntry(attempt: Attempt, own: OwnOutcomes): Steps<number> {
+    const { index, term, body } = attempt.entry;
+    const commands = body.kind === "command" ? yield* this.#applyBatch(attempt, body.payload, own) : 0;
+    if (body.kind === "configuration") {
+      const { configuration } = body;
+      Object.assign(this.#header, { configuration, configurationIndex: index });
+      // A node that left, or came back with another store, must not act under its old session.
+      this.#header.sessions.closeStrangers(configuration.members);
+    }
+    this.#header.applied = { index, term };
+    return commands;
+  }
+
+  *#applyBatch({ entry: { index }, failed }: Attempt, payload: Uint8Array, own: OwnOutcomes): Steps<number> {
+    const header = this.#header;
+    const batch = Batch.decode(payload);
+    // If a new leader's clock is behind, the time stands still until it has caught up.
+    const time = Math.max(batch.time, header.time);
+    header.time = time;
+    const clock = { time, steadyTime: time + header.setBackMs, stamp: batch.time };
+    const results: Uint8Array[] = [];
+    for (const groupBytes of batch.groups) {
+      const { session, lowWater, commands } = Group.decode(groupBytes);
+      header.sessions.raiseLowWater(session, lowWater);
+      for (const [place, command] of commands.entries()) {
+        if (command.joined === true) continue;
+        if (results.length > 0) yield;
+        const context = { index, ordinal: results.length, ...clock, level: header.level };
+        const hasFailed = failed.has(context.ordinal);
+        results.push(
+          ...(yield* this.#applyCommand({ session, parts: partsAt(commands, place), hasFailed }, context, own)),
+        );
+      }
+    }
+    const failures = [...failed].map(([ordinal, skipped]) => {
+      const failure = { index, ordinal, time, description: skipped.description };
+      writeLastFailure(this.#state, failure);
+      for (const machine of this.#machines.values()) machine.commandFailed?.(failure, skipped.error);
+      skipped.error = undefined;
+      return failure;
+    });
+    for (const machine of this.#machines.values()) machine.endEntry?.();
+    header.journal.append({ index, time, payload, results, failures });
+    return results.length;
+  }
+
+  /** Returns a record for each part. The parts share one tag, so the command acts at most once as a whole. */
+  *#applyCommand(
+    { session, parts, hasFailed }: { readonly session: number; readonly parts: Parts; readonly hasFailed: boolean },
+    context: CommandContext,
+    own: OwnOutcomes,
+  ): Steps<readonly Uint8Array[]> {
+    const [{ machine, request, payload }] = parts;
+    if (machine === SESSION_MACHINE_ID) return [this.#applyOwnCommand(context.index, payload, own)];
+    const { sessions } = this.#header;
+    if (sessions.admit(session, request).kind !== "execute") return parts.map(() => NOTHING);
+    const applied = hasFailed ? [] : yield* this.#execute(parts, context);
+    sessions.acted(session, request, { index: context.index, ordinal: context.ordinal });
+    if (session === own.session)
+      this.#settled.push([request, hasFailed ? internalError(context) : resultOf(parts, applied)]);
+    return parts.map((_part, place) => applied[place]?.record ?? NOTHING);
+  }
+
+  /** Runs a command's parts on their machines. @throws RulesError if every node would throw here */
+  *#execute(parts: Parts, context: CommandContext): Steps<readonly (Applied | undefined)[]> {
+    const [{ machine: id, payload }] = parts;
+    const machine = this.#machine(id);
+    let applied: readonly (Applied | undefined)[];
+    try {
+      if (parts.length > 1) applied = applyJointly(this.#mounted(parts), context);
+      else if (machine.applying === undefined) applied = [machine.apply(payload, context)];
+      else applied = [yield* machine.applying(payload, context)];
+    } catch (error) {
+      if (!isDeterministic(error)) throw error;
+      const descriptions = this.#mounted(parts).map((part) => part.machine.describe?.(part.payload));
+      throw descriptions.includes(undefined) ? error : new RulesError(context.ordinal, descriptions.join(", "), error);
+    }
+    for (const outcome of applied) if (outcome?.nextTime !== undefined) this.#setBack(outcome.nextTime);
+    return applied;
+  }
+
+  #mounted(parts: Parts) {
+    return parts.map(({ machine, payload }) => ({ machine: this.#machine(machine), payload }));
   }
 
   #machine(id: number): Machine {
@@ -181,104 +316,7 @@ export class ReplicatedState {
     return machine;
   }
 
-  isSessionOpen(session: number): boolean {
-    return this.#sessions.isOpen(session);
-  }
-
-  /** Returns how many commands the entry held. */
-  apply(entry: Entry, own: OwnOutcomes): number {
-    return atOnce(this.applying(entry, own));
-  }
-
-  /**
-   * As `apply`, a command with each step, or a part of a long one. Until the last one the state is in the middle of an entry: its rows are there, and
-   * its block of the journal is not. The caller must not write, compare or replace it meanwhile, or apply another entry.
-   */
-  *applying(entry: Entry, own: OwnOutcomes): Steps<number> {
-    const { applied } = this.#header;
-    invariant(entry.index === applied.index + 1, () => `entry ${entry.index} is applied after ${applied.index}`);
-    invariant(entry.term >= applied.term, "terms never go back in what is applied");
-    let commands = 0;
-    if (entry.body.kind === "command") commands = yield* this.#applyBatch(entry.index, entry.body.payload, own);
-    else if (entry.body.kind === "configuration") this.#applyConfiguration(entry.index, entry.body.configuration);
-    this.#header.applied = { index: entry.index, term: entry.term };
-    for (const [request, result] of this.#settled.splice(0)) own.settled(request, result);
-    return commands;
-  }
-
-  /** A node that left the cluster, or came back under its id with another store, acts no more under an old session. */
-  #applyConfiguration(index: LogIndex, configuration: Configuration): void {
-    this.#header.configuration = configuration;
-    this.#header.configurationIndex = index;
-    this.#sessions.closeStrangers(configuration.members);
-  }
-
-  *#applyBatch(index: LogIndex, payload: Uint8Array, own: OwnOutcomes): Steps<number> {
-    const batch = Batch.decode(payload);
-    // A leader whose clock is behind its predecessor's stamps too low: time stands still, it never goes back.
-    const time = Math.max(batch.time, this.#header.time);
-    this.#header.time = time;
-    const { setBackMs } = this.#header;
-    const clock = { time, steadyTime: time + setBackMs, stamp: batch.time };
-    const results: Uint8Array[] = [];
-    for (const groupBytes of batch.groups) {
-      const group = Group.decode(groupBytes);
-      this.#sessions.raiseLowWater(group.session, group.lowWater);
-      const { session, commands } = group;
-      for (const [place, command] of commands.entries()) {
-        if (command.joined === true) continue;
-        if (results.length > 0) yield;
-        const context = { index, ordinal: results.length, ...clock, level: this.#header.level };
-        if (commands[place + 1]?.joined !== true) {
-          results.push(yield* this.#applyCommand(context, session, command, own));
-        } else results.push(...this.#applyParts(context, session, partsAt(commands, place), own));
-      }
-    }
-    for (const machine of this.#machines.values()) machine.endEntry?.();
-    this.#journal.append({ index, time, payload, results });
-    return results.length;
-  }
-
-  *#applyCommand(
-    context: CommandContext,
-    session: number,
-    command: TaggedCommand,
-    own: OwnOutcomes,
-  ): Steps<Uint8Array> {
-    if (command.machine === SESSION_MACHINE_ID) return this.#applyOwnCommand(context.index, command.payload, own);
-    if (this.#sessions.admit(session, command.request).kind !== "execute") return NOTHING;
-    const machine = this.#machine(command.machine);
-    const { result, record, nextTime } =
-      machine.applying === undefined
-        ? machine.apply(command.payload, context)
-        : yield* machine.applying(command.payload, context);
-    if (nextTime !== undefined) this.#setBack(nextTime);
-    this.#sessions.acted(session, command.request, { index: context.index, ordinal: context.ordinal });
-    if (session === own.session) this.#settled.push([command.request, result]);
-    return record;
-  }
-
-  /** One tag for all of them: whatever acts at most once does so as a whole. */
-  #applyParts(context: CommandContext, session: number, parts: Parts, own: OwnOutcomes): Uint8Array[] {
-    const [{ request }] = parts;
-    if (this.#sessions.admit(session, request).kind !== "execute") return parts.map(() => NOTHING);
-    const applied = applyJointly(
-      parts.map(({ machine, payload }) => ({ machine: this.#machine(machine), payload })),
-      context,
-    );
-    const results = new Map<number, unknown>();
-    for (const [place, part] of parts.entries()) {
-      const outcome = applied[place];
-      if (outcome === undefined) continue;
-      results.set(part.machine, outcome.result);
-      if (outcome.nextTime !== undefined) this.#setBack(outcome.nextTime);
-    }
-    this.#sessions.acted(session, request, { index: context.index, ordinal: context.ordinal });
-    if (session === own.session) this.#settled.push([request, results satisfies JointResults]);
-    return applied.map((outcome) => outcome?.record ?? NOTHING);
-  }
-
-  /** From the next entry on: this one has one time for all its commands. */
+  /** Sets the time back from the next entry on: all commands of an entry have the same time. */
   #setBack(time: number): void {
     invariant(time <= this.#header.time, "a command sets the time back, never ahead");
     this.#header.setBackMs += this.#header.time - time;
@@ -291,7 +329,7 @@ export class ReplicatedState {
     return body.$case === "raiseLevel" ? this.#raiseLevel(body.value) : this.#register(index, body.value, own);
   }
 
-  /** Several leaders may propose the same one: the first counts. */
+  /** Several leaders may propose the same level. Only the first proposal acts. */
   #raiseLevel({ level }: RaiseLevel): Uint8Array {
     this.#requireKnown(level);
     if (level <= this.#header.level) return NOTHING;
@@ -299,61 +337,40 @@ export class ReplicatedState {
     return ACTED;
   }
 
+  /** A node that continued without supporting the level would diverge from the others. */
+  #requireKnown(level: number): void {
+    invariant(
+      level <= this.#newestLevel,
+      () =>
+        `the cluster goes by level ${level}, and this version of Folio knows levels up to ${this.#newestLevel}: ` +
+        "start the version that the other nodes run",
+    );
+  }
+
   #register(index: LogIndex, registration: RegisterSession, own: OwnOutcomes): Uint8Array {
-    const { configuration } = this.#header;
+    const { configuration, sessions } = this.#header;
     // Before the first configuration there are no members to check against; no cluster has registrations there.
     if (configuration !== undefined && !isMemberStore(configuration.members, registration)) return NOTHING;
-    const session = this.#sessions.register({ index, ...registration });
+    const session = sessions.register({ index, ...registration });
     if (registration.nonce === own.nonce) own.registered(session);
     return session === index ? ACTED : NOTHING;
   }
-
-  /** Puts everything that is only in memory into the state store's overlay, for the next checkpoint. */
-  flush(): void {
-    for (const machine of this.#machines.values()) machine.flush();
-    const { applied, time, setBackMs, configuration, configurationIndex, level } = this.#header;
-    // Versions that know no levels would go on by the first one.
-    if (level > FIRST_LEVEL) this.#state.requireLevels();
-    const header = {
-      appliedIndex: applied.index,
-      appliedTerm: applied.term,
-      time,
-      setBackMs,
-      journalHead: this.#journal.headHash,
-      configuration: configuration && toConfigurationRecord(configuration),
-      configurationIndex,
-      sessions: this.#sessions.stored(),
-      level: level === FIRST_LEVEL ? 0 : level,
-    };
-    this.#state.put(HEADER_KEY, StateHeader.encode(header, this.#writer).finish());
-  }
 }
 
-type Parts = readonly [TaggedCommand, ...TaggedCommand[]];
-
-/** The command that begins there, and what is joined to it. */
-function partsAt(commands: readonly TaggedCommand[], place: number): Parts {
+/** The command that starts at `place`, with the parts that are joined to it. */
+function partsAt<Part extends Pick<TaggedCommand, "joined">>(commands: readonly Part[], place: number) {
   const first = commands[place];
-  invariant(first !== undefined, "a command begins there");
-  const parts: [TaggedCommand, ...TaggedCommand[]] = [first];
-  for (let next = place + 1; commands[next]?.joined === true; next++) parts.push(commands[next] as TaggedCommand);
+  invariant(first !== undefined, "a command starts there");
+  const parts: [Part, ...Part[]] = [first];
+  for (let next = place + 1; commands[next]?.joined === true; next++) parts.push(commands[next] as Part);
   return parts;
 }
 
-/** What the header row holds; empty beginnings where there is none yet. */
-function readStored(state: StateStore): { sessions: SessionTable; journal: Journal; header: Header } {
-  const bytes = state.get(HEADER_KEY);
-  const stored = bytes === undefined ? undefined : StateHeader.decode(bytes);
-  return {
-    sessions: new SessionTable(stored?.sessions ?? []),
-    journal: new Journal(state, stored?.journalHead ?? NOTHING),
-    header: {
-      applied: { index: stored?.appliedIndex ?? 0, term: stored?.appliedTerm ?? 0 },
-      time: stored?.time ?? 0,
-      setBackMs: stored?.setBackMs ?? 0,
-      configuration: stored?.configuration && fromConfigurationRecord(stored.configuration),
-      configurationIndex: stored?.configurationIndex ?? 0,
-      level: Math.max(FIRST_LEVEL, stored?.level ?? 0),
-    },
-  };
+function resultOf(parts: Parts, applied: readonly (Applied | undefined)[]): unknown {
+  if (parts.length === 1) return applied[0]?.result;
+  const results = parts.flatMap(({ machine }, place) => {
+    const outcome = applied[place];
+    return outcome === undefined ? [] : [[machine, outcome.result] as const];
+  });
+  return new Map(results) satisfies JointResults;
 }

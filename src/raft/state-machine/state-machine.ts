@@ -1,4 +1,5 @@
 import type { LogIndex } from "../core/types.js";
+import type { CommandFailure } from "./command-failure.js";
 import type { Steps } from "./steps.js";
 
 /** Where a command stands in the log, and its entry's time. */
@@ -88,6 +89,13 @@ export interface Machine {
    * @param why in the other part's words
    */
   abort?(payload: Uint8Array, context: CommandContext, why: string): Applied | undefined;
+  /**
+   * Names a command for the record of its failure, such as "draw INV". Without this method, or if it returns undefined
+   * because this version can't read the command, an exception in the rules ends the node.
+   */
+  describe?(payload: Uint8Array): string | undefined;
+  /** A command of any machine failed. @param error undefined if the entry is being applied again, after a rollback */
+  commandFailed?(failure: CommandFailure, error: Error | undefined): void;
   /** All commands of an entry were applied: what is made once for an entry is made now. */
   endEntry?(): void;
   /** Puts everything that apply changed and that is still only in caches into the state store. */

@@ -58,6 +58,10 @@ export interface StateStore {
   get(key: string): Uint8Array | undefined;
   put(key: string, value: Uint8Array): void;
   delete(key: string): void;
+  /** Marks the state that `rollBack` returns to. Every checkpoint does so, too. */
+  savepoint(): void;
+  /** Undoes all changes since the newest savepoint. */
+  rollBack(): void;
   /**
    * From the next checkpoint on only versions open this state that know levels (src/raft/state-machine/feature-levels.ts): older ones say that a
    * newer version wrote it.

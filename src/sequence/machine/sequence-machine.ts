@@ -1,4 +1,5 @@
 import { invariant } from "../../lib/assert.js";
+import type { CommandFailure } from "../../raft/state-machine/command-failure.js";
 import { WireWriter } from "../../raft/state-machine/protobuf-writer.js";
 import type {
   Applied,
@@ -19,7 +20,7 @@ import type { LastBackup } from "../state/last-backup.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import { AuditChain, CHAIN_LEVEL } from "./audit/chain.js";
 import { auditEntryOf } from "./audit/record.js";
-import { decodeCommand } from "./codec/commands.js";
+import { decodeCommand, describeCommand } from "./codec/commands.js";
 import { decodeResult, encodeResult, outcomeOf, recordOf } from "./codec/results.js";
 import { allKeyedDraws } from "./codec/row-keys.js";
 import { scratchOver } from "./dry-run.js";
@@ -52,6 +53,8 @@ export class SequenceMachine implements Machine {
   readonly history: History;
   /** Called after each traced command is applied. No result depends on it. */
   onTraced: ((command: Command, place: TracedPlace) => void) | undefined;
+  /** Called once for each command, of any machine, whose rules threw. */
+  onFailure: ((failure: CommandFailure, error: Error) => void) | undefined;
   readonly #state: StateStore;
   readonly #sweep: KeySweep;
   /** Used again and again: empty between two records. */
@@ -130,6 +133,15 @@ export class SequenceMachine implements Machine {
     return { verdict: replayed ? "repeats" : "acts", output };
   }
 
+  readonly describe = describeCommand;
+
+  /** Failures of all machines are listed in the cluster's part of the audit trail. */
+  commandFailed(failure: CommandFailure, error: Error | undefined): void {
+    this.tables.indexAudit(CLUSTER);
+    this.tables.endCommand(failure.index, undefined);
+    if (error !== undefined) this.onFailure?.(failure, error);
+  }
+
   endEntry(): void {
     this.chain.endEntry();
   }
@@ -144,6 +156,8 @@ export class SequenceMachine implements Machine {
     this.chain.reload();
     this.knownNumbers.reload();
     this.#steadyTime = 0;
+    // A command that threw may have left half a record.
+    this.#writer.finish();
   }
 
   outcomeOf(payload: Uint8Array, record: Uint8Array, place: CommandPlace): CommandResult {

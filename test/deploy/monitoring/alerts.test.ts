@@ -51,6 +51,11 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   FolioStateDiverged: {
     series: { 'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0 1x${LOOKS}` },
   },
+  FolioCommandFailed: {
+    series: {
+      'command_failure_timestamp_seconds{job="folio",instance="a",message_id="12-0",command="draw INV"}': `1x${LOOKS}`,
+    },
+  },
   FolioNodeDown: { series: { 'up{job="folio",instance="b"}': `1 0x${LOOKS}` } },
   FolioNodeNotReady: { series: { 'raft_node_ready{job="folio",instance="a"}': `1 0x${LOOKS}` } },
   FolioMemberBehind: { series: { 'raft_member_lag_entries{job="folio",instance="a",member="2"}': `0+1000x${LOOKS}` } },

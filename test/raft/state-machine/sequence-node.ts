@@ -1,6 +1,7 @@
 import { Batch, Group } from "../../../src/generated/folio/log/v1/log.js";
 import type { Configuration, Entry, EntryBody, LogIndex, Position, Term } from "../../../src/raft/core/types.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
+import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
@@ -84,12 +85,12 @@ export class SequenceNode {
   readonly replicated: ReplicatedState;
   readonly #deferred: (() => void)[] = [];
 
-  constructor(disk = new MemoryDisk()) {
+  constructor(disk = new MemoryDisk(), plugins: (state: StateStore) => readonly Machine[] = () => []) {
     this.disk = disk;
     const defer = (callback: () => void) => this.#deferred.push(callback);
     this.state = openMemoryStateStore({ disk, nodeId: 1, storeId: "0".repeat(32), defer });
     this.machine = new SequenceMachine(this.state);
-    this.replicated = new ReplicatedState(this.state, [this.machine]);
+    this.replicated = new ReplicatedState(this.state, [this.machine, ...plugins(this.state)]);
   }
 
   /** What the commands of a session came to, by request. */

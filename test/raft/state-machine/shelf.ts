@@ -57,6 +57,10 @@ export class ShelfMachine implements Machine {
     return this.#keep(read<ShelfMove>(payload).key, { left: null, earlierOutputs: [], why });
   }
 
+  describe(): string {
+    return "shelf";
+  }
+
   flush(): void {
     this.#state.put(LEFT_KEY, written(this.#left));
   }

@@ -51,6 +51,8 @@ export function startProcess(world: World, node: ProcessOwner): Process {
   const state = openState(world, node, log);
   watchState(world, node, state);
   const machines = mountMachines(state);
+  // No rule may throw here. Without `describe` that ends the node, which the run reports.
+  for (const machine of Object.values(machines)) Object.assign(machine, { describe: undefined });
   watchMachine(world, node, machines.sequence);
   sweepLater(world, node, machines.sequence);
   watchStock(world, node, machines.inventory);

@@ -7,7 +7,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a checkpoint without its lastApplied",
     patches: [
       {
-        file: "src/raft/state-machine/replicated-state.js",
+        file: "src/raft/state-machine/header.js",
         find: "appliedIndex: applied.index,",
         replace: "appliedIndex: Math.max(0, applied.index - 1),",
       },

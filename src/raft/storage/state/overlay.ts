@@ -37,6 +37,8 @@ export class Overlay {
   /** Where the next key's notes begin. */
   #end = 0;
   #bytes = 0;
+  /** `#end` and `#bytes` at the savepoint. `undo` has three numbers for each older row replaced since: note, place, length. */
+  #saved = { end: 0, bytes: 0, undo: [] as number[] };
 
   /** @param hashOf of a key, 32 bits */
   constructor(hashOf = hashOfKey) {
@@ -67,6 +69,23 @@ export class Overlay {
 
   delete(key: string): void {
     this.#note(key, DELETED);
+  }
+
+  savepoint(): void {
+    this.#saved = { end: this.#end, bytes: this.#bytes, undo: [] };
+  }
+
+  /** Blocks are only ever appended to, so the rows of the savepoint are still there. */
+  rollBack(): void {
+    const { end, bytes, undo } = this.#saved;
+    while (undo.length > 0) {
+      const [note, place, rowLength] = undo.splice(-3) as [number, number, number];
+      this.#notes[note + PLACE] = place;
+      this.#notes[note + ROW_LENGTH] = rowLength;
+    }
+    this.#end = end;
+    this.#bytes = bytes;
+    this.#reindex(this.#slots.length);
   }
 
   /** What a checkpoint writes. */
@@ -101,6 +120,7 @@ export class Overlay {
       if (this.#end === this.#notes.length) this.#grow();
     } else {
       const before = this.#notes[note + ROW_LENGTH] as number;
+      if (note < this.#saved.end) this.#saved.undo.push(note, this.#notes[note + PLACE] as number, before);
       if (before !== DELETED) this.#bytes -= before - CHECKSUM_BYTES;
     }
     this.#notes[note + PLACE] = this.#append(key, Math.max(0, rowLength));
@@ -122,11 +142,15 @@ export class Overlay {
     const notes = new Int32Array(this.#notes.length * 2);
     notes.set(this.#notes);
     this.#notes = notes;
-    this.#slots = new Int32Array(this.#slots.length * 2);
     this.#slotShift--;
+    this.#reindex(this.#slots.length * 2);
+  }
+
+  #reindex(slots: number): void {
+    this.#slots = new Int32Array(slots);
     const mask = this.#slots.length - 1;
     for (let note = 0; note < this.#end; note += NOTES) {
-      let slot = (notes[note] as number) >>> this.#slotShift;
+      let slot = (this.#notes[note] as number) >>> this.#slotShift;
       while (this.#slots[slot] !== 0) slot = (slot + 1) & mask;
       this.#slots[slot] = note + 1;
     }

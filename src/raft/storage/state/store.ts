@@ -73,6 +73,14 @@ export class OverlayStateStore implements StateStore {
     this.#active.delete(key);
   }
 
+  savepoint(): void {
+    this.#active.savepoint();
+  }
+
+  rollBack(): void {
+    this.#active.rollBack();
+  }
+
   requireLevels(): void {
     if (this.#levels === "none") this.#levels = "required";
   }

@@ -105,6 +105,7 @@ export class AuditChain {
   /** The store's content was replaced. */
   reload(): void {
     this.#heads.clear();
+    this.#openLinks = new Map();
   }
 }
 

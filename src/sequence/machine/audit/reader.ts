@@ -1,6 +1,6 @@
 import { type JournalEntry, type JournaledCommand, readJournal } from "../../../raft/state-machine/journal.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import { isOfCluster } from "../../audit-trail.js";
+import { COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
 import { CLUSTER } from "../../cluster-prefix.js";
 import {
   type AuditFilter,
@@ -11,7 +11,7 @@ import {
   LATEST,
 } from "../../query.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
-import { prefixOfCommand } from "../codec/commands.js";
+import { decodeProvenance, NO_PROVENANCE, prefixOfCommand } from "../codec/commands.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { DocumentEntries } from "../tables/documents.js";
 import { recordTest } from "./filter.js";
@@ -152,10 +152,23 @@ export class AuditReader {
     const commands = newestFirst ? entry.commands.toReversed() : entry.commands;
     for (const command of commands) {
       if (behind !== undefined && (newestFirst ? command.ordinal >= behind : command.ordinal <= behind)) continue;
+      if (
+        command.failure !== undefined &&
+        kinds?.includes(COMMAND_FAILED) === true &&
+        (prefix ?? CLUSTER) === CLUSTER
+      ) {
+        yield this.#failureRecord(command, entry);
+      }
       if (!this.#isAbout(command, prefix)) continue;
       const record = auditRecord(command, entry, this.#machine.history, kinds);
       if (record !== undefined) yield record;
     }
+  }
+
+  #failureRecord({ machine, ordinal, payload, failure = "" }: JournaledCommand, { index, time }: JournalEntry) {
+    const provenance = machine === this.#machine.id ? decodeProvenance(payload) : NO_PROVENANCE;
+    const messageId = messageIdOf({ index, ordinal });
+    return { messageId, time, prefix: CLUSTER, ...provenance, kind: COMMAND_FAILED, action: failure } as const;
   }
 
   #isAbout(command: JournaledCommand, prefix: string | undefined): boolean {

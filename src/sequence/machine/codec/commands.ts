@@ -5,7 +5,13 @@ import { type Command, kindNamed } from "../../command.js";
 import type { CommandMessage } from "../../command-kind.js";
 import type { Provenance } from "../../state/provenance.js";
 
-const NO_PROVENANCE: Provenance = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
+export const NO_PROVENANCE: Provenance = {
+  principal: "",
+  clientId: "",
+  generatedBy: "",
+  correlationId: "",
+  requestId: "",
+};
 
 /**
  * Encodes a command for the log. Empty fields take no space.
@@ -77,4 +83,15 @@ function withoutAbsent<Fields extends object>(fields: Fields): object {
     return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
   }
   return fields;
+}
+
+/** Names a command by its kind and prefix, without running any rule; undefined if this version doesn't know its kind. */
+export function describeCommand(bytes: Uint8Array): string | undefined {
+  const { body } = CommandBytes.decode(bytes);
+  return body && ("prefix" in body.value ? `${body.$case} ${body.value.prefix}` : body.$case);
+}
+
+/** Who sent a command, without running any rule. */
+export function decodeProvenance(bytes: Uint8Array): Provenance {
+  return present(CommandBytes.decode(bytes).provenance ?? NO_PROVENANCE);
 }

@@ -1,5 +1,5 @@
 import { StoredFills, StoredSlotIndex } from "../../../generated/folio/sequence/v1/sequence.js";
-import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
+import type { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
 import type { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Segment, Series } from "../../state/series.js";
@@ -13,9 +13,10 @@ const SERIES_KEPT = 50;
 export class FillTable implements Fills {
   readonly #state: Pick<StateStore, "get" | "put">;
   readonly #runs: Table<Segment[]>;
-  readonly #writer = new WireWriter();
+  readonly #writer: WireWriter;
 
-  constructor(state: Pick<StateStore, "get" | "put">) {
+  constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
+    this.#writer = writer;
     this.#state = state;
     this.#runs = storedUnderKey<Segment[]>(
       state,

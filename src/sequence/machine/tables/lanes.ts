@@ -1,6 +1,6 @@
 import { StoredMemo } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
-import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
+import type { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
 import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Lane } from "../../state/lane.js";
@@ -11,8 +11,7 @@ const LANES_KEPT = 10_000;
 
 /** Lanes stay decoded, so a busy one costs a row for each checkpoint instead of each draw. */
 export class LaneTable extends Table<Lane> {
-  constructor(state: Pick<StateStore, "get" | "put">) {
-    const writer = new WireWriter();
+  constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
     super({
       capacity: LANES_KEPT,
       load: (id) => {

@@ -1,4 +1,4 @@
-import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
+import type { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
 import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Sequence } from "../../state/ledger.js";
@@ -14,13 +14,15 @@ export class SeriesTable {
   readonly #state: Pick<StateStore, "get" | "put">;
   readonly #sequences: Pick<Table<Sequence>, "get" | "put">;
   readonly #others: Table<Series>;
-  readonly #writer = new WireWriter();
+  readonly #writer: WireWriter;
 
   constructor(
     state: Pick<StateStore, "get" | "put">,
     sequences: Pick<Table<Sequence>, "get" | "put">,
     capacity: number,
+    writer: WireWriter,
   ) {
+    this.#writer = writer;
     this.#state = state;
     this.#sequences = sequences;
     this.#others = new Table({

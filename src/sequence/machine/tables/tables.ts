@@ -120,7 +120,7 @@ export class SequenceTables implements SequenceState {
   constructor(state: Rows, listener?: DefinitionListener, sequencesKept = SEQUENCES_KEPT) {
     this.#state = state;
     this.#listener = listener;
-    this.fills = new FillTable(state);
+    this.fills = new FillTable(state, this.#writer);
     this.#sequences = new Table({
       capacity: sequencesKept,
       load: (prefix) => this.#loadSequence(prefix),
@@ -129,11 +129,11 @@ export class SequenceTables implements SequenceState {
         if (series !== undefined) this.#series.store(series);
       },
     });
-    this.#series = new SeriesTable(state, this.#sequences, sequencesKept);
+    this.#series = new SeriesTable(state, this.#sequences, sequencesKept, this.#writer);
     this.#versions = storedUnderKey(state, VERSIONS_KEPT, (bytes) => this.#zones.decode(bytes), encodeDefinition);
     this.#marks = storedUnderKey(state, MARKS_KEPT, decodeMarks, (marks) => encodeMarks(marks, this.#writer));
     this.#pools = storedUnderKey(state, POOLS_KEPT, decodePool, (pool) => encodePool(pool, this.#writer));
-    this.lanes = new LaneTable(state);
+    this.lanes = new LaneTable(state, this.#writer);
     this.#loadWhole();
   }
 
@@ -146,6 +146,9 @@ export class SequenceTables implements SequenceState {
     this.#pools.clear();
     this.lanes.clear();
     this.fills.clear();
+    // A command that threw may have stopped halfway.
+    this.#audited.length = 0;
+    this.#writer.finish();
     this.#loadWhole();
   }
 

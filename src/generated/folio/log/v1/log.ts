@@ -41,7 +41,7 @@ export interface SessionCommand {
 }
 
 /**
- * From the next command on apply decides by this level (src/machine/levels.ts). Proposed by a leader, alone in its
+ * From the next command on apply decides by this level (src/raft/state-machine/feature-levels.ts). Proposed by a leader, alone in its
  * group (session 0), once every member has said that it knows the level.
  */
 export interface RaiseLevel {
@@ -88,6 +88,20 @@ export interface JournalBlock {
    * means that the command did not act (repeated, below the mark, or of a closed session, or another part was refused).
    */
   results: Uint8Array[];
+  /** The commands whose rules threw. Their results are empty. */
+  failures: CommandFailure[];
+}
+
+/**
+ * A command whose rules threw, and which therefore changed nothing. The error's text differs between versions of Node,
+ * so it only goes to each node's log.
+ */
+export interface CommandFailure {
+  index: number;
+  ordinal: number;
+  time: number;
+  /** The kind of command and its subject, such as "draw INV". */
+  description: string;
 }
 
 /** What the state store keeps beside the machines' own rows; changes with every checkpoint. */
@@ -635,7 +649,7 @@ export const Member: MessageFns<Member> = {
 };
 
 function createBaseJournalBlock(): JournalBlock {
-  return { index: 0, time: 0, previousHash: new Uint8Array(0), payload: new Uint8Array(0), results: [] };
+  return { index: 0, time: 0, previousHash: new Uint8Array(0), payload: new Uint8Array(0), results: [], failures: [] };
 }
 
 export const JournalBlock: MessageFns<JournalBlock> = {
@@ -654,6 +668,9 @@ export const JournalBlock: MessageFns<JournalBlock> = {
     }
     for (const v of message.results) {
       writer.uint32(42).bytes(v!);
+    }
+    for (const v of message.failures) {
+      CommandFailure.encode(v!, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -709,6 +726,93 @@ export const JournalBlock: MessageFns<JournalBlock> = {
             }
 
             message.results.push(reader.bytes());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.failures.push(CommandFailure.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCommandFailure(): CommandFailure {
+  return { index: 0, ordinal: 0, time: 0, description: "" };
+}
+
+export const CommandFailure: MessageFns<CommandFailure> = {
+  encode(message: CommandFailure, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.ordinal !== 0) {
+      writer.uint32(16).uint32(message.ordinal);
+    }
+    if (message.time !== 0) {
+      writer.uint32(24).int64(message.time);
+    }
+    if (message.description !== "") {
+      writer.uint32(34).string(message.description);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommandFailure {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommandFailure();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.ordinal = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.time = longToNumber(reader.int64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.description = reader.string();
             continue;
           }
         }

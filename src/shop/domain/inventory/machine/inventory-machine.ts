@@ -71,6 +71,11 @@ export class InventoryMachine implements Machine {
     return { result: outcomes, record: Result.encode({ outcomes }, this.#writer).finish() };
   }
 
+  describe(payload: Uint8Array): string | undefined {
+    const { body } = Command.decode(payload);
+    return body && `stock ${body.$case}`;
+  }
+
   endEntry(): void {
     if (this.tables.eventCount === this.#announcedEvents) return;
     this.#announcedEvents = this.tables.eventCount;
@@ -83,6 +88,8 @@ export class InventoryMachine implements Machine {
 
   reload(): void {
     this.tables.reload();
+    // A command that threw may have left half a record.
+    this.#writer.finish();
     this.endEntry();
   }
 

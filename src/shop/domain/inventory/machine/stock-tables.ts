@@ -95,6 +95,8 @@ export class StockTables implements StockState {
     this.#counts = this.#readCounts();
     this.#countsAreDirty = false;
     this.#oldestKey = undefined;
+    // A command that threw may have left half a row.
+    this.#writer.finish();
     this.observer?.reloaded();
   }
 

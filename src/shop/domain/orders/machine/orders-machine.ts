@@ -52,6 +52,11 @@ export class OrdersMachine implements Machine {
     return problem === undefined ? undefined : refuses("unauthorized", problem);
   }
 
+  describe(payload: Uint8Array): string | undefined {
+    const { body } = Command.decode(payload);
+    return body && `orders ${body.$case}`;
+  }
+
   flush(): void {
     this.tables.flush();
   }

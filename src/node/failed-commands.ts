@@ -1,0 +1,28 @@
+import type { Logger } from "pino";
+import { Gauge, type Registry } from "prom-client";
+import { readLastFailure } from "../raft/state-machine/command-failure.js";
+import type { StateStore } from "../raft/storage/state-store.js";
+import type { SequenceMachine } from "../sequence/machine/sequence-machine.js";
+import { messageIdOf } from "../sequence/state/idempotency-record.js";
+
+/** Reports commands whose rules threw: each in the log, with its stack, and the newest in a metric that survives restarts. */
+export function reportFailedCommands(
+  machine: SequenceMachine,
+  { state, registry, logger }: { readonly state: StateStore; readonly registry: Registry; readonly logger: Logger },
+): void {
+  machine.onFailure = (failure, error) => {
+    const fields = { err: error, message_id: messageIdOf(failure), command: failure.description };
+    logger.error(fields, `command ${fields.message_id} (${fields.command}) hit a bug in Folio, and changed nothing`);
+  };
+  const last: Gauge<"message_id" | "command"> = new Gauge({
+    name: "command_failure_timestamp_seconds",
+    help: "When the newest command that hit a bug in the rules was applied, since the epoch; absent if none has.",
+    labelNames: ["message_id", "command"],
+    registers: [registry],
+    collect: () => {
+      const failure = readLastFailure(state);
+      last.reset();
+      if (failure !== undefined) last.labels(messageIdOf(failure), failure.description).set(failure.time / 1000);
+    },
+  });
+}

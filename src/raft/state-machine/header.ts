@@ -1,0 +1,79 @@
+import { createHash } from "node:crypto";
+import { StateHeader } from "../../generated/folio/log/v1/log.js";
+import { encodeConfiguration, fromConfigurationRecord, toConfigurationRecord } from "../configuration-codec.js";
+import type { Configuration, LogIndex, Position } from "../core/types.js";
+import type { StateStore } from "../storage/state-store.js";
+import { FIRST_LEVEL } from "./feature-levels.js";
+import { Journal } from "./journal.js";
+import { SessionTable } from "./sessions.js";
+
+const HEADER_KEY = "h/header";
+const NOTHING = new Uint8Array(0);
+const DIGEST_BYTES = 16;
+
+/** The part of the replicated state that belongs to no machine. It is stored as one row. */
+export interface Header {
+  applied: Position;
+  time: number;
+  /** The total by which commands have set the time back. */
+  setBackMs: number;
+  configuration: Configuration | undefined;
+  configurationIndex: LogIndex;
+  level: number;
+  readonly sessions: SessionTable;
+  readonly journal: Journal;
+}
+
+/** Two nodes with different digests at one index have applied different entries, or got different results. */
+export interface StateDigest {
+  readonly index: LogIndex;
+  readonly hash: Uint8Array;
+}
+
+/** Reads the header row. A new store has none, and gets the initial values. */
+export function readHeader(state: StateStore): Header {
+  const bytes = state.get(HEADER_KEY);
+  const stored = bytes === undefined ? undefined : StateHeader.decode(bytes);
+  return {
+    applied: { index: stored?.appliedIndex ?? 0, term: stored?.appliedTerm ?? 0 },
+    time: stored?.time ?? 0,
+    setBackMs: stored?.setBackMs ?? 0,
+    configuration: stored?.configuration && fromConfigurationRecord(stored.configuration),
+    configurationIndex: stored?.configurationIndex ?? 0,
+    level: Math.max(FIRST_LEVEL, stored?.level ?? 0),
+    sessions: new SessionTable(stored?.sessions ?? []),
+    journal: new Journal(state, stored?.journalHead ?? NOTHING),
+  };
+}
+
+export function writeHeader(state: StateStore, header: Header): void {
+  const { applied, time, setBackMs, configuration, configurationIndex, level, sessions, journal } = header;
+  // Versions without levels must not open this state: they would apply the rules of level 1.
+  if (level > FIRST_LEVEL) state.requireLevels();
+  const stored = {
+    appliedIndex: applied.index,
+    appliedTerm: applied.term,
+    time,
+    setBackMs,
+    journalHead: journal.headHash,
+    configuration: configuration && toConfigurationRecord(configuration),
+    configurationIndex,
+    sessions: sessions.stored(),
+    level: level === FIRST_LEVEL ? 0 : level,
+  };
+  state.put(HEADER_KEY, StateHeader.encode(stored).finish());
+}
+
+/**
+ * Hashes about a hundred bytes. The journal's head covers every payload and record so far. Only stored fields go in, so
+ * the digest is the same after a restart, and on a node that installed a snapshot.
+ */
+export function digestHeader(header: Header): StateDigest {
+  const { applied, time, configuration, configurationIndex, sessions, journal } = header;
+  const numbers = [applied.index, applied.term, time, configurationIndex, sessions.size, journal.headHash.length];
+  const hash = createHash("sha256")
+    .update(`${numbers.join(" ")}\n`, "latin1")
+    .update(journal.headHash)
+    .update(configuration === undefined ? NOTHING : encodeConfiguration(configuration));
+  return { index: applied.index, hash: new Uint8Array(hash.digest().subarray(0, DIGEST_BYTES)) };
+}
