@@ -38,7 +38,7 @@ export class NumberAccounts {
     // Another definition may count on further up, so that no number is written twice.
     if (kind === "configured") this.#changes++;
     if (kind === "reset") this.#passOver(this.#seriesOf(record), record, Number(record["new_value"]));
-    if (kind === "takenOver" && record["skipped"] !== undefined) {
+    if (kind === "takenOver" && record["skipped"] !== undefined && record["filled"] !== true) {
       // The other system had no such numbers.
       const last = rangesOf([record["skipped"]])[0]?.last;
       if (last !== undefined) this.#passOver(this.#seriesOf(record), record, last);

@@ -3,7 +3,7 @@ import { invariant } from "../../lib/assert.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import type { CommandResult, NumberRange } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import { sizeOf } from "../../sequence/state/slot-ranges.js";
+import { type SlotRange, sizeOf, within } from "../../sequence/state/slot-ranges.js";
 
 export type Taken = Extract<CommandResult, { readonly kind: "takenOver" }>;
 
@@ -34,7 +34,7 @@ export function importedSeriesOf(taken: readonly Taken[]): Static<typeof importe
       first_full_number: written(first, rangeOf(first).first),
       last_full_number: written(last, rangeOf(last).last),
       count: all.reduce((sum, one) => sum + listedCount(one), 0),
-      missing: all.reduce((sum, one) => sum + missingBefore(one), 0),
+      missing: countMissing(all, rangeOf(last).last),
     };
   });
 }
@@ -54,6 +54,19 @@ function written({ definition, date, scope }: Taken, counter: number): string {
   return numberRenderer(definition, date, scope)(counter);
 }
 
-function missingBefore({ skipped, definition: { step } }: Taken): number {
-  return skipped === undefined ? 0 : (skipped.last - skipped.first) / step + 1;
+/** The skipped slots up to the list's last number, except those that the list went on to fill. */
+function countMissing(list: readonly Taken[], last: number): number {
+  let missing = 0;
+  let hole: SlotRange | undefined;
+  for (const { skipped, ranges, repeated, definition } of list) {
+    const { step } = definition;
+    for (const range of repeated ? [] : ranges) {
+      const filled = hole && within(hole, range);
+      if (filled !== undefined) missing -= sizeOf(filled);
+    }
+    if (skipped === undefined) continue;
+    hole = within({ ...skipped, step }, { first: 0, last });
+    if (hole !== undefined) missing += sizeOf(hole);
+  }
+  return missing;
 }

@@ -10,7 +10,7 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
 import { type Allocation, enterAudit, takeNumbers } from "../draws/allocate.js";
-import { hasDrawn, type ImportRequest, importParts, orderProblem } from "../draws/import-rules.js";
+import { hasDrawn, holeAfter, type ImportRequest, importParts, orderProblem } from "../draws/import-rules.js";
 import { dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/select-series.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
 import { invalid, type Refused, refused } from "../rejection.js";
@@ -52,7 +52,7 @@ export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused"> {
   readonly kind: "takenOver";
   /** All numbers were known already, and nothing changed. */
   readonly repeated: boolean;
-  /** Slots before these numbers that the list doesn't have. */
+  /** Slots that the list doesn't have: before these numbers, or after them if they precede the whole series. */
   readonly skipped: NumberRange | undefined;
   /** Set if only some numbers are new: all numbers of the command. `ranges` and `count` are then the new ones. */
   readonly listed?: NumberRange;
@@ -221,7 +221,9 @@ function importNumbers(
   const { prefix, count, documentDate } = given;
   const { index, ordinal, time } = context;
   const { unreached } = parts;
-  const skipped = skippedBefore(range.first, definition.step, nextCounter(definition, found?.current, floor));
+  const skipped =
+    skippedBefore(range.first, definition.step, nextCounter(definition, found?.current, floor)) ??
+    holeAfter(state, old, context.level);
   const lastDay = latestDocumentDay(old, context.level);
   const added = unreached === undefined ? parts.skipped : [...parts.skipped, unreached];
   // After Folio's own draws all imports are fills, so `takenUntil` never covers a number that was drawn.

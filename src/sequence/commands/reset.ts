@@ -8,6 +8,7 @@ import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/templ
 import { localDate } from "../definition/time-zone.js";
 import { profiledResetProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
+import { STRICT_IMPORT_LEVEL } from "../draws/import-rules.js";
 import { dateProblem, scopeProblem } from "../draws/select-series.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
 import { invalid, type Refused, refused } from "../rejection.js";
@@ -149,6 +150,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   }
   if (reset.mayBeIssued === true) {
     guardCurrent(series);
+    series.wasRestored = context.level >= STRICT_IMPORT_LEVEL;
     freezePool(state, series, context.steadyTime);
     // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.
     enterReach(ledger, { last: newValue, day: periodEndDays(date, definition) });

@@ -4,17 +4,26 @@ import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.j
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { FILL_LEVEL, FILLS_MAX, hasRoomFor, isOfEpoch, PARTS_MAX, type Parts, splitIntoParts } from "../slots/fills.js";
-import { fillFrom, markOf, runOf, stateOf, stretchesOf } from "../slots/slots.js";
+import { fillFrom, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
+import { parseFingerprint } from "../state/idempotency-record.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
-import type { SlotRange } from "../state/slot-ranges.js";
+import type { ChangePlace } from "../state/slot-mark.js";
+import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import type { DocumentAndScope } from "./earlier-draw.js";
+import { replay } from "./earlier-draw.js";
 import { findDocumentNumbers } from "./replay.js";
 import type { DrawPlace } from "./select-series.js";
 import { reachedElsewhere } from "./series-spellings.js";
+
+/**
+ * From this level on, a number that Folio drew only counts as a listed one if its document agrees or the series was restored,
+ * and an import below the series' first number records the holes it leaves.
+ */
+export const STRICT_IMPORT_LEVEL = 7;
 
 /** The numbers of one import command, and the series they belong to. */
 export interface ImportRequest {
@@ -65,24 +74,51 @@ function knownProblem(
   { steadyTime, level }: CommandContext,
 ): Refused | undefined {
   const { first, last } = known;
-  if (runOf(state, series, first, level) === undefined) {
+  const run = runOf(state, series, first, level);
+  if (run === undefined) {
     return refused("CONFLICT", "first", `${written(old, first)} lies between two steps of the sequence`);
   }
-  const fill = fillFrom(state, series, first);
-  const isImported = last <= (series.takenUntil ?? NO_FLOOR) || (fill !== undefined && fill.first <= first);
-  // After a restore or a reset, a full list has Folio's own numbers, too. Otherwise two systems issued the same number.
-  if (!isImported && !wasMoved(series, old.sequence.definition.start)) return drawnByFolio(old, series);
-  const unused = isImported ? undefined : unusedProblem(state, old, series, known, steadyTime);
-  if (unused !== undefined) return unused;
-  // A void number no longer has a document to compare.
-  const isVoid = old.range.first === old.range.last && markOf(state, series, first)?.state === "void";
-  if (old.documentRef === "" || isVoid) return undefined;
+  const isImported = last <= (series.takenUntil ?? NO_FLOOR) || run === fillFrom(state, series, first);
+  const mark = old.range.first === old.range.last ? markOf(state, series, first) : undefined;
+  const voidMatch = mark?.state === "void" ? matchVoidNumber(state, old, series, mark.change, level) : "no";
+  if (voidMatch === "yes") return undefined;
+  const problem = isImported
+    ? undefined
+    : (twoSystemsProblem(old, series, first, level) ?? unusedProblem(state, old, series, known, steadyTime));
+  if (problem !== undefined) return problem;
+  if (old.documentRef === "" || voidMatch === "unknown") return undefined;
   if (isImported) return importedForOtherDocument(old, first);
   return refused(
     "CONFLICT",
     "documentRef",
     `${written(old, first)} was drawn, but not for the document ${old.documentRef}`,
   );
+}
+
+/** Whether the void number was the listed document's. "unknown" if the document has drawn again, which replaced its record. */
+function matchVoidNumber(
+  state: SequenceState,
+  old: ImportRequest,
+  series: Series,
+  voided: ChangePlace,
+  level: number,
+): "yes" | "no" | "unknown" {
+  if (level < STRICT_IMPORT_LEVEL) return "unknown";
+  const { prefix } = series;
+  const memo = state.documentDraw(prefix, old.documentRef);
+  if (memo === undefined) return "no";
+  const drawn = replay(state, { prefix, count: 1 }, { memo, request: parseFingerprint(memo.fingerprint) });
+  if (memo.epoch === series.epoch && hasNumbers(drawn, old.place, old.range)) return "yes";
+  return (memo.confirmedIndex ?? memo.place.index) >= voided.index ? "unknown" : "no";
+}
+
+/** After a restore, a full list has Folio's own numbers, too. Otherwise two systems issued the same number. */
+function twoSystemsProblem(old: ImportRequest, series: Series, counter: number, level: number): Refused | undefined {
+  if (level >= STRICT_IMPORT_LEVEL && series.wasRestored) return undefined;
+  if (!wasMoved(series, old.sequence.definition.start)) return drawnByFolio(old, series);
+  if (level < STRICT_IMPORT_LEVEL) return undefined;
+  const detail = `${written(old, counter)} was drawn here, so two systems may have issued it: if it is the same document, list it with the document_ref it was drawn for, or leave it out`;
+  return refused("CONFLICT", "first", detail);
 }
 
 /** A number that is released or reserved may still go to another document. */
@@ -106,6 +142,21 @@ function unusedProblem(
 /** Whether the counter has jumped since the last import, or since the series began. */
 function wasMoved({ segment, current, takenUntil }: Series, start: number): boolean {
   return segment === undefined || current > segment.last || segment.first > (takenUntil ?? start);
+}
+
+/**
+ * The hole between numbers that are imported below everything the series knows, and what it knows. No reset or import has
+ * recorded those slots as skipped.
+ */
+export function holeAfter(state: SequenceState, old: ImportRequest, level: number): NumberRange | undefined {
+  const { found, range } = old;
+  if (level < STRICT_IMPORT_LEVEL || found === undefined) return undefined;
+  const { start, step } = old.sequence.definition;
+  const issuedFrom = runFrom(state, found, 0)?.first ?? found.current + 1;
+  const knownFrom = state.fills.isSlotIndexed(found, start) ? Math.min(start, issuedFrom) : issuedFrom;
+  const bounds = { first: range.last + 1, last: knownFrom - 1 };
+  const hole = within({ first: range.first, last: bounds.last, step }, bounds);
+  return hole && { first: hole.first, last: hole.last };
 }
 
 /** Whether Folio itself drew the numbers at the end of the last run. */

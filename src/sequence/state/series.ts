@@ -48,6 +48,8 @@ export interface Series {
   takenUntil: number | undefined;
   /** Imports have filled skipped slots of this epoch (slots/fills.ts). */
   hasFills: boolean;
+  /** A restore skipped a safety distance in this epoch, so a list may hold Folio's own numbers (draws/import-rules.ts). */
+  wasRestored: boolean;
 }
 
 /** Numbers drawn without a hole: first, first + step, …, last. */
@@ -91,6 +93,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     endedIndex: 0,
     takenUntil: undefined,
     hasFills: false,
+    wasRestored: false,
   };
 }
 
@@ -197,6 +200,7 @@ export function enterReset(
   series.gaps = 0;
   series.takenUntil = undefined;
   series.hasFills = false;
+  series.wasRestored = false;
 }
 
 /** Treats everything up to the current counter as issued, so that no reset goes back without force. */

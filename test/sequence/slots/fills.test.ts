@@ -3,6 +3,7 @@ import { FILLS_MAX } from "../../../src/sequence/slots/fills.js";
 import { batch, NOBODY, release, takeOver, voided, World } from "../world.js";
 
 const PLAIN = { template: "{PREFIX}-{SEQ}" } as const;
+const CONFLICT = { code: "CONFLICT" } as const;
 
 async function gapsOf(world: World): Promise<readonly string[]> {
   const states = ["skipped", "void"] as const;
@@ -147,4 +148,46 @@ t.test("a released number between two others that are one step apart leaves them
     [1, 2, 3, 4, 5].map(() => world.number("A")),
     ["A-10", "A-15", "A-20", "A-30", "A-40"],
   );
+});
+
+t.test("a list that has numbers which Folio drew after a reset is refused, unless their documents agree", async (t) => {
+  const world = new World();
+  world.configured("A", PLAIN);
+  world.reset("A", 100);
+  for (const documentRef of ["d1", "d2"]) world.number("A", { documentRef });
+  const list = takeOver("A", 99, { count: 4, documentDate: "2026-10-01" });
+  t.match(world.refused(list), { code: "CONFLICT", detail: /^A-101 was drawn here/ });
+  t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
+  world.apply(voided("A", 101));
+  t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
+  for (const documentRef of ["old", "d2", ""]) t.match(world.refused(takeOver("A", 101, { documentRef })), CONFLICT);
+  world.level = 6;
+  t.match(world.apply(list), { count: 2 }, "as it was decided at level 6");
+});
+
+t.test("a void number is only imported again for the document that had it", async (t) => {
+  const world = restored();
+  world.apply(takeOver("A", 4, { documentRef: "b4" }));
+  for (const counter of [3, 4]) {
+    const own = takeOver("A", counter, { documentRef: `b${counter}` });
+    world.apply(voided("A", counter));
+    t.match(world.refused(takeOver("A", counter, { documentRef: "old" })), CONFLICT);
+    t.match(world.apply(own), { repeated: true });
+    world.number("A", { documentRef: own.documentRef });
+    t.match(world.apply(own), { repeated: true }, "also after the document has drawn again");
+  }
+});
+
+t.test("an import below the series' first number lists the holes that it leaves", async (t) => {
+  const world = new World();
+  world.configured("A", { ...PLAIN, start: 4711 });
+  world.number("A");
+  for (const first of [4705, 4706, 4709, 4710]) world.apply(takeOver("A", first));
+  t.same(await gapsOf(world), ["4707-4708 skipped"]);
+  t.match(await world.query({ kind: "gaps", prefix: "A", after: undefined, limit: 9, states: ["skipped"] }), {
+    gaps: [{ changes: [{ reason: "from the old system" }] }],
+  });
+  world.apply(takeOver("A", 4700, { count: 2 }));
+  t.same(await gapsOf(world), ["4702-4704 skipped", "4707-4708 skipped"]);
+  t.equal(world.number("A"), "A-4712");
 });

@@ -123,6 +123,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     endedIndex: stored.endedIndex,
     takenUntil: stored.takenUntil,
     hasFills: stored.hasFills,
+    wasRestored: stored.wasRestored,
   };
 }
 

@@ -612,6 +612,8 @@ export interface StoredSeries {
     | undefined;
   /** Level 6: this epoch has a row of StoredFills. */
   hasFills: boolean;
+  /** Level 7: a restore or recovery skipped a safety distance in this epoch. */
+  wasRestored: boolean;
 }
 
 /** Runs that imports added between the runs of a series, ascending. */
@@ -6189,6 +6191,7 @@ function createBaseStoredSeries(): StoredSeries {
     lastDay: undefined,
     takenUntil: undefined,
     hasFills: false,
+    wasRestored: false,
   };
 }
 
@@ -6244,6 +6247,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     if (message.hasFills !== false) {
       writer.uint32(808).bool(message.hasFills);
+    }
+    if (message.wasRestored !== false) {
+      writer.uint32(816).bool(message.wasRestored);
     }
     return writer;
   },
@@ -6395,6 +6401,14 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.hasFills = reader.bool();
+            continue;
+          }
+          case 102: {
+            if (tag !== 816) {
+              break;
+            }
+
+            message.wasRestored = reader.bool();
             continue;
           }
         }
