@@ -1,5 +1,6 @@
 import { Server, type ServiceDefinition, type UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Backend, CheckpointSigner } from "./backend.js";
+import { createDependencies } from "./endpoint/context.js";
 import type { DrawStreamRpc, Rpc, StreamingRpc } from "./endpoint/rpc.js";
 import { EventFeed } from "./events/feed.js";
 import { ServingStatus } from "./grpc/health.js";
@@ -68,10 +69,10 @@ export function services(
   },
   closing: AbortSignal,
 ): readonly Service[] {
-  const { backend, version } = options;
+  const { backend, signer, version } = options;
   return [
     [sequentialIdDefinition, { ...sequenceRpcs({ ...options, closing }) }],
-    [olderDefinition, { ...olderRpcs(backend, version) }],
+    [olderDefinition, { ...olderRpcs(createDependencies(backend, signer), version) }],
     ...options.plugins.map(({ definition, rpcs }): Service => [definition, rpcs(closing)]),
   ];
 }

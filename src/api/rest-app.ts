@@ -3,14 +3,13 @@ import { exportRoutes } from "./audit/export.js";
 import { EventTickets } from "./auth/event-tickets.js";
 import { backupRoutes } from "./cluster/backup.js";
 import { healthRoutes } from "./cluster/health.js";
-import { clusterRoutes } from "./cluster/status.js";
 import { tokenRoute } from "./cluster/token.js";
-import { CUSTOM_ENDPOINTS } from "./custom-endpoints.js";
-import { demoRoutes } from "./demo/routes.js";
+import { demoEndpoints } from "./demo/routes.js";
 import { createDependencies, type NodeServices } from "./endpoint/context.js";
 import { ENDPOINTS } from "./endpoints.js";
-import { eventRoutes } from "./events/routes.js";
+import { eventRoutes, ticketEndpoint } from "./events/routes.js";
 import { siteRoutes } from "./legacy/site-routes.js";
+import { addDrawRoutes } from "./numbers/draw.js";
 import { collectSchemas, documentation } from "./openapi/routes.js";
 import { consolePages } from "./rest/console.js";
 import { controlAccess } from "./rest/hooks/auth.js";
@@ -21,7 +20,6 @@ import { addRoute } from "./rest/route.js";
 import { answerInOrder, openServer } from "./rest/server.js";
 import type { RestApp, RestOptions } from "./rest/types.js";
 import { refuseLostHeaders, refuseUnknownQueries } from "./rest/validator.js";
-import { planRoutes } from "./sequences/plan.js";
 
 /**
  * The REST edge: validation, access, error mapping. Binds no port; call `listenAt` on what it returns
@@ -50,7 +48,7 @@ const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api,
   refuseUnknownQueries(api);
   refuseLostHeaders(api);
   const dependencies = createDependencies(backend, options.signer);
-  for (const command of CUSTOM_ENDPOINTS) command.routes(api, dependencies);
+  addDrawRoutes(api, backend);
   const services: NodeServices = {
     administration,
     isOpen: () => options.access.authorise(undefined, "drawer").ok,
@@ -60,23 +58,15 @@ const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api,
       ...(options.plugins ?? []).map((one) => one.features),
     ),
   };
-  for (const endpoint of ENDPOINTS) {
+  const demos = options.demo ? demoEndpoints(options.demo, () => options.tls?.certificates.current.ca) : [];
+  for (const endpoint of [...ENDPOINTS, ticketEndpoint(tickets), ...demos]) {
     if (endpoint.route !== undefined) addRoute(api, endpoint, dependencies, services);
   }
-  planRoutes(api, backend);
-  eventRoutes(api, { backend, tickets, logger: options.logger });
+  eventRoutes(api, backend, options.logger);
   exportRoutes(api, backend, options.logger);
-  clusterRoutes(api, backend, options);
   backupRoutes(api, administration, options.logger);
   if (options.keyTokens !== undefined) tokenRoute(api, options.keyTokens);
-  await siteRoutes(api, { ...dependencies, isDemo: options.demo !== undefined, logger: options.logger });
+  await siteRoutes(api, { backend, isDemo: options.demo !== undefined, logger: options.logger });
   for (const plugin of options.plugins ?? [])
     await api.register(async (scope: RestApp) => plugin.register(scope, options));
-  if (options.demo !== undefined)
-    demoRoutes(api, {
-      backend,
-      administration,
-      demo: options.demo,
-      authority: () => options.tls?.certificates.current.ca,
-    });
 };

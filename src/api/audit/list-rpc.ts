@@ -1,30 +1,40 @@
-import type { AuditRequest } from "../../generated/sequentialid/sequential_id.js";
-import type { AuditQuery } from "../../sequence/query.js";
-import type { Backend } from "../backend.js";
+import { Type } from "typebox";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
-import type { RpcNamed } from "../endpoint/rpc.js";
-import { PAGE_LIMIT_DEFAULT } from "../schema/fields.js";
-import { messageIdRule, optionalPrefixRule, pageLimitRule } from "../schema/grpc-validators.js";
-import { eventOf, filterOf } from "./record-messages.js";
+import {
+  flagField,
+  instantField,
+  messageIdField,
+  PAGE_LIMIT_DEFAULT,
+  pageLimitField,
+  prefixField,
+} from "../schema/fields.js";
+import { auditFilter } from "./filter.js";
+import { eventOf, messageFilterProperties, timesOf } from "./record-messages.js";
 
-export function auditRpc(backend: Backend): RpcNamed<"audit"> {
-  return {
-    access: "reader",
-    run: async (request, { isAborted }) => {
-      const { answer } = await backend.query(auditQuery(request), "linearizable", { isAborted });
-      const { records, next = "" } = answerOf(answer, "audit", request.prefix);
-      return { records: records.map(eventOf), next };
-    },
-  };
-}
-
-/** @throws Problem VALIDATION_ERROR */
-function auditQuery(request: AuditRequest): AuditQuery {
-  const { prefix, after, limit: asked, newestFirst } = request;
-  const limit = asked === 0 ? PAGE_LIMIT_DEFAULT : asked;
-  optionalPrefixRule(prefix, "prefix");
-  messageIdRule(after, "after");
-  pageLimitRule(limit, "limit");
-  const query = { kind: "audit", after, limit, newestFirst, filter: filterOf(request) } as const;
-  return prefix === "" ? query : { ...query, prefix };
-}
+export const LIST_RECORDS_RPC = defineEndpoint({
+  rpc: "audit",
+  access: "reader",
+  request: {
+    prefix: Type.Optional(prefixField),
+    after: Type.Optional(messageIdField),
+    // An omitted limit arrives as 0.
+    limit: { ...pageLimitField, minimum: 0 },
+    newest_first: flagField,
+    from_time: Type.Optional(instantField),
+    to_time: Type.Optional(instantField),
+    ...messageFilterProperties,
+  },
+  handler: async (request, { backend, readOptions }) => {
+    const { prefix, after = "", limit, newest_first: newestFirst, from_time = "", to_time = "" } = request;
+    const filter = { ...auditFilter(request), ...timesOf(from_time, to_time) };
+    const query = { kind: "audit", after, limit: limit || PAGE_LIMIT_DEFAULT, newestFirst, filter } as const;
+    const { answer } = await backend.query(
+      prefix === undefined ? query : { ...query, prefix },
+      "linearizable",
+      readOptions,
+    );
+    const { records, next = "" } = answerOf(answer, "audit", prefix ?? "");
+    return { records: records.map(eventOf), next };
+  },
+});

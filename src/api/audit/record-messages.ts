@@ -1,34 +1,14 @@
-import { Event, type WatchRequest } from "../../generated/sequentialid/sequential_id.js";
+import { Event } from "../../generated/sequentialid/sequential_id.js";
 import type { AuditFilter, EventRecord } from "../../sequence/query.js";
-import { auditKindRule, instantRule, textRule } from "../schema/grpc-validators.js";
 import { snakeCase } from "../schema/problem.js";
-import { auditFilter, timeOf } from "./filter.js";
+import { filterProperties, timeOf } from "./filter.js";
 import { type AuditedEvent, recordOf } from "./record-schema.js";
 
 /** What requests for events and for the audit trail have in common, and what both answer. */
 
-type Filtered = Pick<WatchRequest, "kind" | "site" | "documentRef" | "clientId" | "generatedBy" | "correlationId"> & {
-  readonly fromTime?: string;
-  readonly toTime?: string;
-};
-
-/** @throws Problem VALIDATION_ERROR */
-export function filterOf(request: Filtered): AuditFilter {
-  const { kind, site, documentRef, clientId, generatedBy, correlationId, fromTime = "", toTime = "" } = request;
-  auditKindRule(kind, "kind");
-  instantRule(fromTime, "from_time");
-  instantRule(toTime, "to_time");
-  const texts = {
-    site,
-    document_ref: documentRef,
-    client_id: clientId,
-    generated_by: generatedBy,
-    correlation_id: correlationId,
-  };
-  for (const [name, text] of Object.entries(texts)) textRule(text, name);
-  const given = Object.entries({ ...texts, kind }).filter(([, text]) => text !== "");
-  return { ...auditFilter(Object.fromEntries(given)), ...timesOf(fromTime, toTime) };
-}
+const { kind, site, document_ref, client_id, generated_by, correlation_id } = filterProperties;
+/** The filters of both Audit and Watch. */
+export const messageFilterProperties = { kind, site, document_ref, client_id, generated_by, correlation_id };
 
 /** @throws Problem VALIDATION_ERROR for a day that does not exist */
 export function timesOf(fromTime: string, toTime: string): Pick<AuditFilter, "from" | "to"> {

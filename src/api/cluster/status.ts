@@ -1,61 +1,146 @@
-import type { Static } from "typebox";
-import type { Backend, ClusterView, MemberView, SecurityWarning } from "../backend.js";
+import { type Static, Type } from "typebox";
+import type { ClusterView, MemberView, SecurityWarning } from "../backend.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import type { RestApp, RestOptions } from "../rest/types.js";
-import { clusterAnswer, problemResponses } from "../schema/responses.js";
+import { instant, nullableInteger } from "../schema/responses.js";
 
-/** GET /cluster: the members as the asked node sees them. */
-export function clusterRoutes(
-  app: RestApp,
-  backend: Backend,
-  { safety, demo, plugins = [] }: Pick<RestOptions, "safety" | "demo" | "plugins">,
-): void {
-  // Callers expect these two fields, with or without the plugin that sets them.
-  const features = { serves_orders: false, users_elsewhere: false };
-  for (const plugin of plugins) Object.assign(features, plugin.features);
-  app.get(
-    "/cluster",
-    {
-      config: { access: "reader", allowsRestrictedKeys: true },
-      schema: {
-        operationId: "getCluster",
-        tags: ["cluster"],
-        summary: "The members, their roles and how far each trails the leader",
-        response: { 200: clusterAnswer, ...problemResponses },
+const response = Type.Object({
+  cluster_id: Type.String(),
+  node_id: Type.Integer(),
+  leader_id: nullableInteger,
+  term: Type.Integer(),
+  level: Type.Integer({
+    description: "What the cluster decides by; rises once every member runs a version that knows the next one",
+  }),
+  commit_index: Type.Integer(),
+  applied_index: Type.Integer(),
+  healthy: Type.Boolean(),
+  ready: Type.Boolean(),
+  reason: Type.String(),
+  time_zone: Type.String({
+    description: "The default for sequences; empty: UTC by default",
+  }),
+  serves_orders: Type.Boolean({ description: "Whether this node has calls for users and orders, too" }),
+  users_elsewhere: Type.Boolean({ description: "Whether those users live in a service of their own" }),
+  serves_demos: Type.Boolean({ description: "Whether DEMO_ENABLED is set" }),
+  caller: Type.Object(
+    { principal: Type.String(), is_administrator: Type.Boolean() },
+    { description: "Who made this call, as the audit trail would name them" },
+  ),
+  safety: Type.Optional(
+    Type.Array(
+      Type.Object({
+        about: Type.String(),
+        problem: Type.String(),
+        remedy: Type.String(),
+        is_exposed: Type.Boolean({ description: "Others than the node's machine can make use of it" }),
+      }),
+      {
+        description: "Who can do what at this node without a key, and what else is missing before others rely on it",
       },
-    },
-    async ({ principal, isAdministrator }, reply) => {
-      reply.header("cache-control", "no-store");
-      return {
-        ...clusterOf(backend.cluster()),
-        ...features,
-        serves_demos: demo !== undefined,
-        caller: { principal, is_administrator: isAdministrator },
-        ...(safety === undefined ? {} : { safety: safety().map(noteOf) }),
-      };
-    },
-  );
-}
+    ),
+  ),
+  last_backup: Type.Union([Type.Object({ time: instant, index: Type.Integer(), bytes: Type.Integer() }), Type.Null()], {
+    description: "The last verified backup; null: none was reported",
+  }),
+  nodes: Type.Array(
+    Type.Object({
+      id: Type.Integer(),
+      kind: Type.String(),
+      role: Type.String(),
+      address: Type.String(),
+      rest_address: Type.String(),
+      grpc_address: Type.String(),
+      reachable: Type.Boolean(),
+      term: nullableInteger,
+      last_index: nullableInteger,
+      commit_index: nullableInteger,
+      applied_index: nullableInteger,
+      match_index: nullableInteger,
+      lag: nullableInteger,
+      version: Type.String({ description: "Of its software, as it last said; empty where it was never heard" }),
+      newest_level: Type.Union([Type.Integer(), Type.Null()], {
+        description: "The newest level that its version knows",
+      }),
+    }),
+  ),
+});
 
-function clusterOf(
-  view: ClusterView,
-): Omit<Static<typeof clusterAnswer>, "serves_orders" | "users_elsewhere" | "serves_demos" | "caller" | "safety"> {
-  return {
-    cluster_id: view.clusterId,
-    node_id: view.nodeId,
-    leader_id: view.leaderId ?? null,
-    term: view.term,
-    level: view.level,
-    commit_index: view.commitIndex,
-    applied_index: view.appliedIndex,
-    healthy: view.healthy,
-    ready: view.ready,
-    reason: view.reason,
-    time_zone: view.timeZone,
-    last_backup: backupOf(view.lastBackup),
-    nodes: view.nodes.map(memberOf),
-  };
-}
+/** The cluster as this node sees it. */
+export const GET_CLUSTER = defineEndpoint({
+  name: "getCluster",
+  route: "GET /cluster",
+  access: "reader",
+  allowsRestrictedKeys: true,
+  tag: "cluster",
+  summary: "The members, their roles and how far each trails the leader",
+  request: {},
+  response,
+  example: {
+    response: {
+      cluster_id: "3f6c2a9d0b1e4c58",
+      node_id: 1,
+      leader_id: 2,
+      term: 4,
+      level: 2,
+      commit_index: 31,
+      applied_index: 31,
+      healthy: true,
+      ready: true,
+      reason: "",
+      time_zone: "Europe/Berlin",
+      serves_orders: false,
+      users_elsewhere: false,
+      serves_demos: false,
+      caller: { principal: "erp", is_administrator: false },
+      last_backup: { time: "2026-11-20T02:17:04.000Z", index: 27, bytes: 29_350 },
+      nodes: [
+        {
+          id: 2,
+          kind: "voter",
+          role: "leader",
+          address: "10.0.0.2:7070",
+          rest_address: "10.0.0.2:8080",
+          grpc_address: "10.0.0.2:9090",
+          reachable: true,
+          term: 4,
+          last_index: 31,
+          commit_index: 31,
+          applied_index: 31,
+          match_index: 31,
+          lag: 0,
+          version: "0.1.0",
+          newest_level: 2,
+        },
+      ],
+    },
+  },
+  handler: async (_request, { backend, caller, features, securityWarnings }) => {
+    const view = backend.cluster();
+    return {
+      cluster_id: view.clusterId,
+      node_id: view.nodeId,
+      leader_id: view.leaderId ?? null,
+      term: view.term,
+      level: view.level,
+      commit_index: view.commitIndex,
+      applied_index: view.appliedIndex,
+      healthy: view.healthy,
+      ready: view.ready,
+      reason: view.reason,
+      time_zone: view.timeZone,
+      last_backup: backupOf(view.lastBackup),
+      nodes: view.nodes.map(memberOf),
+      // Callers expect these fields, with or without the plugin that sets them.
+      serves_orders: false,
+      users_elsewhere: false,
+      serves_demos: false,
+      ...features,
+      caller: { principal: caller.principal, is_administrator: caller.isAdministrator === true },
+      ...(securityWarnings && { safety: securityWarnings().map(noteOf) }),
+    };
+  },
+});
 
 function noteOf({ about, problem, remedy, isExposed }: SecurityWarning) {
   return { about, problem, remedy, is_exposed: isExposed };
@@ -65,7 +150,7 @@ function backupOf(backup: ClusterView["lastBackup"]) {
   return backup === undefined ? null : { ...backup, time: instantText(backup.time) };
 }
 
-function memberOf(member: MemberView): Static<typeof clusterAnswer>["nodes"][number] {
+function memberOf(member: MemberView): Static<typeof response>["nodes"][number] {
   return {
     id: member.id,
     kind: member.kind,

@@ -1,16 +1,13 @@
 import { once } from "node:events";
 import { type IncomingMessage, request as requestPlainly } from "node:http";
 import { request as requestOverTls } from "node:https";
-import type { FastifyRequest } from "fastify";
-import { Type } from "typebox";
-import type { Administration, Backend, MemberView } from "../backend.js";
+import { type TProperties, Type } from "typebox";
+import type { MemberView } from "../backend.js";
+import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import { exactTime, SITES_SEQUENCE } from "../legacy/site-responses.js";
-import { callerOf } from "../rest/request-context.js";
-import type { DemoOptions, RestApp } from "../rest/types.js";
+import type { DemoOptions } from "../rest/types.js";
 import { provenance } from "../schema/caller.js";
 import { Problem } from "../schema/problem.js";
-import { noExtraProperties } from "../schema/requests.js";
-import { problemResponses } from "../schema/responses.js";
 import { basicDemo, concurrentDemo, gapsDemo, loadDemo } from "./demos.js";
 import { DemoNumbers } from "./drawer.js";
 import { failoverDemo } from "./failover.js";
@@ -27,114 +24,93 @@ const report = Type.Object({
   summary: Type.String(),
   timestamp: Type.String(),
 });
-const howMany = (maximum: number, initial: number) =>
+const example = {
+  name: "basic",
+  steps: ["site-1 drew 1"],
+  sequences: [1],
+  success: true,
+  summary: "all numbers are consecutive",
+  timestamp: exactTime(0),
+};
+const count = (maximum: number, initial: number) =>
   Type.Optional(Type.Integer({ minimum: 1, maximum, default: initial }));
 
-interface DemoParts {
-  readonly backend: Backend;
-  readonly administration: Administration;
-  readonly demo: DemoOptions;
-  /** Of the nodes' certificates, in PEM; undefined: they speak without TLS. */
-  readonly authority: () => string | undefined;
+/**
+ * POST /demo/…, which exist only with DEMO_ENABLED. They draw from the sequence that all sites share.
+ * @param authority the CA certificate of the nodes, in PEM; undefined without TLS
+ */
+export function demoEndpoints({ kill }: DemoOptions, authority: () => string | undefined) {
+  return [
+    defineEndpoint({
+      ...route("demoBasic", "basic", "Six numbers for two sites", {}),
+      handler: (_request, context) => run(context, basicDemo),
+    }),
+    defineEndpoint({
+      ...route("demoConcurrent", "concurrent", "Many callers at once", {
+        threads: count(CALLERS_MAX, 4),
+        requestsPerThread: count(1000, 25),
+      }),
+      handler: ({ threads: callers = 4, requestsPerThread = 25 }, context) =>
+        run(context, (numbers) =>
+          concurrentDemo(numbers, { callers, calls: Math.min(CALLS_MAX, callers * requestsPerThread) }),
+        ),
+    }),
+    defineEndpoint({
+      ...route("demoGaps", "gaps", "A released number is drawn again", {}),
+      handler: (_request, context) => run(context, gapsDemo),
+    }),
+    defineEndpoint({
+      ...route("demoLoadTest", "load-test", "Draw as fast as possible", {
+        totalRequests: count(CALLS_MAX, 1000),
+        concurrentThreads: count(CALLERS_MAX, 10),
+      }),
+      handler: ({ totalRequests: calls = 1000, concurrentThreads: callers = 10 }, context) =>
+        run(context, (numbers) => loadDemo(numbers, { calls, callers })),
+    }),
+    defineEndpoint({
+      ...route("demoFailover", "failover", "Kill the leader while numbers are drawn", {}),
+      ...FOR_ADMINISTRATORS,
+      handler: (_request, context) => {
+        const { backend, administration, caller, reply } = context;
+        const kill = (leader: MemberView) => killNode(leader, reply.request.headers["x-api-key"], authority());
+        return run(context, (numbers) =>
+          failoverDemo({ backend, administration, numbers, run: `demo-${caller.requestId}`, kill }),
+        );
+      },
+    }),
+    defineEndpoint({
+      ...route("demoKill", "kill", "End this node's process at once, as a power cut would", {}),
+      ...FOR_ADMINISTRATORS,
+      handler: async () => {
+        kill();
+        throw new Problem("INTERNAL_ERROR", "the process should have ended");
+      },
+    }),
+  ];
 }
 
-const shown = (outcome: DemoReport) => ({
-  ...outcome,
-  steps: [...outcome.steps],
-  sequences: [...outcome.sequences],
-  timestamp: exactTime(Date.now()),
-});
+const FOR_ADMINISTRATORS = { access: "administrator", config: {} } as const;
 
-/** POST /demo/…: shows what Folio does, with numbers of the sequence that all sites share. Only where DEMO_ENABLED. */
-export function demoRoutes(app: RestApp, { backend, administration, demo, authority }: DemoParts): void {
-  const shared = { tags: ["demonstrations"], response: { 200: report, ...problemResponses } };
-  const config = { access: "drawer", defaultPrefix: SITES_SEQUENCE } as const;
-  const numbersFor = async (request: FastifyRequest): Promise<DemoNumbers> => {
-    const numbers = new DemoNumbers(backend, provenance({ clientId: "demo" }, callerOf(request)));
-    await numbers.open();
-    return numbers;
-  };
-  const nothing = Type.Object({}, noExtraProperties);
+function route<Request extends TProperties>(name: string, path: string, summary: string, request: Request) {
+  return {
+    name,
+    route: `POST /demo/${path}`,
+    access: "drawer",
+    config: { defaultPrefix: SITES_SEQUENCE },
+    tag: "demonstrations",
+    summary,
+    request,
+    inQuery: Object.keys(request),
+    response: report,
+    example: { response: example },
+  } as const;
+}
 
-  app.post(
-    "/demo/basic",
-    {
-      config,
-      schema: { ...shared, operationId: "demoBasic", summary: "Six numbers for two sites", querystring: nothing },
-    },
-    async (request) => shown(await basicDemo(await numbersFor(request))),
-  );
-  const concurrent = Type.Object(
-    { threads: howMany(CALLERS_MAX, 4), requestsPerThread: howMany(1000, 25) },
-    noExtraProperties,
-  );
-  app.post(
-    "/demo/concurrent",
-    {
-      config,
-      schema: { ...shared, operationId: "demoConcurrent", summary: "Many callers at once", querystring: concurrent },
-    },
-    async (request) => {
-      const { threads: callers = 4, requestsPerThread = 25 } = request.query;
-      const calls = Math.min(CALLS_MAX, callers * requestsPerThread);
-      return shown(await concurrentDemo(await numbersFor(request), { callers, calls }));
-    },
-  );
-  app.post(
-    "/demo/gaps",
-    {
-      config,
-      schema: { ...shared, operationId: "demoGaps", summary: "A released number is drawn again", querystring: nothing },
-    },
-    async (request) => shown(await gapsDemo(await numbersFor(request))),
-  );
-  const load = Type.Object(
-    { totalRequests: howMany(CALLS_MAX, 1000), concurrentThreads: howMany(CALLERS_MAX, 10) },
-    noExtraProperties,
-  );
-  app.post(
-    "/demo/load-test",
-    { config, schema: { ...shared, operationId: "demoLoadTest", summary: "As fast as it goes", querystring: load } },
-    async (request) => {
-      const { totalRequests: calls = 1000, concurrentThreads: callers = 10 } = request.query;
-      return shown(await loadDemo(await numbersFor(request), { calls, callers }));
-    },
-  );
-
-  const administrators = { config: { access: "administrator" } } as const;
-  app.post(
-    "/demo/failover",
-    {
-      config: administrators.config,
-      schema: {
-        ...shared,
-        operationId: "demoFailover",
-        summary: "The leader is killed while numbers are drawn",
-        querystring: nothing,
-      },
-    },
-    async (request) => {
-      const numbers = await numbersFor(request);
-      const kill = (leader: MemberView) => killNode(leader, request.headers["x-api-key"], authority());
-      return shown(await failoverDemo({ backend, administration, numbers, run: `demo-${request.id}`, kill }));
-    },
-  );
-  app.post(
-    "/demo/kill",
-    {
-      config: administrators.config,
-      schema: {
-        ...shared,
-        operationId: "demoKill",
-        summary: "End this node's process at once, as a power cut would",
-        querystring: nothing,
-      },
-    },
-    async () => {
-      demo.kill();
-      throw new Problem("INTERNAL_ERROR", "the process should have ended");
-    },
-  );
+async function run({ backend, caller }: RestContext, demo: (numbers: DemoNumbers) => Promise<DemoReport>) {
+  const numbers = new DemoNumbers(backend, provenance({ clientId: "demo" }, caller));
+  await numbers.open();
+  const { steps, sequences, ...outcome } = await demo(numbers);
+  return { ...outcome, steps: [...steps], sequences: [...sequences], timestamp: exactTime(Date.now()) };
 }
 
 /** Resolves when its connection breaks. */

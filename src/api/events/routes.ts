@@ -8,6 +8,7 @@ import { numberedRecordOf, numberedRecordSchema } from "../audit/record-schema.j
 import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
 import { whileAdmitted } from "../auth/stream-auth.js";
 import type { Backend } from "../backend.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { untilClosed } from "../rest/disconnect.js";
 import { begun } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
@@ -57,11 +58,7 @@ const content = {
 };
 
 /** GET /events: the audit trail of all sequences as it grows, in pages that wait or as a stream. */
-export function eventRoutes(
-  app: RestApp,
-  { backend, tickets, logger }: { readonly backend: Backend; readonly tickets: EventTickets; readonly logger: Logger },
-): void {
-  ticketRoute(app, tickets);
+export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): void {
   const feed = new EventFeed(backend);
   app.addHook("preClose", async () => feed.stop());
   app.get(
@@ -118,30 +115,28 @@ async function keepBrowsersRetrying(request: FastifyRequest, reply: FastifyReply
   return stream;
 }
 
-/** POST /events/ticket: for pages, which can send no key with an EventSource. */
-function ticketRoute(app: RestApp, tickets: EventTickets): void {
-  const answer = Type.Object(
-    { ticket: Type.String(), expires_in: Type.Integer({ description: "Seconds within which a stream has to begin" }) },
-    { examples: [{ ticket: "eyJhbGciOiJkaXIiLCJlbmMi…", expires_in: TICKET_SECONDS }] },
-  );
-  app.post(
-    "/events/ticket",
-    {
-      config: { access: "reader", allowsRestrictedKeys: true },
-      schema: {
-        operationId: "getEventTicket",
-        tags: ["audit"],
-        summary: "Get a ticket with which a browser's EventSource may follow events, as `ticket` in its URL",
-        response: { 200: answer, ...problemResponses },
-      },
-    },
-    async ({ headers }, reply) => {
-      const { "x-api-key": key, authorization } = headers;
+/** Tickets are for web pages, whose EventSource can't send a key. */
+export function ticketEndpoint(tickets: EventTickets) {
+  return defineEndpoint({
+    name: "getEventTicket",
+    route: "POST /events/ticket",
+    access: "reader",
+    allowsRestrictedKeys: true,
+    tag: "audit",
+    summary: "Get a ticket that lets a browser's EventSource follow events; pass it as `ticket` in the URL",
+    request: {},
+    response: Type.Object({
+      ticket: Type.String(),
+      expires_in: Type.Integer({ description: "Seconds within which the stream must start" }),
+    }),
+    example: { response: { ticket: "eyJhbGciOiJkaXIiLCJlbmMi…", expires_in: TICKET_SECONDS } },
+    handler: async (_request, { reply }) => {
+      const { "x-api-key": key, authorization } = reply.request.headers;
       reply.header("cache-control", "no-store");
       const ticket = await tickets.issue({ key: key === undefined ? undefined : String(key), authorization });
       return { ticket, expires_in: TICKET_SECONDS };
     },
-  );
+  });
 }
 
 function eventsQuery(query: Static<typeof querystring>, lastEventId: string | undefined): EventsQuery {

@@ -1,14 +1,23 @@
+import { Type } from "typebox";
 import type { WatchRequest, WatchResponse } from "../../generated/sequentialid/sequential_id.js";
 import type { EventsQuery } from "../../sequence/query.js";
-import { eventOf, filterOf } from "../audit/record-messages.js";
+import { auditFilter } from "../audit/filter.js";
+import { eventOf, messageFilterProperties } from "../audit/record-messages.js";
+import { requestReader } from "../endpoint/messages.js";
 import type { StreamingRpcNamed } from "../endpoint/rpc.js";
-import { PAGE_LIMIT_DEFAULT } from "../schema/fields.js";
-import { eventsAfterRule, optionalPrefixRule } from "../schema/grpc-validators.js";
+import { eventsAfterField, flagField, PAGE_LIMIT_DEFAULT, prefixField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 import type { EventFeed } from "./feed.js";
 
 /** An empty response tells the caller that the node lives. */
 const QUIET_MS = 10_000;
+
+const readRequest = requestReader({
+  after: Type.Optional(eventsAfterField),
+  prefix: Type.Optional(prefixField),
+  expand: flagField,
+  ...messageFilterProperties,
+});
 
 export function watchRpc(feed: EventFeed): StreamingRpcNamed<"watch"> {
   return {
@@ -27,9 +36,7 @@ export function watchRpc(feed: EventFeed): StreamingRpcNamed<"watch"> {
 
 /** @throws Problem VALIDATION_ERROR */
 function eventsQuery(request: WatchRequest): EventsQuery {
-  const { after, prefix, expand } = request;
-  eventsAfterRule(after, "after");
-  optionalPrefixRule(prefix, "prefix");
-  const query = { kind: "events", after, limit: PAGE_LIMIT_DEFAULT, filter: filterOf(request), expand } as const;
-  return prefix === "" ? query : { ...query, prefix };
+  const { after = "", prefix, expand, ...filter } = readRequest(request);
+  const query = { kind: "events", after, limit: PAGE_LIMIT_DEFAULT, filter: auditFilter(filter), expand } as const;
+  return prefix === undefined ? query : { ...query, prefix };
 }

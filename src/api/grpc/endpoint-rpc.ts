@@ -1,7 +1,8 @@
+import type { TProperties } from "typebox";
 import { SequentialIDServiceService } from "../../generated/sequentialid/sequential_id.js";
 import { invariant } from "../../lib/assert.js";
-import { createContext, type EndpointDependencies } from "../endpoint/context.js";
-import type { Endpoint } from "../endpoint/endpoint.js";
+import { createContext, type EndpointContext, type EndpointDependencies } from "../endpoint/context.js";
+import type { Endpoint, Fields } from "../endpoint/endpoint.js";
 import { requestReader, toMessage } from "../endpoint/messages.js";
 import type { Rpc, RpcName } from "../endpoint/rpc.js";
 import { snakeCase } from "../schema/problem.js";
@@ -12,7 +13,6 @@ export function endpointRpc(
   endpoint: Endpoint,
   dependencies: EndpointDependencies,
 ): Rpc<object, object> {
-  const { access, allowsRestrictedKeys } = endpoint;
   const { requestDeserialize, responseDeserialize } = SequentialIDServiceService[name];
   const emptyResponse = responseDeserialize(Buffer.alloc(0));
   requireSameFields(`the request of ${name}`, requestDeserialize(Buffer.alloc(0)), Object.keys(endpoint.request));
@@ -22,17 +22,28 @@ export function endpointRpc(
     const expected = fields.filter((field) => field !== "prefix" || "prefix" in emptyResponse);
     requireSameFields(`the response of ${name}`, emptyResponse, expected);
   }
-  const read = requestReader(endpoint.request);
+  const handle = messageHandler(dependencies, endpoint.request, endpoint.handler);
+  const { access, allowsRestrictedKeys } = endpoint;
+  const rules = { access, ...(allowsRestrictedKeys && { allowsRestrictedKeys }) };
+  if (endpoint.route === undefined) {
+    return { ...rules, ...(endpoint.sequencesIn && { sequencesIn: endpoint.sequencesIn }), run: handle };
+  }
   return {
-    access,
-    ...(allowsRestrictedKeys && { allowsRestrictedKeys }),
-    ...("sequencesIn" in endpoint && { sequencesIn: endpoint.sequencesIn }),
-    run: async (message, { caller, proposeOptions: writeOptions, isAborted }) => {
-      const request = read(message);
-      const context = createContext(dependencies, { caller, writeOptions, readOptions: { isAborted } }, request);
-      const response = await endpoint.handler(request, context);
-      return endpoint.route === undefined ? response : { ...emptyResponse, ...Object(toMessage(response)) };
-    },
+    ...rules,
+    run: async (message, call) => ({ ...emptyResponse, ...Object(toMessage(await handle(message, call))) }),
+  };
+}
+
+/** Builds an RPC's `run`, which validates the message and passes its fields to the handler. */
+export function messageHandler<Request extends TProperties, Response>(
+  dependencies: EndpointDependencies,
+  schema: Request,
+  handler: (request: Fields<Request>, context: EndpointContext) => Promise<Response>,
+): Rpc<object, Response>["run"] {
+  const read = requestReader(schema);
+  return async (message, { caller, proposeOptions: writeOptions, isAborted }) => {
+    const request = read(message);
+    return handler(request, createContext(dependencies, { caller, writeOptions, readOptions: { isAborted } }, request));
   };
 }
 

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Metadata } from "@grpc/grpc-js";
-import { requestIdRule } from "../schema/grpc-validators.js";
+import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
+import { invalidField } from "../schema/problem.js";
 
 /** Names calls: by x-request-id where the client gave one, else by a name unique to this process. */
 export class RequestIds {
@@ -14,8 +15,8 @@ export class RequestIds {
   given(metadata: Metadata): string | undefined {
     const value = metadata.get("x-request-id")[0];
     if (value === undefined) return undefined;
-    requestIdRule(value, "x-request-id");
-    return String(value);
+    if (typeof value !== "string" || !REQUEST_ID.test(value)) throw invalidField("x-request-id", REQUEST_ID_EXPECTED);
+    return value;
   }
 
   made(): string {

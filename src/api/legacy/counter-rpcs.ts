@@ -1,107 +1,144 @@
+import { Type } from "typebox";
 import * as wire from "../../generated/sequential_id/sequential_id.js";
+import { HealthResponse_Status } from "../../generated/sequentialid/sequential_id.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import type { Backend } from "../backend.js";
-import { NumberFormatter } from "../endpoint/number-formatter.js";
-import { answerOf, resultOf } from "../endpoint/results.js";
-import type { Rpc } from "../endpoint/rpc.js";
-import { batchCommand, drawCommand } from "../numbers/draw.js";
-import { healthResponseOf } from "../numbers/status-rpc.js";
-import { scopeValues } from "../schema/caller.js";
-import { prefixRule } from "../schema/grpc-validators.js";
-import { Problem } from "../schema/problem.js";
-import { configureCommand, configuredSentence } from "../sequences/configure.js";
-import { resetCommand, resetSentence } from "../sequences/reset.js";
-import { expandZone } from "../sequences/zone-transitions.js";
-import * as messages from "./counter-messages.js";
+import type { EndpointContext, EndpointDependencies } from "../endpoint/context.js";
+import type { Fields } from "../endpoint/endpoint.js";
+import type { RpcsOf } from "../endpoint/rpc.js";
+import { messageHandler } from "../grpc/endpoint-rpc.js";
+import { healthMessage } from "../grpc/health.js";
+import { drawCommand } from "../numbers/draw.js";
+import { readStatus } from "../numbers/status.js";
+import { olderAuthorProperties } from "../schema/deprecated-fields.js";
+import {
+  counterField,
+  FULL_NUMBERS_MAX,
+  flagField,
+  integer,
+  prefixField,
+  reasonField,
+  settingFields,
+} from "../schema/fields.js";
+import { snakeCase } from "../schema/problem.js";
+import { authorProperties } from "../schema/requests.js";
+import { configureCommand, describeConfigured, findDefinition, notCreated } from "../sequences/configure.js";
+import { resetCounter } from "../sequences/reset.js";
+import { ZoneCache } from "../sequences/zone-transitions.js";
 
 export const OLDER_SERVICE = "sequential_id.SequentialIDService";
 
-export interface OlderRpcs {
-  readonly getNext: Rpc<wire.GetNextRequest, wire.GetNextResponse>;
-  readonly getNextBatch: Rpc<wire.GetNextBatchRequest, wire.GetNextBatchResponse>;
-  readonly resetCounter: Rpc<wire.ResetCounterRequest, wire.ResetCounterResponse>;
-  readonly getStatus: Rpc<wire.GetStatusRequest, wire.GetStatusResponse>;
-  readonly healthCheck: Rpc<wire.HealthCheckRequest, wire.HealthCheckResponse>;
-  readonly getConfig: Rpc<wire.GetConfigRequest, wire.GetConfigResponse>;
-  readonly updateConfig: Rpc<wire.UpdateConfigRequest, wire.UpdateConfigResponse>;
-}
+const sequence = { prefix: prefixField };
+const nextRequest = { ...sequence, ...authorProperties };
+const batchRequest = { ...nextRequest, count: integer(1, FULL_NUMBERS_MAX) };
+const resetRequest = {
+  ...sequence,
+  set_to: counterField,
+  reason: reasonField,
+  force: flagField,
+  ...olderAuthorProperties,
+};
+const configRequest = {
+  ...sequence,
+  // An omitted padding arrives as 0.
+  padding_length: Type.Unsafe<number>({ ...settingFields.padding, minimum: 0 }),
+  format_template: Type.Optional(Type.Unsafe<string>(settingFields.template)),
+  reset_rule: Type.Optional(Type.Unsafe<Definition["resetRule"]>(settingFields.resetRule)),
+  create_if_not_exists: flagField,
+  ...olderAuthorProperties,
+};
 
-/** The RPCs of sequential_id.SequentialIDService, the first definition of the service, over a backend. */
-export function olderRpcs(backend: Backend, version: string): OlderRpcs {
-  const formatter = new NumberFormatter();
+/** The RPCs of sequential_id.SequentialIDService, the service's first version. It gets no new features. */
+export function olderRpcs(
+  dependencies: EndpointDependencies,
+  version: string,
+): RpcsOf<typeof wire.SequentialIDServiceService> {
   return {
-    getNext: {
-      access: "drawer",
-      run: async (request, { caller, proposeOptions }) => {
-        const command = drawCommand(messages.drawFieldsOf(request), caller);
-        const result = await backend.propose(command, proposeOptions);
-        return messages.nextResponseOf(resultOf(result, "drawn", messages.olderFieldName), formatter);
-      },
-    },
-    getNextBatch: {
-      access: "drawer",
-      run: async (request, { caller, proposeOptions }) => {
-        const command = batchCommand(messages.batchFieldsOf(request), caller);
-        const result = await backend.propose(command, proposeOptions);
-        return messages.batchResponseOf(resultOf(result, "drawn", messages.olderFieldName), formatter);
-      },
-    },
+    getNext: { access: "drawer", run: messageHandler(dependencies, nextRequest, getNext) },
+    getNextBatch: { access: "drawer", run: messageHandler(dependencies, batchRequest, getNextBatch) },
     resetCounter: {
       access: "operator",
-      run: async (request, { caller, proposeOptions }) => {
-        const command = resetCommand(messages.resetFieldsOf(request), caller);
-        const done = resultOf(await backend.propose(command, proposeOptions), "reset", messages.olderFieldName);
-        const [oldValue, newValue] = [BigInt(done.oldValue), BigInt(done.newValue)];
-        return { success: true, message: resetSentence(done), oldValue, newValue, resetId: caller.requestId };
-      },
+      run: messageHandler(dependencies, resetRequest, async (request, context) => ({
+        ...(await resetCounter(request, context)),
+        resetId: context.caller.requestId,
+      })),
     },
-    getStatus: {
-      access: "reader",
-      run: async ({ prefix }) => {
-        prefixRule(prefix, "prefix");
-        const reading = await backend.query({ kind: "status", prefix, scope: scopeValues({}) }, "linearizable");
-        return messages.statusResponseOf(answerOf(reading.answer, "status", prefix), reading.clusterHealthy);
-      },
-    },
+    getStatus: { access: "reader", run: messageHandler(dependencies, sequence, getStatus) },
     healthCheck: {
       access: "open",
       run: async ({ service }) => {
-        const { status, details } = healthResponseOf(backend.cluster(), version);
+        const { status, details } = healthMessage(dependencies.backend.cluster(), version);
         const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = wire.HealthCheckResponse_ServingStatus;
         if (service !== "" && service !== OLDER_SERVICE) return { status: SERVICE_UNKNOWN, details };
-        return { status: status === 0 ? SERVING : NOT_SERVING, details };
+        return { status: status === HealthResponse_Status.SERVING ? SERVING : NOT_SERVING, details };
       },
     },
     getConfig: {
       access: "reader",
-      run: async ({ prefix }) => {
-        prefixRule(prefix, "prefix");
-        const definition = await definitionOf(backend, prefix);
-        return { config: definition && messages.configOf(definition), exists: definition !== undefined };
-      },
+      run: messageHandler(dependencies, sequence, async ({ prefix }, { backend }) => {
+        const definition = await findDefinition(backend, prefix);
+        return { config: definition && configOf(definition), exists: definition !== undefined };
+      }),
     },
-    updateConfig: {
-      access: "operator",
-      run: async (request, { caller, proposeOptions }) => {
-        const command = configureCommand(messages.configureFieldsOf(request), caller, expandZone);
-        const old = await definitionOf(backend, request.prefix);
-        if (old === undefined && !request.createIfNotExists) {
-          throw new Problem("NOT_FOUND", `there is no ${request.prefix} yet, and create_if_not_exists is false`);
-        }
-        const result = await backend.propose(command, proposeOptions);
-        const configured = resultOf(result, "configured", messages.olderFieldName);
-        return {
-          success: true,
-          message: configuredSentence(configured),
-          oldConfig: old && messages.configOf(old),
-          newConfig: messages.configOf(configured.definition),
-        };
-      },
-    },
+    updateConfig: { access: "operator", run: messageHandler(dependencies, configRequest, updateConfig) },
   };
 }
 
-async function definitionOf(backend: Backend, prefix: string): Promise<Definition | undefined> {
-  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
-  return answer.kind === "absent" ? undefined : answerOf(answer, "definition", prefix).definition;
+async function getNext(request: Fields<typeof nextRequest>, { caller, formatter, propose }: EndpointContext) {
+  const drawn = await propose(drawCommand(request, caller), "drawn", fieldName);
+  const { counter, fullNumber } = formatter.number(drawn);
+  const { prefix, messageId, time } = drawn;
+  return { fullNumber, counter: BigInt(counter), prefix, messageId, generatedAt: seconds(time) };
+}
+
+async function getNextBatch(request: Fields<typeof batchRequest>, { caller, formatter, propose }: EndpointContext) {
+  const size = { count: request.count, batch: true, contiguous: false };
+  const drawn = await propose(drawCommand(request, caller, "", size), "drawn", fieldName);
+  const ids = formatter.numbers(drawn).map(({ fullNumber, counter }) => ({ fullNumber, counter: BigInt(counter) }));
+  return { ids, batchId: drawn.messageId, count: drawn.count, generatedAt: seconds(drawn.time) };
+}
+
+async function getStatus(request: Fields<typeof sequence>, { backend }: EndpointContext) {
+  const { status, reading } = await readStatus(backend, request);
+  return {
+    currentCounter: BigInt(status.currentCounter),
+    nextCounter: BigInt(status.nextCounter ?? 0),
+    prefix: status.definition.prefix,
+    redisHealthy: reading.clusterHealthy,
+    queueHealthy: reading.clusterHealthy,
+    dbHealthy: reading.clusterHealthy,
+    lastAuditCounter: BigInt(status.currentCounter),
+  };
+}
+
+async function updateConfig(request: Fields<typeof configRequest>, { backend, propose, shared }: EndpointContext) {
+  const { prefix, padding_length: padding, format_template: template, reset_rule: resetRule } = request;
+  const change = { ...(padding !== 0 && { padding }), ...(template && { template }), ...(resetRule && { resetRule }) };
+  const old = await findDefinition(backend, prefix);
+  if (old === undefined && !request.create_if_not_exists) throw notCreated(prefix);
+  const configured = await propose(configureCommand({ prefix, change }, shared(ZoneCache)), "configured", fieldName);
+  const message = describeConfigured(configured);
+  return { success: true, message, oldConfig: old && configOf(old), newConfig: configOf(configured.definition) };
+}
+
+/** Translates a field of a command to this package's name for it. */
+function fieldName(field: string): string {
+  if (field === "template") return "format_template";
+  return field === "padding" ? "padding_length" : snakeCase(field);
+}
+
+function configOf(definition: Definition): wire.PrefixConfig {
+  return {
+    prefix: definition.prefix,
+    paddingLength: definition.padding,
+    formatTemplate: definition.template,
+    resetRule: definition.resetRule,
+    lastResetAt: 0n,
+    createdAt: seconds(definition.createdAt),
+    updatedAt: seconds(definition.updatedAt),
+  };
+}
+
+/** @param time ms since the epoch */
+function seconds(time: number): bigint {
+  return BigInt(Math.floor(time / 1000));
 }

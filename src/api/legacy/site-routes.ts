@@ -3,14 +3,13 @@ import type { Logger } from "pino";
 import { type Static, type TProperties, Type } from "typebox";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { AuditRecord } from "../../sequence/query.js";
-import type { ProposeOptions } from "../backend.js";
-import type { CommandPort } from "../endpoint/custom-endpoint.js";
+import type { Backend, ProposeOptions } from "../backend.js";
 import { answerOf } from "../endpoint/results.js";
 import { whileWaiting } from "../rest/disconnect.js";
 import { callerOf, idempotencyKeyOf, proposeOptionsOf } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
 import { strayValidator, withoutBody } from "../rest/validator.js";
-import { provenance, scopeValues } from "../schema/caller.js";
+import { provenance } from "../schema/caller.js";
 import { FULL_NUMBERS_MAX, nameField, pageLimitField, prefixField, reasonField } from "../schema/fields.js";
 import { problemOf } from "../schema/problem.js";
 import { idempotencyHeaders } from "../schema/requests.js";
@@ -58,7 +57,8 @@ const drawFields = { ...ofSequence, ...place, invoiceType: nameField, requestId:
 const postFields = { ...drawFields, count: countField(FULL_NUMBERS_MAX) };
 type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
 
-interface SiteOptions extends CommandPort {
+interface SiteOptions {
+  readonly backend: Backend;
   /** Drawers may reset the sites' default sequence, but no other. */
   readonly isDemo: boolean;
   readonly logger: Pick<Logger, "info">;
@@ -84,16 +84,16 @@ export async function siteRoutes(app: RestApp, options: SiteOptions): Promise<vo
 }
 
 class SiteRoutes {
-  readonly #port: CommandPort;
+  readonly #backend: Backend;
   readonly #isDemo: boolean;
   readonly #numbers: SiteNumbers;
   readonly #statistics = new Map<string, SiteStatistics>();
   readonly #calls = new SiteCalls();
 
-  constructor({ isDemo, logger: _, ...port }: SiteOptions) {
-    this.#port = port;
+  constructor({ backend, isDemo }: SiteOptions) {
+    this.#backend = backend;
     this.#isDemo = isDemo;
-    this.#numbers = new SiteNumbers(port.backend);
+    this.#numbers = new SiteNumbers(backend);
   }
 
   add(app: RestApp): void {
@@ -203,7 +203,7 @@ class SiteRoutes {
   }
 
   get #node(): AnsweringNode {
-    const { nodeId } = this.#port.backend.cluster();
+    const { nodeId } = this.#backend.cluster();
     return { nodeId: `node-${nodeId}`, instanceId: `Folio node ${nodeId}` };
   }
 
@@ -254,7 +254,7 @@ class SiteRoutes {
       const author = provenance({}, callerOf(request));
       const idempotencyKey = idempotencyKeyOf(request) ?? "";
       const released = { prefix, counter: sequenceNumber, scope, reason, idempotencyKey };
-      const changed = await releaseForSite(this.#port.backend, released, author, proposeOptionsOf(request));
+      const changed = await releaseForSite(this.#backend, released, author, proposeOptionsOf(request));
       if (!changed) reply.header("idempotency-replayed", "true");
       const message = changed
         ? `number ${sequenceNumber} was released: ${reason}`
@@ -264,18 +264,18 @@ class SiteRoutes {
   }
 
   #statisticsOf(prefix: string): SiteStatistics {
-    return this.#statistics.get(prefix) ?? new SiteStatistics(this.#port.backend, prefix);
+    return this.#statistics.get(prefix) ?? new SiteStatistics(this.#backend, prefix);
   }
 
   #seriesOf(asked: AskedSeries): Promise<FoundSeries> {
-    return seriesAskedFor(this.#port.backend, asked, this.#statisticsOf(asked.prefix));
+    return seriesAskedFor(this.#backend, asked, this.#statisticsOf(asked.prefix));
   }
 
   async #gaps(asked: AskedSeries, reading: ProposeOptions): Promise<readonly number[]> {
     const { prefix } = asked;
     const { scopeKey } = await this.#seriesOf(asked);
     const query = { kind: "gaps", prefix, after: undefined, limit: 1000, states: ["released"] } as const;
-    const { answer } = await this.#port.backend.query(query, "linearizable", reading);
+    const { answer } = await this.#backend.query(query, "linearizable", reading);
     if (answer.kind === "absent") return [];
     const counters: number[] = [];
     for (const { first, last, count, ...gap } of answerOf(answer, "gaps", prefix).gaps) {
@@ -291,7 +291,7 @@ class SiteRoutes {
     const { prefix } = asked;
     const { scopeKey } = await this.#seriesOf(asked);
     const query = { kind: "validation", prefix, after: undefined, limit: 1000, onlyRepeated: true } as const;
-    const { answer } = await this.#port.backend.query(query, "linearizable", reading);
+    const { answer } = await this.#backend.query(query, "linearizable", reading);
     if (answer.kind === "absent") return [];
     const series = answerOf(answer, "validation", prefix).series.filter(
       (one) => scopeKey === undefined || scopeKey === one.scopeKey,
@@ -313,13 +313,13 @@ class SiteRoutes {
       gaps,
       currentCounter: answer.currentCounter,
       calls: this.#calls,
-      view: this.#port.backend.cluster(),
+      view: this.#backend.cluster(),
     });
   }
 
   async #health(asked: AskedSeries): Promise<object> {
     const answer = await this.#numbers.standing(asked.prefix, (await this.#seriesOf(asked)).series);
-    const { ready, healthy: clusterHealthy } = this.#port.backend.cluster();
+    const { ready, healthy: clusterHealthy } = this.#backend.cluster();
     const healthy = ready && clusterHealthy;
     return {
       status: healthy ? "UP" : "DOWN",
@@ -338,13 +338,13 @@ class SiteRoutes {
     const prefix = prefixOf(request);
     const filter = { kinds: SITE_AUDIT_KINDS };
     const query = { kind: "audit", prefix, newestFirst: true, after: "", limit, filter } as const;
-    const { answer } = await this.#port.backend.query(query, "linearizable", reading);
+    const { answer } = await this.#backend.query(query, "linearizable", reading);
     if (answer.kind === "absent") return [];
     const { records } = answerOf(answer, "audit", prefix);
-    const known = await this.#port.backend.query({ kind: "definition", prefix }, "local");
+    const known = await this.#backend.query({ kind: "definition", prefix }, "local");
     // The trail of one that was deleted stays.
     const definition = known.answer.kind === "definition" ? known.answer.definition : defaultDefinition(prefix, 0);
-    const placed = await withSites(this.#port.backend, definition, records);
+    const placed = await withSites(this.#backend, definition, records);
     return placed.flatMap((record) => siteRecordsOf(record, this.#node, definition.step)).slice(0, limit);
   }
 
@@ -354,7 +354,7 @@ class SiteRoutes {
     const records: AuditRecord[] = [];
     for (const scope of (await this.#seriesOf(asked)).series) {
       const query = { kind: "counter", prefix, counter, period: "", scope } as const;
-      const { answer } = await this.#port.backend.query(query, "linearizable", reading);
+      const { answer } = await this.#backend.query(query, "linearizable", reading);
       if (answer.kind === "absent") return [];
       for (const { draw, changes } of answerOf(answer, "number", prefix).numbers) {
         records.push(draw, ...changes.map((change) => placedAs(draw, change)));
@@ -374,8 +374,12 @@ function prefixOf({ query }: FastifyRequest): string {
 }
 
 function askedFor(request: FastifyRequest): AskedSeries {
-  const { siteId: site, partitionId: partition, invoiceType: documentType } = request.query as Partial<DrawFields>;
-  return { prefix: prefixOf(request), place: scopeValues({ site, partition, documentType }) };
+  const {
+    siteId: site = "",
+    partitionId: partition = "",
+    invoiceType: documentType = "",
+  } = request.query as Partial<DrawFields>;
+  return { prefix: prefixOf(request), place: { site, partition, documentType } };
 }
 
 function described(url: string, method: string, summary: string) {

@@ -1,11 +1,14 @@
 import type { StreamedAnswer, StreamedDraw } from "../../generated/sequentialid/sequential_id.js";
+import { requestReader } from "../endpoint/messages.js";
 import type { CallContext, RpcNamed } from "../endpoint/rpc.js";
 import { failureOf } from "../grpc/error-status.js";
-import { requestIdRule, safeNumber } from "../schema/grpc-validators.js";
+import { counterField, requestIdField } from "../schema/fields.js";
 import { invalidField, type Problem } from "../schema/problem.js";
 
 /** What a client takes by default is 4 MiB: so many failures with long sentences fit. */
 const ANSWERS_PER_MESSAGE_MAX = 1000;
+
+const readEnvelope = requestReader({ request_id: requestIdField, timeout_ms: counterField });
 
 /** What streamed draws need from the stream's owner, which keeps a `Begun` for each. */
 export interface DrawStreamPort<Begun> {
@@ -35,13 +38,14 @@ export class StreamedDraws<Begun> {
     return this.#underWay;
   }
 
-  begin({ requestId, request, timeoutMs }: StreamedDraw): void {
+  begin(draw: StreamedDraw): void {
+    const { requestId, request } = draw;
     this.#underWay += 1;
     const begun = this.#port.begun(requestId);
     try {
-      requestIdRule(requestId, "request_id");
+      const { timeout_ms: timeoutMs } = readEnvelope(draw);
       if (request === undefined) throw invalidField("request", "that of a GetNext");
-      const context = this.#port.contextOf(begun, safeNumber(timeoutMs, "timeout_ms"));
+      const context = this.#port.contextOf(begun, timeoutMs);
       this.#port.draw(request, context).then(
         (number) => {
           this.#answer({ requestId, number, failure: undefined });

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 import { numbersLeft } from "../../sequence/draws/remaining.js";
-import { defineEndpoint } from "../endpoint/endpoint.js";
+import type { Backend } from "../backend.js";
+import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { answerOf } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
@@ -8,20 +9,22 @@ import { statusExample } from "../schema/examples.js";
 import { consistencyField, prefixField } from "../schema/fields.js";
 import { scopeProperties } from "../schema/requests.js";
 import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
+import { configInfoOf } from "../sequences/definition-schema.js";
 
 const replicatedLog = {
   deprecated: true,
   description: "As cluster_healthy: the replicated log is queue, store and audit trail in one",
 };
 
-/** Over gRPC the answer has the definition, too (status-rpc.ts). */
+const request = { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties };
+
 export const GET_STATUS = defineEndpoint({
   name: "getStatus",
   route: "GET /status/:prefix",
   access: "reader",
   tag: "sequences",
   summary: "Where a sequence stands",
-  request: { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties },
+  request,
   response: Type.Object({
     prefix: Type.String(),
     current_counter: Type.Integer({ description: "Before the first draw: start - step, which may be below 0" }),
@@ -52,10 +55,8 @@ export const GET_STATUS = defineEndpoint({
     }),
   }),
   example: { response: statusExample },
-  handler: async ({ prefix, consistency = "linearizable", ...place }, { backend }) => {
-    const query = { kind: "status", prefix, scope: requestScope(place) } as const;
-    const reading = await backend.query(query, consistency);
-    const status = answerOf(reading.answer, "status", prefix);
+  handler: async (fields, { backend }) => {
+    const { status, reading } = await readStatus(backend, fields);
     const { definition } = status;
     return {
       prefix: definition.prefix,
@@ -82,3 +83,42 @@ export const GET_STATUS = defineEndpoint({
     };
   },
 });
+
+/** The message also has the definition. `next_counter` is absent at the maximum, and `leader_id` is 0 if no leader is known. */
+export const GET_STATUS_RPC = defineEndpoint({
+  rpc: "getStatus",
+  access: "reader",
+  request,
+  handler: async (fields, { backend }) => {
+    const { status, reading } = await readStatus(backend, fields);
+    const { definition } = status;
+    const remaining = numbersLeft(status);
+    return {
+      prefix: definition.prefix,
+      currentCounter: BigInt(status.currentCounter),
+      isActive: definition.isActive,
+      lastGenerated: status.lastGenerated === undefined ? "" : instantText(status.lastGenerated),
+      totalGenerated: BigInt(status.totalGenerated),
+      config: configInfoOf(definition),
+      nextCounter: status.nextCounter === undefined ? undefined : BigInt(status.nextCounter),
+      nextFullNumber: status.nextFullNumber ?? "",
+      period: status.period,
+      clusterHealthy: reading.clusterHealthy,
+      servedBy: BigInt(reading.servedBy),
+      leaderId: BigInt(reading.leaderId ?? 0),
+      appliedIndex: BigInt(reading.appliedIndex),
+      lag: BigInt(reading.lag),
+      released: BigInt(status.released),
+      reserved: BigInt(status.reserved),
+      remaining: remaining === undefined ? undefined : BigInt(remaining),
+    };
+  },
+});
+
+export async function readStatus(
+  backend: Backend,
+  { prefix, consistency = "linearizable", ...scope }: Fields<typeof request>,
+) {
+  const reading = await backend.query({ kind: "status", prefix, scope: requestScope(scope) }, consistency);
+  return { reading, status: answerOf(reading.answer, "status", prefix) };
+}

@@ -1,26 +1,8 @@
 import type { FastifyRequest } from "fastify";
 import type { TrustedProxies } from "../auth/trusted-proxies.js";
 import type { ProposeOptions } from "../backend.js";
-import type { AuthorFields, Caller, ScopeFields } from "../schema/caller.js";
-import { underOneName } from "../schema/deprecated-fields.js";
+import type { Caller } from "../schema/caller.js";
 import { invalidField } from "../schema/problem.js";
-
-/** Provenance and scope as requests carry them, by REST's names. */
-interface AuthoredBody {
-  readonly client_id?: string;
-  readonly generated_by?: string;
-  readonly correlation_id?: string;
-}
-
-interface AdministratorBody extends AuthoredBody {
-  readonly admin_user?: string;
-}
-
-interface ScopedBody {
-  readonly site?: string;
-  readonly partition?: string;
-  readonly document_type?: string;
-}
 
 export function callerOf(request: FastifyRequest): Caller {
   const { principal, earlierPrincipals, id: requestId, isAdministrator, keyId, readablePrefixes, span } = request;
@@ -75,17 +57,4 @@ export function idempotencyKeyOf(request: FastifyRequest): string | undefined {
 function timesSent(header: string, request: FastifyRequest): number {
   const { rawHeaders } = request.raw;
   return rawHeaders.filter((name, place) => place % 2 === 0 && name.toLowerCase() === header).length;
-}
-
-/** @throws Problem VALIDATION_ERROR where two names of one field say different things */
-export function authorFieldsOf(body: AdministratorBody): AuthorFields {
-  return {
-    clientId: body.client_id,
-    generatedBy: underOneName(body, "generated_by", "admin_user"),
-    correlationId: body.correlation_id,
-  };
-}
-
-export function scopeFieldsOf(body: ScopedBody): ScopeFields {
-  return { site: body.site, partition: body.partition, documentType: body.document_type };
 }

@@ -26,20 +26,6 @@ export interface AuthorFields {
   readonly correlationId?: string | undefined;
 }
 
-export interface ScopeFields {
-  readonly site?: string | undefined;
-  readonly partition?: string | undefined;
-  readonly documentType?: string | undefined;
-}
-
-export function scopeValues(fields: ScopeFields): ScopeValues {
-  return {
-    site: fields.site ?? "",
-    partition: fields.partition ?? "",
-    documentType: fields.documentType ?? "",
-  };
-}
-
 export function provenance(fields: AuthorFields, caller: Caller): Provenance {
   return {
     principal: caller.principal,
@@ -53,7 +39,7 @@ export function provenance(fields: AuthorFields, caller: Caller): Provenance {
   };
 }
 
-interface AuthoredRequest {
+export interface AuthoredRequest {
   readonly client_id?: string;
   readonly generated_by?: string;
   readonly correlation_id?: string;

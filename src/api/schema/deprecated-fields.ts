@@ -1,6 +1,6 @@
 import { type TSchema, Type } from "typebox";
-import { flagField, textField } from "./fields.js";
-import { invalidField, Problem } from "./problem.js";
+import { textField } from "./fields.js";
+import { invalidField } from "./problem.js";
 
 /** What programs written for an older service send to administrators' calls beside the fields of today. */
 
@@ -11,8 +11,6 @@ export function deprecated<Field extends TSchema>(field: Field): Field {
 
 /** Who makes the change: the older name of `generated_by`. */
 export const olderAuthorProperties = { admin_user: Type.Optional(deprecated(textField)) };
-
-export const olderConfigProperties = { create_if_not_exists: Type.Optional(deprecated(flagField)) };
 
 /**
  * A field that has an older name, too.
@@ -29,19 +27,4 @@ export function underOneName<Name extends string, Value>(
     throw invalidField(olderName, `absent where ${name} is given: they are two names of one value`);
   }
   return value ?? olderValue;
-}
-
-/**
- * Sequences come to life by being configured, unless `create_if_not_exists` is false.
- * @param isThere whether the prefix has a definition
- * @throws Problem NOT_FOUND
- */
-export async function requireExisting(
-  { create_if_not_exists: mayCreate = true }: { readonly create_if_not_exists?: boolean },
-  isThere: () => Promise<boolean>,
-): Promise<void> {
-  if (mayCreate || (await isThere())) return;
-  const message = "create_if_not_exists is false, and there is no such sequence yet";
-  const expected = "true where a sequence is to be made";
-  throw new Problem("NOT_FOUND", message, { errors: [{ field: "create_if_not_exists", expected, message }] });
 }

@@ -23,8 +23,6 @@ export const TRIED_PARAMETERS: Readonly<Record<string, Readonly<Record<string, s
   getSitesAuditNumber: { sequenceNumber: "1" },
 };
 
-export const drawExample = { prefix: "INV", document_ref: "invoice-4711" };
-
 export const drawnExample = {
   full_number: "INV2026-0001",
   counter: 1,
@@ -33,10 +31,6 @@ export const drawnExample = {
   generated_at: TIME,
   message_id: "12-0",
 };
-
-/** Where the path names the prefix. */
-export const batchFieldsExample = { count: 3, document_ref: "import-7" };
-export const batchExample = { prefix: "PO", ...batchFieldsExample };
 
 export const batchDrawnExample = {
   prefix: "PO",
@@ -76,36 +70,10 @@ export const foundNumberExample = {
   ],
 };
 
-export const resetFieldsExample = { new_value: 100, reason: "renumber for 2027" };
-
-export const resetDoneExample = {
-  success: true,
-  message: "the counter of SG went from 2 to 100; the numbers from 3 to 100 are skipped and journalled as such",
-  old_value: 2,
-  new_value: 100,
-  reset_id: "2681296c8f62-w",
-};
-
 export const settingsExample = {
   format_template: "{PREFIX}-{YYYY}{MM}-{SEQ:5}",
   reset_rule: "monthly" as const,
   time_zone: "Asia/Singapore",
-};
-
-export const planExample = { sequences: [{ prefix: "LEX", ...settingsExample }] };
-
-export const plannedExample = {
-  sequences: [
-    {
-      prefix: "LEX",
-      outcome: "changed",
-      version: 1,
-      changes: [{ setting: "reset_rule", from: "yearly", to: "monthly" }],
-      next_full_numbers: ["LEX-202612-00001", "LEX-202612-00002", "LEX-202612-00003"],
-      code: null,
-      detail: null,
-    },
-  ],
 };
 
 export const activityExample = {
@@ -176,44 +144,6 @@ const recordExample = {
 
 export const auditExample = { records: [recordExample], next: "12-0" };
 export const eventsExample = { events: [recordExample], next: "12-0" };
-
-export const clusterExample = {
-  cluster_id: "3f6c2a9d0b1e4c58",
-  node_id: 1,
-  leader_id: 2,
-  term: 4,
-  level: 2,
-  commit_index: 31,
-  applied_index: 31,
-  healthy: true,
-  ready: true,
-  reason: "",
-  time_zone: "Europe/Berlin",
-  serves_orders: false,
-  users_elsewhere: false,
-  serves_demos: false,
-  caller: { principal: "erp", is_administrator: false },
-  last_backup: { time: "2026-11-20T02:17:04.000Z", index: 27, bytes: 29_350 },
-  nodes: [
-    {
-      id: 2,
-      kind: "voter",
-      role: "leader",
-      address: "10.0.0.2:7070",
-      rest_address: "10.0.0.2:8080",
-      grpc_address: "10.0.0.2:9090",
-      reachable: true,
-      term: 4,
-      last_index: 31,
-      commit_index: 31,
-      applied_index: 31,
-      match_index: 31,
-      lag: 0,
-      version: "0.1.0",
-      newest_level: 2,
-    },
-  ],
-};
 
 export const memberExample = { id: 4, address: "10.0.0.4:7070", voter: true };
 

@@ -1,4 +1,5 @@
 import { type Static, type TOptional, type TSchema, type TUnsafe, Type } from "typebox";
+import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
 import {
   DEFINITION_SETTINGS,
   type Definition,
@@ -9,10 +10,9 @@ import {
 } from "../../sequence/definition/definition.js";
 import { definitionWarning } from "../../sequence/definition/expiry-warning.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { definitionExample } from "../schema/examples.js";
 import { settingFields } from "../schema/fields.js";
 import { instant } from "../schema/responses.js";
-import { type ByRestName, EDGE_NAMES } from "../schema/setting-names.js";
+import { type ByRestName, EDGE_NAMES, type GrpcName } from "../schema/setting-names.js";
 
 /** Definitions as REST has them: what a request may set, what an answer tells, and the way between both and the domain. */
 
@@ -35,20 +35,17 @@ const answeredAs: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["kin
   template: () => Type.String(),
 };
 
-export const definitionAnswer = Type.Object(
-  {
-    prefix: Type.String(),
-    ...byRestName<{ readonly [Name in SettingName]: TUnsafe<DefinitionSettings[Name]> }>((name) =>
-      answeredAs[DEFINITION_SETTINGS[name].kind](),
-    ),
-    version: Type.Integer(),
-    explicit: Type.Boolean({ description: "True if it was defined, false if a draw created it" }),
-    created_at: instant,
-    updated_at: instant,
-    warning: Type.Optional(Type.String({ description: "A problem that needs an administrator's attention" })),
-  },
-  { examples: [definitionExample] },
-);
+export const definitionAnswer = Type.Object({
+  prefix: Type.String(),
+  ...byRestName<{ readonly [Name in SettingName]: TUnsafe<DefinitionSettings[Name]> }>((name) =>
+    answeredAs[DEFINITION_SETTINGS[name].kind](),
+  ),
+  version: Type.Integer(),
+  explicit: Type.Boolean({ description: "True if it was defined, false if a draw created it" }),
+  created_at: instant,
+  updated_at: instant,
+  warning: Type.Optional(Type.String({ description: "A problem that needs an administrator's attention" })),
+});
 
 export function definitionOf(definition: Definition): Static<typeof definitionAnswer> {
   const warning = definitionWarning(definition, Date.now());
@@ -61,4 +58,26 @@ export function definitionOf(definition: Definition): Static<typeof definitionAn
     updated_at: instantText(definition.updatedAt),
     ...(warning === "" ? {} : { warning }),
   };
+}
+
+/** int32 ends here: what may be more is an int64, and so a bigint. */
+const INT32_MAX = 2 ** 31 - 1;
+
+/** Makes a field without a setting a compile error. */
+type Settings = { readonly [Name in SettingName as GrpcName<Name>]: never };
+type Whole<Message> = { readonly [Field in keyof Required<Message>]: Message[Field] };
+
+/** A definition as ConfigInfo says it. */
+export function configInfoOf(definition: Definition): Whole<ConfigInfo> {
+  const settings = SETTING_NAMES.map((name) => [EDGE_NAMES[name].grpc, wireValue(name, definition[name])]);
+  return {
+    prefix: definition.prefix,
+    version: BigInt(definition.version),
+    ...(Object.fromEntries(settings) as Settings),
+  };
+}
+
+function wireValue(name: SettingName, value: string | number | boolean): string | number | boolean | bigint {
+  const rule = DEFINITION_SETTINGS[name];
+  return typeof value === "number" && "most" in rule && rule.most > INT32_MAX ? BigInt(value) : value;
 }

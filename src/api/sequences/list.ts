@@ -1,9 +1,9 @@
 import { Type } from "typebox";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { definitionsFor } from "../endpoint/restricted-keys.js";
 import { answerOf } from "../endpoint/results.js";
-import { scopeValues } from "../schema/caller.js";
 import { definitionExample } from "../schema/examples.js";
 import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
 import { nullableText } from "../schema/responses.js";
@@ -48,7 +48,7 @@ export const LIST_SEQUENCES = defineEndpoint({
 
 /** Of this node, which has just read the definitions as they are now. */
 async function standingOf(backend: Backend, prefix: string) {
-  const { answer } = await backend.query({ kind: "status", prefix, scope: scopeValues({}) }, "local");
+  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.
   if (answer.kind === "absent") return {};
   const { nextFullNumber, totalGenerated } = answerOf(answer, "status", prefix);

@@ -1,3 +1,4 @@
+import { Type } from "typebox";
 import type { Configure } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { SharedNumber } from "../../sequence/definition/overlap-index.js";
@@ -7,6 +8,10 @@ import { mayRead } from "../endpoint/restricted-keys.js";
 import { answerOf } from "../endpoint/results.js";
 import type { Caller } from "../schema/caller.js";
 import { Problem } from "../schema/problem.js";
+
+export const overlapField = Type.Boolean({
+  description: "Accept it even if another sequence could produce the same numbers",
+});
 
 /**
  * Rejects a definition that could produce the same text as another sequence.

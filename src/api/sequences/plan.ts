@@ -1,23 +1,22 @@
-import { setImmediate as turn } from "node:timers/promises";
+import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import type { Configure } from "../../sequence/command.js";
 import { type Definition, defaultDefinition, SETTING_NAMES } from "../../sequence/definition/definition.js";
 import type { RehearsedConfigure } from "../../sequence/query.js";
-import type { Backend } from "../backend.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
-import { callerOf } from "../rest/request-context.js";
-import type { RestApp } from "../rest/types.js";
-import { planExample, plannedExample } from "../schema/examples.js";
+import { requestProvenance } from "../schema/caller.js";
+import { settingsExample } from "../schema/examples.js";
 import { restName } from "../schema/field-names.js";
 import { flagField, prefixField } from "../schema/fields.js";
 import { problemOfRefusal } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
-import { nullableText, problemResponses } from "../schema/responses.js";
+import { nullableText } from "../schema/responses.js";
 import { changeOf, EDGE_NAMES } from "../schema/setting-names.js";
-import { configureCommand, overlapField } from "./configure.js";
+import { configureCommand } from "./configure.js";
 import { settingProperties } from "./definition-schema.js";
-import { sharedNumbers } from "./overlap-check.js";
-import { zoneExpander } from "./zone-transitions.js";
+import { overlapField, sharedNumbers } from "./overlap-check.js";
+import { ZoneCache } from "./zone-transitions.js";
 
 /** A file of sequences has as many, and may be as large. */
 const SEQUENCES_MAX = 1000;
@@ -36,57 +35,68 @@ const planned = Type.Object({
   detail: nullableText,
 });
 
-/** POST /sequences/plan: what definitions would change, changing nothing. */
-export function planRoutes(app: RestApp, backend: Backend): void {
-  const sequence = Type.Object(
-    { prefix: prefixField, ...settingProperties, allow_overlap: Type.Optional(overlapField) },
-    noExtraProperties,
-  );
-  const sequences = Type.Array(sequence, {
-    minItems: 1,
-    maxItems: SEQUENCES_MAX,
-    description: `a list of 1 to ${SEQUENCES_MAX} sequences, each with its prefix`,
-  });
-  const expand = zoneExpander();
-  app.post(
-    "/sequences/plan",
-    {
-      bodyLimit: PLAN_BYTES_MAX,
-      config: { access: "operator", hasPreview: true, sequencesIn },
-      schema: {
-        operationId: "planSequences",
-        tags: ["administration"],
-        summary: "What these definitions would change, one after the other, changing nothing",
-        querystring: Type.Object({ preview: Type.Optional(flagField) }, noExtraProperties),
-        body: Type.Object({ sequences }, { ...noExtraProperties, examples: [planExample] }),
-        response: {
-          200: Type.Object({ sequences: Type.Array(planned) }, { examples: [plannedExample] }),
-          ...problemResponses,
+const sequence = Type.Object(
+  { prefix: prefixField, ...settingProperties, allow_overlap: Type.Optional(overlapField) },
+  noExtraProperties,
+);
+
+export const PLAN_SEQUENCES = defineEndpoint({
+  name: "planSequences",
+  route: "POST /sequences/plan",
+  access: "operator",
+  config: { hasPreview: true, sequencesIn },
+  tag: "administration",
+  summary: "Dry run: what these definitions would change, applied in order",
+  request: {
+    sequences: Type.Array(sequence, {
+      minItems: 1,
+      maxItems: SEQUENCES_MAX,
+      description: `a list of 1 to ${SEQUENCES_MAX} sequences, each with its prefix`,
+    }),
+    preview: Type.Optional(flagField),
+  },
+  inQuery: ["preview"],
+  bodyBytesMax: PLAN_BYTES_MAX,
+  response: Type.Object({ sequences: Type.Array(planned) }),
+  example: {
+    request: { sequences: [{ prefix: "LEX", ...settingsExample }] },
+    response: {
+      sequences: [
+        {
+          prefix: "LEX",
+          outcome: "changed",
+          version: 1,
+          changes: [{ setting: "reset_rule", from: "yearly", to: "monthly" }],
+          next_full_numbers: ["LEX-202612-00001", "LEX-202612-00002", "LEX-202612-00003"],
+          code: null,
+          detail: null,
         },
-      },
+      ],
     },
-    async (request) => {
-      const caller = callerOf(request);
-      const commands: Configure[] = [];
-      for (const { prefix, ...settings } of request.body.sequences) {
-        commands.push(configureCommand({ prefix, change: changeOf(settings) }, caller, expand));
-        // A zone takes some 30 ms: the node has other things to do between two of them.
-        if (settings.time_zone !== undefined) await turn();
-      }
-      const { level } = backend.cluster();
-      const reading = await backend.query({ kind: "rehearsal", commands, level }, "linearizable");
-      const { outcomes } = answerOf(reading.answer, "rehearsal", "");
-      const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
-      const conflicts = (await sharedNumbers(backend, definitions, caller)).values();
-      const sequences = outcomes.map((outcome, place) => {
-        const conflict = outcome.result.kind === "refused" ? undefined : conflicts.next().value;
-        const allowsOverlap = request.body.sequences[place]?.allow_overlap === true;
-        return conflict === undefined || allowsOverlap ? plannedOf(outcome) : conflictOf(outcome, conflict);
-      });
-      return { sequences };
-    },
-  );
-}
+  },
+  handler: async (request, { backend, caller, shared }) => {
+    const provenance = requestProvenance({}, caller);
+    const commands: Configure[] = [];
+    for (const { prefix, ...settings } of request.sequences) {
+      commands.push({ ...configureCommand({ prefix, change: changeOf(settings) }, shared(ZoneCache)), provenance });
+      // Expanding a zone takes about 30 ms, so yield to the event loop after each.
+      if (settings.time_zone !== undefined) await setImmediate();
+    }
+    const { answer } = await backend.query(
+      { kind: "rehearsal", commands, level: backend.cluster().level },
+      "linearizable",
+    );
+    const { outcomes } = answerOf(answer, "rehearsal", "");
+    const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
+    const conflicts = (await sharedNumbers(backend, definitions, caller)).values();
+    const sequences = outcomes.map((outcome, index) => {
+      const conflict = outcome.result.kind === "refused" ? undefined : conflicts.next().value;
+      const allowsOverlap = request.sequences[index]?.allow_overlap === true;
+      return conflict === undefined || allowsOverlap ? plannedOf(outcome) : refusal(outcome, "CONFLICT", conflict);
+    });
+    return { sequences };
+  },
+});
 
 /** The body hasn't been validated yet. */
 function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {
@@ -94,24 +104,22 @@ function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {
   return Array.isArray(sequences) ? sequences.map((one) => Object(one).prefix) : [];
 }
 
-function conflictOf({ prefix, before }: RehearsedConfigure, detail: string): Static<typeof planned> {
+function refusal({ prefix, before }: RehearsedConfigure, code: string, detail: string): Static<typeof planned> {
   return {
     prefix,
     outcome: "refused",
     version: before?.version ?? 0,
     changes: [],
     next_full_numbers: [],
-    code: "CONFLICT",
+    code,
     detail,
   };
 }
 
-function plannedOf({ prefix, before, result, nextNumbers }: RehearsedConfigure): Static<typeof planned> {
+function plannedOf(dryRun: RehearsedConfigure): Static<typeof planned> {
+  const { prefix, before, result, nextNumbers } = dryRun;
+  if (result.kind === "refused") return refusal(dryRun, result.code, problemOfRefusal(result, restName).message);
   const version = before?.version ?? 0;
-  if (result.kind === "refused") {
-    const { code, message } = problemOfRefusal(result, restName);
-    return { prefix, outcome: "refused", version, changes: [], next_full_numbers: [], code, detail: message };
-  }
   const outcome = before === undefined ? "created" : result.changed === false ? "unchanged" : "changed";
   const changes = differences(before ?? defaultDefinition(prefix, 0), result.definition);
   return { prefix, outcome, version, changes, next_full_numbers: [...nextNumbers], code: null, detail: null };

@@ -1,14 +1,9 @@
-import { type Static, type TObject, Type } from "typebox";
-import type { Reset } from "../../sequence/command.js";
+import { Type } from "typebox";
 import type { ResetDone } from "../../sequence/result.js";
 import type { EndpointContext } from "../endpoint/context.js";
-import { defineEndpoint } from "../endpoint/endpoint.js";
-import { resultOf } from "../endpoint/results.js";
-import { authorFieldsOf, scopeFieldsOf } from "../rest/request-context.js";
-import { type AuthorFields, type Caller, provenance, type ScopeFields, scopeValues } from "../schema/caller.js";
+import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
+import { requestScope } from "../schema/caller.js";
 import { deprecated, olderAuthorProperties, underOneName } from "../schema/deprecated-fields.js";
-import { resetDoneExample, resetFieldsExample } from "../schema/examples.js";
-import { restName } from "../schema/field-names.js";
 import {
   counterField,
   flagField,
@@ -18,107 +13,115 @@ import {
   SAFE_INTEGER,
   versionField,
 } from "../schema/fields.js";
-import { invalidField } from "../schema/problem.js";
-import { authorProperties, scopeProperties } from "../schema/requests.js";
+import { invalidField, snakeCase } from "../schema/problem.js";
+import { authorProperties, noExtraProperties, scopeProperties } from "../schema/requests.js";
 
-const fields = {
+const series = { period: Type.Optional(periodField), ...scopeProperties };
+const request = {
   prefix: prefixField,
   new_value: Type.Optional(counterField),
   set_to: Type.Optional(deprecated(counterField)),
   reason: reasonField,
   force: Type.Optional(flagField),
   expected_version: Type.Optional(versionField),
-  period: Type.Optional(periodField),
+  ...series,
   ...authorProperties,
   ...olderAuthorProperties,
-  ...scopeProperties,
 };
 
-const shared = {
+const route = {
   access: "operator",
   tag: "administration",
   summary: "Move a counter; the next number is new_value + step",
-  request: fields,
+  request,
   response: Type.Object({
     success: Type.Boolean(),
     message: Type.String(),
     old_value: Type.Integer(),
     new_value: Type.Integer(),
-    reset_id: Type.String({ description: "What the audit trail has as request_id" }),
+    reset_id: Type.String({ description: "The request_id in the audit trail" }),
   }),
-  example: { request: resetFieldsExample, response: resetDoneExample },
-  handler: reset,
+  example: {
+    request: { new_value: 100, reason: "renumber for 2027" },
+    response: {
+      success: true,
+      message: "the counter of SG went from 2 to 100; the numbers from 3 to 100 are skipped and journalled as such",
+      old_value: 2,
+      new_value: 100,
+      reset_id: "2681296c8f62-w",
+    },
+  },
+  handler: async (fields: Fields<typeof request>, context: EndpointContext) => {
+    const { success, message, oldValue, newValue } = await resetCounter(fields, context);
+    return {
+      success,
+      message,
+      old_value: Number(oldValue),
+      new_value: Number(newValue),
+      reset_id: context.caller.requestId,
+    };
+  },
 } as const;
 
-/** Over gRPC the series is a message of its own (reset-rpc.ts). */
-export const RESET_COUNTER = defineEndpoint({ ...shared, name: "resetCounter", route: "POST /reset" });
+export const RESET_COUNTER = defineEndpoint({ ...route, name: "resetCounter", route: "POST /reset" });
 export const RESET_COUNTER_OF_PREFIX = defineEndpoint({
-  ...shared,
+  ...route,
   name: "resetCounterOfPrefix",
   route: "POST /reset/:prefix",
 });
 
-export interface ResetFields extends AuthorFields, ScopeFields {
-  readonly prefix: string;
-  readonly newValue: number;
-  readonly reason: string;
-  readonly force?: boolean | undefined;
-  readonly expectedVersion?: number | undefined;
-  readonly period?: string | undefined;
-}
+/** The message names the series in a nested `scope`. */
+export const RESET_COUNTER_RPC = defineEndpoint({
+  rpc: "resetCounter",
+  access: "operator",
+  request: {
+    prefix: prefixField,
+    new_value: counterField,
+    reason: reasonField,
+    force: flagField,
+    expected_version: request.expected_version,
+    scope: Type.Optional(Type.Object(series, noExtraProperties)),
+    client_id: request.client_id,
+    correlation_id: request.correlation_id,
+  },
+  handler: ({ scope, ...fields }, context) => resetCounter({ ...fields, ...scope }, context, "scope."),
+});
 
-export function resetCommand(fields: ResetFields, caller: Caller): Reset {
-  return {
+/**
+ * Proposes the reset, and returns its result as gRPC has it.
+ * @param seriesPath what precedes the names of the series' fields in errors
+ */
+export async function resetCounter(fields: Fields<typeof request>, { propose }: EndpointContext, seriesPath = "") {
+  const { prefix, reason, force = false, period = "", expected_version: expectedVersion } = fields;
+  const newValue = underOneName<"new_value" | "set_to", number>(fields, "new_value", "set_to");
+  if (newValue === undefined) throw invalidField("new_value", SAFE_INTEGER);
+  const command = {
     kind: "reset",
-    provenance: provenance(fields, caller),
-    prefix: fields.prefix,
-    // -0 is a safe integer, too, and would be journalled as such.
-    newValue: fields.newValue === 0 ? 0 : fields.newValue,
-    reason: fields.reason,
-    force: fields.force ?? false,
-    scope: scopeValues(fields),
-    period: fields.period ?? "",
-    ...(fields.expectedVersion === undefined ? {} : { expectedVersion: fields.expectedVersion }),
-  };
-}
-
-/** What a reset did, in a sentence. */
-export function resetSentence(done: ResetDone): string {
-  const series = done.period === "" ? done.prefix : `${done.prefix} (${done.period})`;
-  const moved = `the counter of ${series} went from ${done.oldValue} to ${done.newValue}`;
-  if (done.skipped === undefined) return moved;
-  return `${moved}; the numbers from ${done.skipped.first} to ${done.skipped.last} are skipped and journalled as such`;
-}
-
-async function reset(given: Static<TObject<typeof fields>>, { backend, caller, writeOptions }: EndpointContext) {
-  const command = resetCommand(
-    {
-      prefix: given.prefix,
-      newValue: newValueOf(given),
-      reason: given.reason,
-      force: given.force,
-      expectedVersion: given.expected_version,
-      period: given.period,
-      ...authorFieldsOf(given),
-      ...scopeFieldsOf(given),
-    },
-    caller,
-  );
-  const valueName = given.new_value === undefined ? "set_to" : "new_value";
-  const name = (field: string) => (field === "newValue" ? valueName : restName(field));
-  const done = resultOf(await backend.propose(command, writeOptions), "reset", name);
+    prefix,
+    // JSON allows -0, which must not get into the journal.
+    newValue: newValue === 0 ? 0 : newValue,
+    reason,
+    force,
+    scope: requestScope(fields),
+    period,
+    ...(expectedVersion === undefined ? {} : { expectedVersion }),
+  } as const;
+  const done = await propose(command, "reset", (field) => {
+    const name = snakeCase(field);
+    if (name === "new_value" && fields.new_value === undefined) return "set_to";
+    return name in series ? seriesPath + name : name;
+  });
   return {
     success: true,
-    message: resetSentence(done),
-    old_value: done.oldValue,
-    new_value: done.newValue,
-    reset_id: caller.requestId,
+    message: describeReset(done),
+    oldValue: BigInt(done.oldValue),
+    newValue: BigInt(done.newValue),
   };
 }
 
-/** `set_to` is the older name of `new_value`. */
-function newValueOf(body: { readonly new_value?: number; readonly set_to?: number }): number {
-  const newValue = underOneName(body, "new_value", "set_to");
-  if (newValue === undefined) throw invalidField("new_value", SAFE_INTEGER);
-  return newValue;
+function describeReset(done: ResetDone): string {
+  const name = done.period === "" ? done.prefix : `${done.prefix} (${done.period})`;
+  const moved = `the counter of ${name} went from ${done.oldValue} to ${done.newValue}`;
+  if (done.skipped === undefined) return moved;
+  return `${moved}; the numbers from ${done.skipped.first} to ${done.skipped.last} are skipped and journalled as such`;
 }

@@ -10,7 +10,7 @@ import type { Backend, ProposeOptions } from "../backend.js";
  */
 export async function startHint(
   backend: Backend,
-  { change: { start }, prefix }: Configure,
+  { change: { start }, prefix }: Pick<Configure, "change" | "prefix">,
   { created, definition }: Configured,
   options: ProposeOptions | undefined,
 ): Promise<string> {

@@ -51,15 +51,16 @@ export function expandZone(name: string): ExpandedZone {
 /** There are some 600 zones, but their names may be written in any case. */
 const ZONES_KEPT = 1000;
 
-/** Expands each zone once: most definitions share theirs. */
-export function zoneExpander(): typeof expandZone {
-  const known = new Map<string, ExpandedZone>();
-  return (name) => {
-    const zone = known.get(name) ?? expandZone(name);
-    if (known.size >= ZONES_KEPT) known.clear();
-    known.set(name, zone);
+/** Expands each zone once, since most definitions share one. */
+export class ZoneCache {
+  readonly #zones = new Map<string, ExpandedZone>();
+
+  expand(name: string): ExpandedZone {
+    const zone = this.#zones.get(name) ?? expandZone(name);
+    if (this.#zones.size >= ZONES_KEPT) this.#zones.clear();
+    this.#zones.set(name, zone);
     return zone;
-  };
+  }
 }
 
 /** The first whole second in (from, to] at which the offset is no longer that of `from`. */

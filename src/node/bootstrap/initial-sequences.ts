@@ -1,8 +1,9 @@
+import { provenance } from "../../api/schema/caller.js";
 import { restName } from "../../api/schema/field-names.js";
 import { Problem, problemOfRefusal } from "../../api/schema/problem.js";
 import { configureCommand } from "../../api/sequences/configure.js";
 import { sharedSentence } from "../../api/sequences/overlap-check.js";
-import { zoneExpander } from "../../api/sequences/zone-transitions.js";
+import { ZoneCache } from "../../api/sequences/zone-transitions.js";
 import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
 import { systemPause } from "../../raft/system-clock.js";
 import type { Configure } from "../../sequence/command.js";
@@ -55,12 +56,13 @@ export async function readBeginning(
 }
 
 function founding(sequences: readonly FileSequence[], timeZone: string): readonly Configure[] {
-  const expand = zoneExpander();
+  const zones = new ZoneCache();
+  const author = provenance({ clientId: "SEQUENCES_FILE" }, NODE);
   const common = timeZone === "" ? {} : { timeZone };
   return sequences.map(({ prefix, change: own, line }) => {
     const change = { ...common, ...own };
     try {
-      return configureCommand({ prefix, change, ifAbsent: true, clientId: "SEQUENCES_FILE" }, NODE, expand);
+      return { ...configureCommand({ prefix, change, ifAbsent: true }, zones), provenance: author };
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
       throw new SequencesFileFault(`${prefix}: ${error.message}`, line);

@@ -2,14 +2,13 @@ import { Server, type UntypedHandleCall } from "@grpc/grpc-js";
 import { service as healthService } from "grpc-health-check";
 import type { CallerAccess } from "../../api/auth/api-keys.js";
 import type { DrawBackend } from "../../api/backend.js";
-import { NumberFormatter } from "../../api/endpoint/number-formatter.js";
 import { addReflection } from "../../api/grpc/reflection.js";
 import { RequestIds } from "../../api/grpc/request-id.js";
 import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "../../api/grpc/server.js";
 import { serverOptions } from "../../api/grpc/server-options.js";
 import { olderDefinition, type PluginProtocol, sequentialIdDefinition } from "../../api/grpc/service-definitions.js";
 import { type UnaryEdge, unary } from "../../api/grpc/unary.js";
-import { DRAW } from "../../api/numbers/draw.js";
+import { drawRpcs } from "../../api/numbers/draw.js";
 import { drawStream } from "../../api/numbers/draw-stream.js";
 import { RequestLog, type RequestLogOptions } from "../../api/observability/request-log.js";
 import { GrpcRelay } from "./grpc-proxy.js";
@@ -32,7 +31,7 @@ export function buildWorkerGrpcServer(options: WorkerGrpcOptions): GrpcServer {
   const edge: UnaryEdge = { ...options, limiter: undefined, requestIds, requestLog: new RequestLog(options) };
   const [leaving, closing] = [new AbortController(), new AbortController()];
   const relay = new GrpcRelay(options.innerPath);
-  const { getNext, getNextBatch } = DRAW.rpcs({ backend: options.draws, formatter: new NumberFormatter() });
+  const { getNext, getNextBatch } = drawRpcs(options.draws);
   relay.addService(server, sequentialIdDefinition, {
     getNext: unary("getNext", getNext, edge) as UntypedHandleCall,
     getNextBatch: unary("getNextBatch", getNextBatch, edge) as UntypedHandleCall,

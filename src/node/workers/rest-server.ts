@@ -2,8 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { CallerAccess } from "../../api/auth/api-keys.js";
 import type { Backend } from "../../api/backend.js";
-import { NumberFormatter } from "../../api/endpoint/number-formatter.js";
-import { DRAW } from "../../api/numbers/draw.js";
+import { addDrawRoutes } from "../../api/numbers/draw.js";
 import { controlAccess } from "../../api/rest/hooks/auth.js";
 import { SENT_FOR_PAGES } from "../../api/rest/hooks/cors.js";
 import { answerInOrder, openServer, type ServerOptions } from "../../api/rest/server.js";
@@ -41,7 +40,7 @@ export async function buildWorkerRestServer(options: WorkerRestOptions): Promise
 const draws: FastifyPluginAsyncTypebox<{ options: WorkerRestOptions }> = async (api, { options }) => {
   await controlAccess(api, { access: options.access, limiter: undefined });
   refuseUnknownQueries(api);
-  DRAW.routes(api, { backend: options.draws, formatter: new NumberFormatter() });
+  addDrawRoutes(api, options.draws);
 };
 
 /** Calls from web pages go to the node, which knows the allowed origins. */

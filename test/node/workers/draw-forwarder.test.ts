@@ -43,7 +43,7 @@ function joined() {
     );
   });
   const propose = (principal: string) =>
-    draws.propose(drawCommand({ prefix: "SG", idempotencyKey: "k", clientId: "c" }, { principal, requestId: "r" }));
+    draws.propose(drawCommand({ prefix: "SG", client_id: "c" }, { principal, requestId: "r" }, "k"));
   return { backend, draws, credentials, proposed, messages, propose };
 }
 
