@@ -23,7 +23,8 @@ import type { NodeConfig } from "./config/config.js";
 import { clearDirectory, writeClaim } from "./data-dir/identity.js";
 import { closeStores, directoriesOf, openStores, type Stores } from "./data-dir/stores.js";
 import { reportFailedCommands } from "./failed-commands.js";
-import { joinCluster, joiningOf, NodeMembership } from "./join/membership.js";
+import { joinCluster, joiningOf } from "./join/membership.js";
+import { OwnMembership } from "./join/own-membership.js";
 import { askNamedPeers, namedPeers, ownPeerAddress } from "./join/peers.js";
 import { requirePorts } from "./join/port-check.js";
 import { type NodeSecurity, openSecurity } from "./join/tls.js";
@@ -66,7 +67,7 @@ interface Parts extends Servers {
   readonly transport: GrpcTransport;
   readonly replica: Replica;
   readonly backend: NodeBackend;
-  readonly membership: NodeMembership;
+  readonly membership: OwnMembership;
   /** Undefined: tracing is off. */
   readonly tracing: Tracing | undefined;
 }
@@ -143,8 +144,8 @@ async function startOn(
   reportFailedCommands(sequence, { state, registry: metrics.registry, logger });
   const administration = administrationOf(config, replica, security);
   const joining = joiningOf(config, logger, security);
-  const members = () => replica.view().members;
-  const membership = new NodeMembership({ config, storeId: log.storeId, joining, logger, members });
+  const calls = new PeerClient(security.peers);
+  const membership = new OwnMembership({ config, replica, calls, joining, logger, hasJustJoined: contacts.length > 0 });
   const keys = keysOf(sequence, replica);
   const forPlugins = { mounted, stores, replica, numbers: inner };
   const edges = await buildServers(options, { ...forPlugins, backend, administration, metrics, tracing, keys });
@@ -161,10 +162,7 @@ async function startOn(
   const founded = isFounder ? founding.run() : Promise.resolve();
   founded.then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
   membership.start();
-  const named = askNamedPeers(namedPeers(config), {
-    calls: new PeerClient(security.peers),
-    replica,
-  });
+  const named = askNamedPeers(namedPeers(config), { calls, replica });
   const upkeep = startUpkeep(sequence, replica, logger);
   const scrub = scrubOf(options, stores, metrics);
   const stopping = new AbortController();
@@ -293,7 +291,7 @@ async function stopParts(
   // A successor that does not take over in time must not use up the grace of the calls under way.
   if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
   await until(() => backend.callsWaiting === 0);
-  const hasLeft = mayLeave && (await membership.giveUp());
+  const hasLeft = mayLeave && (await membership.leave());
   // Fails the calls that outlasted the grace period, so that the edges can close.
   await replica.stop();
   const closed = [workers?.close(), rest.close(), plugins.close()];

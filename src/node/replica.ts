@@ -1,4 +1,5 @@
 import type { Logger } from "pino";
+import { FIRST_JOINER_ID } from "../lib/tls/node-names.js";
 import type { BegunMemberChange } from "../raft/replica/ports.js";
 import { Replica } from "../raft/replica/replica.js";
 import type { Machine } from "../raft/state-machine/state-machine.js";
@@ -76,6 +77,7 @@ export function buildReplica(
 ): Replica {
   const { stores, machines, transport, metrics, contacts, sequencesHash, memberChangeBegun } = parts;
   const reach = (port: number) => addressAt(config.advertiseAddress, port);
+  const silenceMs = config.learnerExpiryMs;
   return new Replica(
     {
       nodeId: config.nodeId,
@@ -88,6 +90,9 @@ export function buildReplica(
       sequencesHash,
       contacts,
       named: namedPeers(config),
+      autoRejoin: config.autoRejoin,
+      awaitsVote: config.autoRejoin && config.voter,
+      ...(silenceMs === 0 ? {} : { learnerExpiry: { leastId: FIRST_JOINER_ID, silenceMs } }),
       ...(loneFounderMs === undefined ? {} : { loneFounderMs }),
       electionTimeoutMs: config.electionTimeoutMs,
       heartbeatMs: config.heartbeatMs,

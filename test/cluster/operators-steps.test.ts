@@ -108,7 +108,7 @@ class Machines {
   }
 }
 
-t.test("three founders under Compose become five: learners leave first, then the two are let in by hand", async (t) => {
+t.test("three founders under Compose become five beside a learner: the two are added by hand", async (t) => {
   const machines = await Machines.of(t, 6);
   const three = machines.peers(1, 2, 3);
   for (const place of [1, 2, 3]) await machines.start(place, { PEERS: three });
@@ -118,14 +118,12 @@ t.test("three founders under Compose become five: learners leave first, then the
   await machines.start(6, learner);
   await machines.ready(6);
   t.ok(
-    (await machines.reached(6)).includes(`4 learner ${machines.address(6)}`),
-    "it has taken the id that the fourth wants",
+    (await machines.reached(6)).includes(`10000 learner ${machines.address(6)}`),
+    "it leaves the low ids to named nodes",
   );
 
   const five = machines.peers(1, 2, 3, 4, 5);
   for (const place of [4, 5]) await machines.start(place, { PEERS: five });
-  const early = await machines.members(`add 4 ${machines.address(4)} --voter`);
-  t.equal(early.code, 4, early.stderr);
   await machines.stop(6);
   for (const place of [4, 5]) {
     const added = await machines.members(`add ${place} ${machines.address(place)} --voter`);

@@ -49,6 +49,12 @@ const ELSEWHERE: readonly Elsewhere[] = [
     word: "systemd-analyze",
   },
   { page: "docs/operations.md", line: /^folio members (add|remove) /, ...STEPS },
+  {
+    page: "docs/operations.md",
+    line: /^folio members resize /,
+    test: "test/cluster/auto-rejoin.test.ts",
+    word: "resize",
+  },
   { page: "docs/operations.md", line: /^folio repair /, test: "test/cli/backup/repair.test.ts", word: "--rejoin" },
   {
     page: "docs/operations.md",

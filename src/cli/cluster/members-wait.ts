@@ -14,22 +14,26 @@ const ANSWER_MS = 2000;
  * Waits until every member says itself that it is ready, as in /ready, and has caught up. The leader's list is not enough: it
  * shows a killed node as reachable for another moment.
  *
+ * @param select the members to wait for; default: all
  * @returns the leader's view of the cluster
  * @throws CommandFailure that names the missing members
  */
-export async function waitForMembers(options: ConnectionOptions): Promise<unknown> {
+export async function waitForMembers(
+  options: ConnectionOptions,
+  select = (view: unknown): readonly unknown[] => list(view, "nodes"),
+): Promise<unknown> {
   const waitMs = options.deadline ?? WAIT_MS;
   const deadline = performance.now() + waitMs;
   // Under load a follower is always a little behind, so it is measured against the previous round.
   let committed: number | undefined;
   for (;;) {
     const looks = await lookAtNodes(options, { isBrief: true, timeoutMs: ANSWER_MS });
-    const views = looks.flatMap(({ cluster }) => cluster ?? []);
-    const refusal = looks.find(({ failure }) => /^it answers 40[13]/.test(failure));
-    if (views.length === 0 && refusal !== undefined) throw new CommandFailure(exitCode.forbidden, failureOf(refusal));
+    const views = clusterViews(looks);
     const leader = views.find((view) => property(view, "node_id") === property(view, "leader_id"));
     const commitIndex = leader === undefined ? undefined : Number(property(leader, "commit_index"));
-    const missing = missingOf(leader ?? views[0], looks, committed ?? commitIndex ?? 0);
+    const view = leader ?? views[0];
+    const missing =
+      view === undefined ? looks.map(failureOf) : missingOf(view, select(view), looks, committed ?? commitIndex ?? 0);
     if (leader !== undefined && missing.length === 0) return leader;
     if (performance.now() >= deadline) {
       const reasons = missing.length > 0 ? missing : ["no leader answers"];
@@ -43,15 +47,26 @@ export async function waitForMembers(options: ConnectionOptions): Promise<unknow
   }
 }
 
+/** @throws CommandFailure if no node answers and one rejects the key, since waiting wouldn't help */
+function clusterViews(reports: readonly NodeReport[]): readonly unknown[] {
+  const views = reports.flatMap(({ cluster }) => cluster ?? []);
+  const refusal = reports.find(({ failure }) => /^it answers 40[13]/.test(failure));
+  if (views.length === 0 && refusal !== undefined) throw new CommandFailure(exitCode.forbidden, failureOf(refusal));
+  return views;
+}
+
 function failureOf({ address, failure }: NodeReport): string {
   return `${address}: ${failure}`;
 }
 
-/** @param view whose members count; undefined: no node answered */
-function missingOf(view: unknown, looks: readonly NodeReport[], committed: number): readonly string[] {
-  if (view === undefined) return looks.map(failureOf);
+function missingOf(
+  view: unknown,
+  members: readonly unknown[],
+  looks: readonly NodeReport[],
+  committed: number,
+): readonly string[] {
   const answers = looks.filter(({ cluster }) => property(cluster, "cluster_id") === property(view, "cluster_id"));
-  return list(view, "nodes").flatMap((member) => {
+  return members.flatMap((member) => {
     const id = property(member, "id");
     const own = answers.find(({ cluster }) => property(cluster, "node_id") === id)?.cluster;
     const fault = own === undefined ? absenceOf(member, looks) : faultOf(own, member, committed);

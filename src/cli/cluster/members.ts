@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, InvalidArgumentError } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
 import type { RestCall } from "../../client/rest/client.js";
@@ -7,6 +7,7 @@ import { nodeId } from "../base/option-values.js";
 import { refuseUnknown } from "../base/unknown-command.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { type Column, writeRows } from "../output/tables.js";
+import { resize } from "./members-resize.js";
 import { WAIT_MS, waitForMembers } from "./members-wait.js";
 
 const columns: readonly Column[] = [
@@ -30,7 +31,7 @@ const columns: readonly Column[] = [
 /** As long as a container takes to start on a busy machine. */
 const ADDING_MS = 60_000;
 
-/** `folio members [list|add|promote|remove|transfer]` */
+/** `folio members [list|add|promote|remove|resize|transfer]` */
 export function membersCommand(): Command {
   return new Command("members")
     .description("show, add and remove nodes (changes: administrators)")
@@ -38,6 +39,7 @@ export function membersCommand(): Command {
     .addCommand(addCommand())
     .addCommand(promoteCommand())
     .addCommand(removeCommand())
+    .addCommand(resizeCommand())
     .addCommand(transferCommand())
     .hook("preSubcommand", refuseUnknown)
     .addHelpText("after", exitCodeHelp);
@@ -73,6 +75,8 @@ function writeNodes(body: unknown, nodes: readonly unknown[]): void {
       (level === undefined ? "" : `, level ${level}`),
   );
   writeRows(nodes, columns);
+  const unreachable = nodes.filter((node) => property(node, "reachable") !== true).map((node) => property(node, "id"));
+  if (unreachable.length > 0) writeLine(`not reachable: node ${unreachable.join(", node ")}`);
   if (property(body, "ready") === true) return;
   writeLine(`node ${property(body, "node_id")} is not ready: ${property(body, "reason")}`);
 }
@@ -114,6 +118,26 @@ function removeCommand(): Command {
       await change(options, { method: "DELETE", path: `/cluster/members/${id}` });
     },
   );
+}
+
+function resizeCommand(): Command {
+  const command = new Command("resize")
+    .description(
+      "keep the voters with the lowest ids and remove the others, or wait for more to join. " +
+        `Returns once exactly this many are ready, within ${WAIT_MS / 1000} s or --deadline`,
+    )
+    .argument("<voters>", "the number of voters", voterCount);
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members resize 3"]).action(
+    async (size: number, options: ConnectionOptions) => {
+      const body = await resize(size, options);
+      writeListing(options.output, body, { list: "nodes", columns }, (nodes) => writeNodes(body, nodes));
+    },
+  );
+}
+
+function voterCount(text: string): number {
+  if (!/^[1-9]\d?$/.test(text)) throw new InvalidArgumentError("Expected a whole number from 1 to 99.");
+  return Number(text);
 }
 
 function transferCommand(): Command {

@@ -42,6 +42,8 @@ const MEMBER_ACTIONS: Readonly<Record<string, string>> = {
   promote: "was asked to become a voter",
   remove: "was asked to leave",
   transfer: "was asked to lead",
+  replace: "went silent and is being replaced by a node with its id",
+  expire: "went silent and is being removed",
 };
 const CLOSED: Readonly<Record<string, string>> = {
   soft: "closed for everyone but administrators",

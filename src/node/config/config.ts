@@ -41,6 +41,12 @@ export interface Config extends ShopConfig {
   readonly voter: boolean;
   /** A learner leaves the cluster when it is stopped. */
   readonly leave: boolean;
+  /** At each start, a node that was removed or has lost its data asks to be a member again. */
+  readonly autoRejoin: boolean;
+  /** A founder's JOIN: further addresses at which its cluster may already exist. */
+  readonly otherAddresses: readonly string[];
+  /** Learners with automatic ids are removed after this much silence; 0: never. */
+  readonly learnerExpiryMs: number;
   readonly dataDir: string;
   /** Holds tls.crt, tls.key and ca.crt for the peer port; "": peers speak without TLS. */
   readonly peerTlsDir: string;
@@ -120,6 +126,8 @@ const environmentSchema = Type.Object({
   JOIN: described(Type.String({ default: "" }), "peer addresses as host:port, comma-separated"),
   VOTER: flag(true),
   LEAVE: flag(false),
+  AUTO_REJOIN: flag(false),
+  LEARNER_EXPIRY_MS: integer(0, 365 * 24 * millisecondsMax, 900_000),
   DATA_DIR: optional("\\S", "a folder"),
   PEER_TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt, tls.key and ca.crt"),
   TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt, tls.key and ca.crt"),
@@ -247,7 +255,7 @@ function checkFounder(config: Config, variables: Environment, env: NodeJS.Proces
 
 function checkJoiner(config: Config, variables: Environment): void {
   const fault = (variable: VariableName, message: string) => new ConfigError(variable, message);
-  if (variables.PEERS !== undefined) {
+  if (variables.PEERS !== undefined && !config.autoRejoin) {
     throw fault(
       "PEERS",
       `PEERS is ${quoted(variables.PEERS)} although JOIN is set; expected only one of them: ` +
@@ -282,23 +290,37 @@ function parseHost(name: "HOST" | "ADVERTISE_ADDRESS", text: string, env: NodeJS
   return host;
 }
 
-type Place = Pick<Config, "nodeId" | "host" | "advertiseAddress" | "peers" | "join">;
+type Place = Pick<Config, "nodeId" | "host" | "advertiseAddress" | "peers" | "join" | "otherAddresses">;
+
+/** With AUTO_REJOIN, all nodes can share PEERS and JOIN: those that PEERS doesn't name join through both. */
+function parseContacts(
+  variables: Environment,
+  nodeId: Config["nodeId"],
+): Pick<Place, "peers" | "join" | "otherAddresses"> {
+  const join = parseJoin(variables.JOIN);
+  if (!variables.AUTO_REJOIN || variables.PEERS === undefined) {
+    const peers = join.length > 0 ? [] : parsePeers(variables.PEERS ?? presetPeers(variables.PEER_PORT));
+    return { peers, join, otherAddresses: [] };
+  }
+  const peers = parsePeers(variables.PEERS);
+  if (peers.some(({ id }) => id === nodeId)) return { peers, join: [], otherAddresses: join };
+  return { peers: [], join: [...new Set([...peers.map(({ address }) => address), ...join])], otherAddresses: [] };
+}
 
 /** Who the node is, where, and beside whom. */
 function placeOf(variables: Environment, env: NodeJS.ProcessEnv, interfaces: () => Interfaces): Place {
   const nodeId = parseNodeId(variables.NODE_ID, env);
-  const join = parseJoin(variables.JOIN);
-  const peers = join.length > 0 ? [] : parsePeers(variables.PEERS ?? presetPeers(variables.PEER_PORT));
+  const contacts = parseContacts(variables, nodeId);
   const host = parseHost("HOST", variables.HOST, env);
   const { ADVERTISE_ADDRESS } = variables;
-  if (ADVERTISE_ADDRESS === "auto") return { nodeId, host, advertiseAddress: ownAddress(interfaces()), peers, join };
+  if (ADVERTISE_ADDRESS === "auto") return { nodeId, host, advertiseAddress: ownAddress(interfaces()), ...contacts };
   if (ADVERTISE_ADDRESS !== undefined) {
     const advertiseAddress = parseHost("ADVERTISE_ADDRESS", ADVERTISE_ADDRESS, env);
-    return { nodeId, host, advertiseAddress, peers, join };
+    return { nodeId, host, advertiseAddress, ...contacts };
   }
-  const own = peers.find(({ id }) => id === nodeId)?.address;
+  const own = contacts.peers.find(({ id }) => id === nodeId)?.address;
   const named = own === undefined ? undefined : hostOf(own.slice(0, own.lastIndexOf(":")));
-  return { nodeId, host, advertiseAddress: wildcards.includes(host) ? (named ?? host) : host, peers, join };
+  return { nodeId, host, advertiseAddress: wildcards.includes(host) ? (named ?? host) : host, ...contacts };
 }
 
 /**
@@ -317,6 +339,8 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     peerPort: variables.PEER_PORT,
     voter: variables.VOTER,
     leave: variables.LEAVE,
+    autoRejoin: variables.AUTO_REJOIN,
+    learnerExpiryMs: variables.LEARNER_EXPIRY_MS,
     dataDir: variables.DATA_DIR ?? `./data/node-${variables.NODE_ID}`,
     peerTlsDir: variables.PEER_TLS_DIR,
     tlsDir: variables.TLS_DIR,

@@ -1,4 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
+import type { Logger } from "pino";
+import { FIRST_JOINER_ID } from "../../lib/tls/node-names.js";
 import type { Configuration } from "../../raft/core/types.js";
 import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
 import type { ChangeMembersReply, ChangeMembersRequest } from "../../raft/transport/transport.js";
@@ -10,6 +12,8 @@ const SEARCH_MS = 10_000;
 const RETRY_PAUSE_MS = 500;
 /** A learner that has caught up should not wait long for its vote. */
 const PROMOTION_PAUSE_MS = 200;
+/** A stopping node has little time. The next start finishes what is left. */
+export const LEAVE_MS = 5000;
 
 export interface Joining {
   readonly ask: AskNode;
@@ -20,8 +24,10 @@ export interface Joining {
   readonly dataDir: string;
   /** 32 random hexadecimal digits. */
   readonly randomId: () => string;
-  /** The cluster may assign any id from here on; absent: from 1 on. */
-  readonly leastId?: number;
+  /** The node's certificate only covers ids from FIRST_JOINER_ID up. */
+  readonly hasCertificate?: boolean;
+  /** The node may take its id over from a store that has gone silent. */
+  readonly replaces?: boolean;
   /** Why it takes time, in a sentence, whenever that changes. */
   readonly notice: (message: string) => void;
   /** Aborted when the node is asked to stop. */
@@ -50,7 +56,7 @@ export interface ClaimedIdentity {
 export async function claimIdentity(joining: Joining, wanted: number | "auto"): Promise<ClaimedIdentity> {
   await finishLeaving(joining);
   if (wanted !== "auto") return { nodeId: wanted, store: undefined };
-  const { dataDir, randomId, leastId } = joining;
+  const { dataDir, randomId, hasCertificate } = joining;
   const noted = await readClaim(dataDir);
   const claim: IdentityClaim = noted ?? { storeId: randomId(), nodeId: undefined, stage: "claimed" };
   if (noted === undefined) await writeClaim(dataDir, claim);
@@ -63,9 +69,9 @@ export async function claimIdentity(joining: Joining, wanted: number | "auto"): 
     storeId,
     address: joining.address,
     level: NEWEST_LEVEL,
-    ...(leastId === undefined ? {} : { leastId }),
+    leastId: FIRST_JOINER_ID,
   });
-  if (nodeId < (leastId ?? 1)) await refuseId(joining, { nodeId, storeId });
+  if (nodeId < FIRST_JOINER_ID && hasCertificate === true) await refuseId(joining, { nodeId, storeId });
   await writeClaim(dataDir, { ...claim, nodeId });
   joining.notice(`The cluster has assigned the id ${nodeId} to this node.`);
   return { nodeId, store };
@@ -91,15 +97,14 @@ async function refuseId(joining: Joining, store: OwnStore): Promise<never> {
  * @throws Interrupted
  */
 export async function join(joining: Joining, store: OwnStore): Promise<Configuration> {
-  const { configuration } = await askUntilDone(joining, {
-    kind: "add",
-    ...store,
-    address: joining.address,
-    level: NEWEST_LEVEL,
-  });
+  const { configuration } = await askUntilDone(joining, addRequest(joining, store));
   if (configuration === undefined) throw new Error("the leader let this node in, but sent no membership");
   requireGoingOn(joining.stopping);
   return configuration;
+}
+
+export function addRequest({ address, replaces }: Joining, store: OwnStore): ChangeMembersRequest {
+  return { kind: "add", ...store, address, level: NEWEST_LEVEL, ...(replaces === true ? { replaces } : {}) };
 }
 
 /** A store, and the id of the node that it belongs to. */
@@ -139,24 +144,40 @@ export async function leave(
   return answer.kind === "refused" ? answer.reply.reason : answer.why;
 }
 
+/** @returns whether this node has left */
+export function logLeaving(reason: string | undefined, logger: Logger): boolean {
+  if (reason === undefined) logger.info("this learner has left the cluster");
+  else logger.warn({ reason }, "this learner could not leave the cluster in time; its next start does");
+  return reason === undefined;
+}
+
+/** One search for the leader. @returns its reply if the change has committed; otherwise why not */
+export async function askToJoin(
+  { ask, addresses, stopping }: Pick<Joining, "ask" | "addresses" | "stopping">,
+  request: ChangeMembersRequest,
+): Promise<ChangeMembersReply | string> {
+  const answer = await askLeader(request, { ask, addresses, deadlineMs: SEARCH_MS, signal: stopping });
+  if (answer.kind === "done") return answer.reply;
+  return answer.kind === "refused" ? `the cluster refuses: ${answer.reply.reason}` : answer.why;
+}
+
 /**
  * Refusals are temporary: another change is under way, a leader stops, an operator is to remove the former store first.
  *
  * @throws Interrupted
  */
 async function askUntilDone(
-  { ask, addresses, notice, stopping }: Joining,
+  joining: Joining,
   request: ChangeMembersRequest,
   waiting = "Not let in yet",
 ): Promise<ChangeMembersReply> {
   let reported = "";
   for (;;) {
-    requireGoingOn(stopping);
-    const answer = await askLeader(request, { ask, addresses, deadlineMs: SEARCH_MS, signal: stopping });
-    if (answer.kind === "done") return answer.reply;
-    const why = answer.kind === "refused" ? `the cluster refuses: ${answer.reply.reason}` : answer.why;
-    if (why !== reported) notice(`${waiting}, asking on: ${why}`);
-    reported = why;
+    requireGoingOn(joining.stopping);
+    const answer = await askToJoin(joining, request);
+    if (typeof answer !== "string") return answer;
+    if (answer !== reported) joining.notice(`${waiting}, asking on: ${answer}`);
+    reported = answer;
     await pause(RETRY_PAUSE_MS);
   }
 }
@@ -165,37 +186,19 @@ function requireGoingOn(stopping: AbortSignal | undefined): void {
   if (stopping?.aborted === true) throw new Interrupted("asked to stop before the cluster let this node in");
 }
 
-export interface Promotion {
-  /** Nothing new is asked from now on. */
-  stop(): void;
-}
-
-/** What a running node needs to ask the leader. It uses the current members' addresses, because those in JOIN may be gone. */
-type Asking = Pick<Joining, "ask" | "notice"> & { readonly addresses: () => readonly string[] };
-
-/** Asks for a vote until this node has one; `kind` says what it is. One that is no member asks for nothing. */
-export function becomeVoter(asking: Asking, nodeId: number, kind: () => "voter" | "learner" | undefined): Promotion {
-  const stopped = new AbortController();
-  askForVote(asking, { nodeId, kind, signal: stopped.signal }).catch((error: unknown) => {
-    asking.notice(`No vote is asked for any more: ${error instanceof Error ? error.message : String(error)}`);
-  });
-  return { stop: () => stopped.abort() };
-}
-
-async function askForVote(
-  { ask, addresses, notice }: Asking,
+/** Asks for promotion until this node is a voter, or is stopping. While it isn't a member, it only waits. */
+export async function becomeVoter(
   {
-    nodeId,
-    kind,
-    signal,
-  }: {
-    readonly nodeId: number;
-    readonly kind: () => "voter" | "learner" | undefined;
-    readonly signal: AbortSignal;
-  },
+    ask,
+    addresses,
+    notice,
+    stopping,
+  }: Pick<Joining, "ask" | "notice" | "stopping"> & { readonly addresses: () => readonly string[] },
+  nodeId: number,
+  kind: () => "voter" | "learner" | undefined,
 ): Promise<void> {
   let reported = "";
-  while (!signal.aborted && kind() !== "voter") {
+  while (stopping?.aborted !== true && kind() !== "voter") {
     if (kind() === "learner") {
       const answer = await askLeader(
         { kind: "promote", nodeId },

@@ -5,24 +5,21 @@ import { PeerClient } from "../../raft/transport/grpc/client.js";
 import type { PeerAddress } from "../../raft/transport/transport.js";
 import type { Config, NodeConfig } from "../config/config.js";
 import {
-  becomeVoter,
   type ClaimedIdentity,
   claimIdentity,
   Interrupted,
   isIdentityKnown,
   type Joining,
   join,
+  LEAVE_MS,
   leave,
-  type Promotion,
+  logLeaving,
 } from "./join.js";
 import { ownPeerAddress } from "./peers.js";
 import { requirePorts } from "./port-check.js";
 import { reminding } from "./progress-log.js";
 import { StartupServer } from "./startup-server.js";
 import { type NodeSecurity, openSecurity } from "./tls.js";
-
-/** A stopping node has little time. The next start finishes what is left. */
-const LEAVE_MS = 5000;
 
 /** Under which id and store the node starts: as configured, or as the cluster that it joins assigns it. */
 export async function claimNodeIdentity(
@@ -67,13 +64,6 @@ export async function joinCluster(
   }
 }
 
-/** @returns whether this node is no member any more */
-function logLeaving(reason: string | undefined, logger: Logger): boolean {
-  if (reason === undefined) logger.info("this learner has left the cluster");
-  else logger.warn({ reason }, "this learner could not leave the cluster in time; its next start does");
-  return reason === undefined;
-}
-
 interface Asking {
   readonly config: Config;
   readonly logger: Logger;
@@ -110,73 +100,7 @@ export function joiningOf(config: Config, logger: Logger, security: NodeSecurity
     dataDir: config.dataDir,
     randomId: systemRandomness.id,
     notice: (message) => logger.info(message),
-    ...(config.peerTlsDir === "" ? {} : { leastId: FIRST_JOINER_ID }),
+    hasCertificate: config.peerTlsDir !== "",
+    replaces: config.autoRejoin && config.nodeId !== "auto" && config.nodeId < FIRST_JOINER_ID,
   };
-}
-
-/** The membership as this node knows it. */
-export interface KnownMember {
-  readonly id: number;
-  readonly kind: "voter" | "learner";
-  readonly address: string;
-}
-
-type MembershipConfig = Pick<NodeConfig, "nodeId" | "voter" | "leave">;
-
-/** What a node that joined does about its membership while it runs. */
-export class NodeMembership {
-  readonly #config: MembershipConfig;
-  readonly #storeId: string;
-  readonly #joining: Joining;
-  readonly #logger: Logger;
-  readonly #members: () => readonly KnownMember[];
-  #promotion: Promotion | undefined;
-
-  constructor(options: {
-    readonly config: MembershipConfig;
-    readonly storeId: string;
-    readonly joining: Joining;
-    readonly logger: Logger;
-    /** Empty while this node is no member. */
-    readonly members: () => readonly KnownMember[];
-  }) {
-    this.#config = options.config;
-    this.#storeId = options.storeId;
-    this.#joining = options.joining;
-    this.#logger = options.logger;
-    this.#members = options.members;
-  }
-
-  /** Asks for a vote, if this node is to have one. */
-  start(): void {
-    const { voter, nodeId } = this.#config;
-    if (this.#joining.addresses.length === 0 || !voter) return;
-    this.#promotion = becomeVoter({ ...this.#joining, addresses: () => this.#addresses() }, nodeId, () => this.#kind());
-  }
-
-  stop(): void {
-    this.#promotion?.stop();
-  }
-
-  #kind(): KnownMember["kind"] | undefined {
-    return this.#members().find(({ id }) => id === this.#config.nodeId)?.kind;
-  }
-
-  /** The members first: of those in JOIN none may be left. */
-  #addresses(): readonly string[] {
-    const others = this.#members().filter(({ id }) => id !== this.#config.nodeId);
-    return [...new Set([...others.map(({ address }) => address), ...this.#joining.addresses])];
-  }
-
-  /**
-   * Leaves the cluster, if that is what this node does when it stops; also where it was removed, since what it knows
-   * of that may be old. One that was made a voter stays.
-   * @returns whether the directory counts no more
-   */
-  async giveUp(): Promise<boolean> {
-    const { nodeId, leave: leaves } = this.#config;
-    if (!leaves || this.#kind() === "voter") return false;
-    const asking = { ...this.#joining, addresses: this.#addresses() };
-    return logLeaving(await leave(asking, { nodeId, storeId: this.#storeId }, LEAVE_MS), this.#logger);
-  }
 }

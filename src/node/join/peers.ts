@@ -28,9 +28,9 @@ export function ownPeerAddress({ nodeId, peers, advertiseAddress, peerPort }: Pl
 
 /** host:port of the other nodes in PEERS or JOIN. */
 export function namedPeers(config: NodeConfig): string[] {
-  const { nodeId, peers, join } = config;
+  const { nodeId, peers, join, otherAddresses } = config;
   const others = peers.filter(({ id }) => id !== nodeId).map(({ address }) => address);
-  return [...others, ...join].filter((address) => address !== ownPeerAddress(config));
+  return [...new Set([...others, ...join, ...otherAddresses])].filter((address) => address !== ownPeerAddress(config));
 }
 
 /** Asks each of them for its cluster, again and again: one that is down now may come up, or come back under another name. */
@@ -52,7 +52,7 @@ async function askAgainAndAgain(address: string, asking: Asking, signal: AbortSi
 }
 
 /** Undefined: no node answers. */
-async function clusterAt(address: string, calls: Pick<PeerCalls, "describe">): Promise<string | undefined> {
+export async function clusterAt(address: string, calls: Pick<PeerCalls, "describe">): Promise<string | undefined> {
   try {
     return (await calls.describe(address, DESCRIBE_MS)).clusterId;
   } catch (error) {

@@ -38,7 +38,7 @@ export class Maintenance {
     fetching.expire(now);
     stall.watch(now);
     if (core === undefined) return;
-    changes.readdress(core, now);
+    changes.maintain(core, now);
     skew.watch(core, { now, wall: clock.wall() });
     disk.watch(core, now);
     time.watch();

@@ -26,6 +26,12 @@ export interface ReplicaOptions {
   readonly named?: readonly string[];
   /** How long a founder that is alone listens before it founds, and a lone voter before it serves. */
   readonly loneFounderMs?: number;
+  /** The host asks the leader to readmit this node at each start (AUTO_REJOIN). */
+  readonly autoRejoin?: boolean;
+  /** The host asks for this node's promotion, and the node isn't ready before that. */
+  readonly awaitsVote?: boolean;
+  /** As leader, removes learners with an id of at least `leastId` after this much silence; absent: never. */
+  readonly learnerExpiry?: { readonly leastId: NodeId; readonly silenceMs: number };
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
   readonly maxClockSkewMs: number;
@@ -126,6 +132,8 @@ export const LIMITS = {
   /** How long a change of membership may wait, for its turn and for its commit. */
   memberChangeMs: 4_000,
   memberChangesMax: 64,
+  /** A store must be silent this long before another takes its id: several times the transport's longest backoff. */
+  replaceAfterSilenceMs: 10_000,
   /** A digest of the state is taken at every multiple of this index, and so many of them are remembered. */
   digestIntervalEntries: 64,
   digestsKept: 256,

@@ -54,7 +54,8 @@ export interface SnapshotMoved {
 
 /** A change of the membership, or of the leader, that this leader has begun on request. */
 export interface BegunMemberChange {
-  readonly action: ChangeMembersRequest["kind"];
+  /** replace: a silent store is removed for a new one with its id. expire: a silent learner is removed. */
+  readonly action: ChangeMembersRequest["kind"] | "replace" | "expire";
   readonly nodeId: NodeId;
   /** Of a node that is added; else "". */
   readonly address: string;

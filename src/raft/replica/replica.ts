@@ -1,6 +1,6 @@
 import type { RaftCore } from "../core/raft.js";
 import type { LogIndex, NodeId } from "../core/types.js";
-import type { ChangeMembersReply, ChangeMembersRequest, SnapshotAnswer } from "../transport/transport.js";
+import type { ChangeMembersReply, ChangeMembersRequest, Description, SnapshotAnswer } from "../transport/transport.js";
 import type { ReplicaOptions, ReplicaPorts } from "./options.js";
 import type { ProposedCommand, Waiter } from "./requests/proposals.js";
 import type { ReadWaiter } from "./requests/reads.js";
@@ -113,6 +113,10 @@ export class Replica {
   /** Whether a stream is up to a node that says that it is reached there. */
   isHeard(address: string): boolean {
     return this.#parts.membership.isHeard(address);
+  }
+
+  describe(): Description {
+    return this.#parts.membership.describe();
   }
 
   view(): ReplicaView {

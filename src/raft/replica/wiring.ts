@@ -89,7 +89,7 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const kept = assembleKeeping(options, ports, { ...hooks, life });
   const { applier, serving, fetching, rows, digests } = kept;
   const appliedIndex = () => applier.appliedIndex;
-  const peers = new PeerStatuses();
+  const peers = new PeerStatuses(hooks.mayHear);
   const opened = (core: RaftCore) => {
     changes.seen(core.configuration.members);
     wake();
@@ -97,9 +97,9 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const { level } = kept;
   const isEnding = () => !life.isServing;
   const membership = new Membership(options, ports, { peers, appliedIndex, level, isEnding, opened, failed });
-  const { electionTimeoutMs } = options;
+  const { electionTimeoutMs, learnerExpiry } = options;
   const begun = ports.memberChangeBegun;
-  const changes = new MemberChanges({ membership, peers, clock, electionTimeoutMs, level, begun, wake });
+  const changes = new MemberChanges({ membership, peers, clock, electionTimeoutMs, learnerExpiry, level, begun, wake });
   const { proposals, reads, sessions, dispatch, own } = assembleDesk(options, ports, { ...hooks, level });
   const { electionTimer, skew, housekeeping } = assembleTimes(options, ports, hooks);
   const silence = () => {

@@ -120,6 +120,8 @@ type WantedMembers =
       readonly address: string;
       /** Where the leader chooses the id: none below this one; absent: 1. */
       readonly leastId?: NodeId;
+      /** If the id belongs to another store that has gone silent, remove that store first. */
+      readonly replaces?: boolean;
       /** The newest level that the newcomer knows (src/raft/state-machine/feature-levels.ts); absent: the first. */
       readonly level?: number;
     }

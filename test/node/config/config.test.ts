@@ -4,6 +4,7 @@ import { addressAt } from "../../../src/node/config/parsers.js";
 import { fault } from "./config-fault.js";
 
 const NO_PORTS = { users: undefined, orders: undefined, auditLogs: undefined };
+const NO_REJOIN = { autoRejoin: false, otherAddresses: [], learnerExpiryMs: 900_000 };
 const ORDERS = { ...NO_PORTS, sellsStockOnly: false, seller: "", currency: "" };
 
 t.test("an empty environment gives a single node on loopback with the documented defaults", (t) => {
@@ -18,6 +19,7 @@ t.test("an empty environment gives a single node on loopback with the documented
     join: [],
     voter: true,
     leave: false,
+    ...NO_REJOIN,
     dataDir: "./data/node-1",
     peerTlsDir: "",
     tlsDir: "",
@@ -124,6 +126,7 @@ t.test("every variable reaches the configuration", (t) => {
     join: [],
     voter: true,
     leave: false,
+    ...NO_REJOIN,
     dataDir: "/data",
     peerTlsDir: "/tls/peers",
     tlsDir: "/tls/callers",
@@ -329,22 +332,6 @@ t.test("a node must be among the initial members", (t) => {
 });
 
 const joining = { NODE_ID: "4", JOIN: "10.0.0.1:7070", HOST: "10.0.0.4" };
-
-t.test("a node that joins founds nothing, and becomes a voter unless told otherwise", (t) => {
-  const config = loadConfig({ ...joining, JOIN: "folio-1:7070, [::1]:7071,folio-1:7070" });
-  t.match(config, { nodeId: 4, peers: [], voter: true, leave: false, dataDir: "./data/node-4" });
-  t.strictSame(config.join, ["folio-1:7070", "[::1]:7071"], "asking twice at one address wins nothing");
-  const learner = loadConfig({
-    NODE_ID: "auto",
-    JOIN: "10.0.0.1:7070",
-    HOST: "10.0.0.4",
-    DATA_DIR: "/data",
-    VOTER: "false",
-    LEAVE: "true",
-  });
-  t.match(learner, { nodeId: "auto", voter: false, leave: true, dataDir: "/data" });
-  t.end();
-});
 
 t.test("JOIN is host:port, comma-separated", (t) => {
   for (const value of ["10.0.0.1", "1=10.0.0.1:7070", "a:0", "a:65536", "a:1,", "a b:1", ":7070"]) {

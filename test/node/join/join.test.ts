@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { join as pathOf } from "node:path";
 import { pino } from "pino";
 import t, { type Test } from "tap";
+import { loadConfig } from "../../../src/node/config/config.js";
 import { clearDirectory, readClaim, writeClaim } from "../../../src/node/data-dir/identity.js";
 import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
 import {
@@ -13,7 +14,7 @@ import {
   join,
   leave,
 } from "../../../src/node/join/join.js";
-import { type KnownMember, NodeMembership } from "../../../src/node/join/membership.js";
+import { OwnMembership, type OwnMembershipOptions } from "../../../src/node/join/own-membership.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import {
   type ChangeMembersReply,
@@ -82,7 +83,9 @@ t.test("with NODE_ID=auto the leader assigns the id, once: it is noted with the 
   t.equal(await isIdentityKnown(dataDir, "auto"), false);
   t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: false } });
   t.equal(await isIdentityKnown(dataDir, "auto"), true);
-  t.same(cluster.asked, [{ kind: "add", nodeId: 0, storeId: STORE, address: "10.0.0.4:7070", level: NEWEST_LEVEL }]);
+  t.same(cluster.asked, [
+    { kind: "add", nodeId: 0, storeId: STORE, address: "10.0.0.4:7070", level: NEWEST_LEVEL, leastId: 10_000 },
+  ]);
   t.same(await readClaim(dataDir), { nodeId: 4, storeId: STORE, stage: "claimed" });
   t.same(
     await claimIdentity(joining, "auto"),
@@ -98,7 +101,7 @@ t.test("with NODE_ID=auto the leader assigns the id, once: it is noted with the 
 
 t.test("an id that the node's certificate is not for is given back", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
-  await t.rejects(claimIdentity({ ...joining, leastId: 10_000 }, "auto"), {
+  await t.rejects(claimIdentity({ ...joining, hasCertificate: true }, "auto"), {
     message: /assigned the id 4, which this node's certificate is not for: upgrade the other nodes first/,
   });
   t.match(cluster.asked, [
@@ -108,7 +111,7 @@ t.test("an id that the node's certificate is not for is given back", async (t) =
   t.equal(cluster.members.size, 0);
   t.match(await readClaim(dataDir), { nodeId: undefined });
   cluster.answer = () => reply("done", { nodeId: 10_000 });
-  t.match(await claimIdentity({ ...joining, leastId: 10_000 }, "auto"), { nodeId: 10_000 });
+  t.match(await claimIdentity({ ...joining, hasCertificate: true }, "auto"), { nodeId: 10_000 });
 });
 
 t.test(
@@ -270,7 +273,7 @@ t.test("a learner asks for a vote until it has one", async (t) => {
   let refusals = 2;
   cluster.answer = () => (refusals-- > 0 ? reply("refused", { reason: "it has not caught up" }) : reply("done"));
   let kind: "voter" | "learner" | undefined;
-  becomeVoter(asking(joining), 4, () => kind);
+  void becomeVoter(asking(joining), 4, () => kind);
   await until(() => notices.length === 0);
   t.same(cluster.asked, [], "one that is no member has nothing to ask for");
   kind = "learner";
@@ -280,13 +283,22 @@ t.test("a learner asks for a vote until it has one", async (t) => {
   t.match(cluster.asked[2], { kind: "promote", nodeId: 4 });
 });
 
+interface KnownMember {
+  readonly id: number;
+  readonly kind: "voter" | "learner";
+  readonly address: string;
+}
+
 function membershipOf({ joining }: { readonly joining: Joining }, leaves: boolean, members: readonly KnownMember[]) {
-  return new NodeMembership({
-    config: { nodeId: 4, voter: !leaves, leave: leaves },
-    storeId: STORE,
+  const config = loadConfig({ NODE_ID: "4", JOIN: joining.addresses.join(), VOTER: `${!leaves}`, LEAVE: `${leaves}` });
+  const replica = { view: () => ({ members }), describe: () => ({ storeId: STORE }) };
+  return new OwnMembership({
+    config: { ...config, nodeId: 4 },
+    replica: replica as unknown as OwnMembershipOptions["replica"],
+    calls: { describe: () => Promise.reject(new Error("a node that doesn't rejoin probes no address")) },
     joining,
     logger: pino({ level: "silent" }),
-    members: () => members,
+    hasJustJoined: true,
   });
 }
 
@@ -310,26 +322,27 @@ t.test("a learner with LEAVE leaves the cluster, or makes sure that it has; a vo
   const removal = { kind: "remove", nodeId: 4, storeId: STORE };
   for (const members of [own("learner"), [other], []]) {
     const node = joiner(t);
-    t.equal(await membershipOf(node, true, members).giveUp(), true);
+    t.equal(await membershipOf(node, true, members).leave(), true);
     t.same(node.cluster.asked, [removal]);
   }
   const voter = joiner(t);
-  t.equal(await membershipOf(voter, true, own("voter")).giveUp(), false);
-  t.equal(await membershipOf(voter, false, own("learner")).giveUp(), false, "without LEAVE it comes back as itself");
+  t.equal(await membershipOf(voter, true, own("voter")).leave(), false);
+  t.equal(await membershipOf(voter, false, own("learner")).leave(), false, "without LEAVE it comes back as itself");
   t.same(voter.cluster.asked, []);
   t.equal(await readClaim(voter.dataDir), undefined);
 });
 
 t.test("a voter asks for nothing, and a node that stops asks no more", async (t) => {
   const { cluster, joining } = joiner(t);
-  becomeVoter(asking(joining), 4, () => "voter");
+  void becomeVoter(asking(joining), 4, () => "voter");
   cluster.answer = () => reply("refused", { reason: "not caught up" });
-  const promotion = becomeVoter(asking(joining), 4, () => "learner");
+  const stopping = new AbortController();
+  const promotion = becomeVoter(asking({ ...joining, stopping: stopping.signal }), 4, () => "learner");
   await until(() => cluster.asked.length === 1);
-  promotion.stop();
+  stopping.abort();
   const { length } = cluster.asked;
-  await new Promise((resolve) => setTimeout(resolve, 500));
-  t.ok(cluster.asked.length <= length, "nothing more was asked");
+  await Promise.all([promotion, new Promise((resolve) => setTimeout(resolve, 500))]);
+  t.equal(cluster.asked.length, length, "nothing more was asked");
 });
 
 /** As a node that runs asks: whom, it looks up each time. */

@@ -46,7 +46,7 @@ async function server(answer: Buffer | undefined) {
 t.test("nonsense is refused with a sentence, and the host is not asked", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
-  const add = { level: 0, nodeId: 4, leastNodeId: 0, storeId: "s", address: "a:1" };
+  const add = { level: 0, nodeId: 4, leastNodeId: 0, replaces: false, storeId: "s", address: "a:1" };
   const remove = { nodeId: 4, storeId: "s".repeat(400) };
   const cases: readonly (readonly [Uint8Array, RegExp])[] = [
     [Buffer.from([0x0a, 0x7f]), /cannot be read/],

@@ -24,6 +24,10 @@ function idsOf(stores: readonly SeenStore[]): string {
 /** What is counted: it must come from the very store that this node's configuration names. */
 const COUNTED: ReadonlySet<PeerMessage["type"]> = new Set(["voteReply", "appendReply"]);
 
+const WAITING_TO_REJOIN =
+  "its data directory is empty, but the cluster already exists. It rejoins by itself once a majority of the voters is up. " +
+  "If a majority has lost its data, run `folio recover --new-cluster` on a survivor, or `folio restore`";
+
 /** Whether this very store is a member there. */
 export function isMemberStore(
   configuration: Configuration | undefined,
@@ -74,6 +78,9 @@ export class Identities {
   #empty: boolean;
   /** A cluster that this node belongs to would have called by now. */
   #isUncalled = false;
+  readonly #autoRejoin: boolean;
+  /** This empty node has met a node of an existing cluster, so it must not create one, even if that node goes away. */
+  #hasMetCluster = false;
 
   constructor(options: {
     readonly self: {
@@ -94,7 +101,9 @@ export class Identities {
     readonly configuration: Configuration | undefined;
     /** Nothing was ever written to this store. */
     readonly empty: boolean;
+    readonly autoRejoin?: boolean;
   }) {
+    this.#autoRejoin = options.autoRejoin === true;
     this.#self = options.self;
     this.#levelInForce = options.levelInForce;
     this.#founders = options.founders;
@@ -113,6 +122,17 @@ export class Identities {
   /** The node has listened for long enough that any peer that knows it would have called. */
   waitedForCalls(): void {
     this.#isUncalled = true;
+  }
+
+  /** Records that a peer belongs to a cluster. @returns whether this changes the node's hello */
+  noteExistingCluster(): boolean {
+    if (!this.#autoRejoin || !this.isEmpty || this.#hasMetCluster) return false;
+    this.#hasMetCluster = true;
+    return true;
+  }
+
+  get isEmpty(): boolean {
+    return this.#empty && this.#configuration === undefined;
   }
 
   /** The newest configuration of the core is in force here too. */
@@ -141,7 +161,9 @@ export class Identities {
 
   /** What an operator does about a node that was removed, in a sentence. */
   get wayBack(): string {
-    return `Stop it, or let it in again (${this.#lettingIn}).`;
+    return this.#autoRejoin
+      ? "Stop it. It rejoins at its next start."
+      : `Stop it, or let it in again (${this.#lettingIn}).`;
   }
 
   get #lettingIn(): string {
@@ -154,7 +176,8 @@ export class Identities {
       type: "hello",
       ...this.#self,
       clusterId: this.clusterId,
-      empty: this.#empty && this.#configuration === undefined,
+      // One founder that has met a cluster keeps all the others from creating a second one.
+      empty: this.isEmpty && !this.#hasMetCluster,
       seen: this.#seen(),
       configuration: this.#configuration,
     };
@@ -165,7 +188,8 @@ export class Identities {
     const before = JSON.stringify(this.#seen());
     this.#hellos.set(hello.nodeId, hello);
     this.#software.set(hello.nodeId, { version: hello.version, level: hello.level });
-    return JSON.stringify(this.#seen()) !== before;
+    const isNewCluster = hello.configuration !== undefined && !isMemberStore(hello.configuration, this.#self);
+    return (isNewCluster && this.noteExistingCluster()) || JSON.stringify(this.#seen()) !== before;
   }
 
   disconnected(peer: NodeId): void {
@@ -183,9 +207,10 @@ export class Identities {
     if (naming !== undefined && isMemberStore(naming, this.#self)) return { kind: "member", configuration: naming };
     if (!this.#empty) return { kind: "foreign", why: "its store has content but no membership" };
     if (this.#founders.length === 0) return { kind: "joining" };
+    if (this.#hasMetCluster) return { kind: "foreign", why: WAITING_TO_REJOIN };
     if (naming !== undefined) return { kind: "foreign", why: this.#whyOutside(naming) };
     const waitingFor = this.#founders.map(({ id }) => this.#objection(id)).filter((reason) => reason !== undefined);
-    if (this.#founders.length === 1 && !this.#isUncalled)
+    if ((this.#founders.length === 1 || this.#autoRejoin) && !this.#isUncalled)
       waitingFor.push("this node still listens for the call of a cluster that knows it");
     if (waitingFor.length > 0) return { kind: "founding", waitingFor };
     return { kind: "member", configuration: this.#foundingConfiguration() };
@@ -254,6 +279,11 @@ export class Identities {
       .filter(({ configuration }) => !isMemberStore(configuration, this.#self))
       .map(({ nodeId }) => nodeId)
       .sort((a, b) => a - b);
+  }
+
+  /** The store at the other end of the peer's stream; undefined while none is up. */
+  connectedStore(peer: NodeId): string | undefined {
+    return this.#hellos.get(peer)?.storeId;
   }
 
   /** Where the peer says it is reached, if its store is a member; host:port. */

@@ -1,14 +1,21 @@
 import { unreachable } from "../../../lib/assert.js";
 import { isVoter } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
-import type { MemberChange, MemberChangeRefusal, NodeId, Position } from "../../core/types.js";
+import type {
+  Member,
+  MemberChange,
+  MemberChangeAnswer,
+  MemberChangeRefusal,
+  NodeId,
+  Position,
+} from "../../core/types.js";
 import { FIRST_LEVEL } from "../../state-machine/feature-levels.js";
 import type { ChangeMembersReply, ChangeMembersRequest } from "../../transport/transport.js";
-import { LIMITS } from "../options.js";
+import { LIMITS, type ReplicaOptions } from "../options.js";
 import type { BegunMemberChange, Clock } from "../ports.js";
 import type { PeerStatuses } from "../status/peer-status.js";
 import type { ClusterLevel } from "./cluster-level.js";
-import { freeId, notNowReason, refusalReason } from "./member-messages.js";
+import { freeId, notNowReason, notSilentReason, refusalReason } from "./member-messages.js";
 import type { Membership } from "./membership.js";
 
 /** A request on its way: it waits for its turn, then for its commit. */
@@ -29,8 +36,21 @@ interface Pending {
   why: string;
 }
 
+type Addition = Extract<ChangeMembersRequest, { readonly kind: "add" }>;
 type Removal = Extract<ChangeMembersRequest, { readonly kind: "remove" }>;
 type Outcome = Pick<ChangeMembersReply, "outcome"> & { readonly reason?: string };
+
+interface MemberChangesOptions {
+  readonly membership: Membership;
+  readonly peers: PeerStatuses;
+  readonly clock: Clock;
+  readonly electionTimeoutMs: number;
+  readonly learnerExpiry: ReplicaOptions["learnerExpiry"];
+  readonly level: ClusterLevel;
+  /** Called once for each change. */
+  readonly begun: ((change: BegunMemberChange) => void) | undefined;
+  readonly wake: () => void;
+}
 
 const DONE: Outcome = { outcome: "done" };
 
@@ -39,34 +59,13 @@ const DONE: Outcome = { outcome: "done" };
  * (the core sees to that): who comes in between waits, for a bounded time.
  */
 export class MemberChanges {
-  readonly #membership: Membership;
-  readonly #peers: PeerStatuses;
-  readonly #clock: Clock;
-  readonly #electionTimeoutMs: number;
-  readonly #level: ClusterLevel;
-  readonly #begun: ((change: BegunMemberChange) => void) | undefined;
-  readonly #wake: () => void;
+  readonly #options: MemberChangesOptions;
   #pending: Pending[] = [];
   /** No id of a member that this node has seen is given to another one. */
   #highestId: NodeId = 0;
 
-  constructor(options: {
-    readonly membership: Membership;
-    readonly peers: PeerStatuses;
-    readonly clock: Clock;
-    readonly electionTimeoutMs: number;
-    readonly level: ClusterLevel;
-    /** Called once for each change. */
-    readonly begun: ((change: BegunMemberChange) => void) | undefined;
-    readonly wake: () => void;
-  }) {
-    this.#membership = options.membership;
-    this.#peers = options.peers;
-    this.#clock = options.clock;
-    this.#electionTimeoutMs = options.electionTimeoutMs;
-    this.#level = options.level;
-    this.#begun = options.begun;
-    this.#wake = options.wake;
+  constructor(options: MemberChangesOptions) {
+    this.#options = options;
   }
 
   /** `done` once, perhaps at once. */
@@ -74,20 +73,20 @@ export class MemberChanges {
     const pending: Pending = {
       request,
       done,
-      deadline: this.#clock.monotonic() + LIMITS.memberChangeMs,
+      deadline: this.#options.clock.monotonic() + LIMITS.memberChangeMs,
       atRiskSince: undefined,
       nodeId: request.nodeId ?? 0,
       appended: undefined,
       successor: undefined,
       why: "",
     };
-    const { core, reason } = this.#membership;
+    const { core, reason } = this.#options.membership;
     if (core === undefined) this.#answer(pending, { outcome: "notLeader", reason });
     else if (this.#pending.length >= LIMITS.memberChangesMax) {
       this.#answer(pending, { outcome: "refused", reason: "Too many changes of membership are waiting." });
     } else {
       this.#pending.push(pending);
-      this.#wake();
+      this.#options.wake();
     }
   }
 
@@ -117,24 +116,47 @@ export class MemberChanges {
         return this.#remove(core, pending, request, now);
       case "promote":
         return this.#change(core, pending, { kind: "promote", id: request.nodeId }, now);
-      case "add": {
-        const { storeId, address, level, leastId } = request;
-        const refusal = this.#level.refusal(core, level ?? FIRST_LEVEL);
-        if (refusal !== undefined) {
-          pending.why = refusal.reason;
-          return refusal.isPassing ? undefined : { outcome: "refused", reason: refusal.reason };
-        }
-        pending.nodeId = request.nodeId === 0 ? this.#idOf(core, storeId, leastId) : request.nodeId;
-        return this.#change(
-          core,
-          pending,
-          { kind: "addLearner", member: { id: pending.nodeId, storeId, address } },
-          now,
-        );
-      }
+      case "add":
+        return this.#add(core, pending, request, now);
       default:
         return unreachable(request);
     }
+  }
+
+  #add(core: RaftCore, pending: Pending, request: Addition, now: number): Outcome | undefined {
+    const { storeId, address, level = FIRST_LEVEL, leastId, replaces } = request;
+    const refusal = this.#options.level.refusal(core, level);
+    if (refusal !== undefined) {
+      pending.why = refusal.reason;
+      return refusal.isPassing ? undefined : { outcome: "refused", reason: refusal.reason };
+    }
+    const id = request.nodeId === 0 ? this.#idOf(core, storeId, leastId) : request.nodeId;
+    pending.nodeId = id;
+    const holder = core.configuration.members.find((member) => member.id === id && member.storeId !== storeId);
+    // A learner at another address may be an unrelated node: earlier versions assigned low ids automatically.
+    if (replaces === true && (holder?.kind === "voter" || holder?.address === address)) {
+      return this.#replace(core, pending, holder, now);
+    }
+    return this.#change(core, pending, { kind: "addLearner", member: { id, storeId, address } }, now);
+  }
+
+  /** Removes the store that holds the newcomer's id. The request stays pending, and adds the newcomer in a later turn. */
+  #replace(core: RaftCore, pending: Pending, holder: Member, now: number): Outcome | undefined {
+    if (this.#options.membership.silence.durationMs(holder) < LIMITS.replaceAfterSilenceMs) {
+      return { outcome: "refused", reason: notSilentReason(holder) };
+    }
+    const answer = this.#removeSilent(core, holder, "replace", now);
+    if (answer.kind !== "refused") return undefined;
+    return this.#refused(core, pending, { change: { kind: "remove", id: holder.id }, reason: answer.reason }, now);
+  }
+
+  #removeSilent(core: RaftCore, { id }: Member, action: "replace" | "expire", now: number): MemberChangeAnswer {
+    const answer = core.changeMembers({ kind: "remove", id }, now);
+    if (answer.kind === "appended") {
+      this.#options.begun?.({ action, nodeId: id, address: "", by: undefined });
+      this.#options.wake();
+    }
+    return answer;
   }
 
   /** Another node leads, or none does (yet). */
@@ -152,12 +174,12 @@ export class MemberChanges {
       if (!core.acceptsProposals) return undefined;
       return { outcome: "refused", reason: `Node ${pending.successor} did not take over leadership in time.` };
     }
-    const target = wanted ?? this.#peers.bestSuccessor(core);
+    const target = wanted ?? this.#options.peers.bestSuccessor(core);
     if (target === core.id) return DONE;
     if (target === undefined) return { outcome: "refused", reason: "No other voter is within reach." };
     pending.nodeId = target;
     if (!isVoter(core.configuration, target)) return { outcome: "refused", reason: `Node ${target} is no voter.` };
-    if (!this.#peers.isConnected(target)) {
+    if (!this.#options.peers.isReachable(target)) {
       return { outcome: "refused", reason: `Node ${target} cannot be reached now: start it first.` };
     }
     if (core.transferLeadership(target, now)) {
@@ -181,7 +203,7 @@ export class MemberChanges {
   /** A leader that is being removed hands over first if it can, so that callers don't wait for an election. */
   #handsOverFirst(core: RaftCore, pending: Pending, now: number): boolean {
     if (pending.successor !== undefined) return !core.acceptsProposals;
-    const successor = this.#peers.bestSuccessor(core);
+    const successor = this.#options.peers.bestSuccessor(core);
     if (successor === undefined || !core.transferLeadership(successor, now)) return false;
     pending.successor = successor;
     return true;
@@ -195,27 +217,38 @@ export class MemberChanges {
       case "appended":
         pending.appended = answer.position;
         this.#reportBegun(pending);
-        this.#wake();
+        this.#options.wake();
         return undefined;
       case "refused":
-        if (isPassing(answer.reason)) {
-          pending.why = notNowReason(answer.reason);
-          return undefined;
-        }
-        if (answer.reason === "quorumAtRisk") {
-          pending.atRiskSince ??= now;
-          if (now - pending.atRiskSince < this.#electionTimeoutMs) return undefined;
-        }
-        if (answer.reason === "notLeader") return { outcome: "notLeader", reason: "This node does not lead any more." };
-        return { outcome: "refused", reason: refusalReason(core, change, answer.reason) };
+        return this.#refused(core, pending, { change, reason: answer.reason }, now);
       default:
         return unreachable(answer);
     }
   }
 
+  /** @returns undefined if the request should wait, because the core may accept it soon */
+  #refused(
+    core: RaftCore,
+    pending: Pending,
+    { change, reason }: { readonly change: MemberChange; readonly reason: MemberChangeRefusal },
+    now: number,
+  ): Outcome | undefined {
+    if (reason === "notLeader") return { outcome: "notLeader", reason: "This node does not lead any more." };
+    if (isPassing(reason)) {
+      pending.why = notNowReason(reason);
+      return undefined;
+    }
+    pending.why = refusalReason(core, change, reason);
+    if (reason === "quorumAtRisk") {
+      pending.atRiskSince ??= now;
+      if (now - pending.atRiskSince < this.#options.electionTimeoutMs) return undefined;
+    }
+    return { outcome: "refused", reason: pending.why };
+  }
+
   #reportBegun({ request, nodeId }: Pending): void {
     const { kind: action, by } = request;
-    this.#begun?.({ action, nodeId, address: request.kind === "add" ? request.address : "", by });
+    this.#options.begun?.({ action, nodeId, address: request.kind === "add" ? request.address : "", by });
   }
 
   /** The same store has the same id, however often it asks; another one gets an id that was never used. */
@@ -245,9 +278,9 @@ export class MemberChanges {
   }
 
   #answer(pending: Pending, { outcome, reason = "" }: Outcome): void {
-    const { core } = this.#membership;
+    const { core } = this.#options.membership;
     const leader = core?.leader;
-    const { configuration } = this.#membership.hello();
+    const { configuration } = this.#options.membership.hello();
     const leaderAddress = configuration?.members.find(({ id }) => id === leader)?.address ?? "";
     pending.done({
       outcome,
@@ -259,13 +292,29 @@ export class MemberChanges {
     });
   }
 
-  /** A member that says it is reached elsewhere is entered there: one at a time, when nothing else is under way. */
-  readdress(core: RaftCore, now: number): void {
+  /** Called periodically. Makes the changes that need no request: one at a time, and only while no request waits. */
+  maintain(core: RaftCore, now: number): void {
+    const { silence } = this.#options.membership;
+    silence.check(core, now);
     if (this.#pending.length > 0 || core.roleName !== "leader") return;
+    const expired = core.configuration.members.find((member) => this.#hasExpired(member));
+    if (expired === undefined) this.#readdress(core, now);
+    else this.#removeSilent(core, expired, "expire", now);
+  }
+
+  #hasExpired(member: Member): boolean {
+    const { learnerExpiry: expiry, membership } = this.#options;
+    if (expiry === undefined || member.kind !== "learner" || member.id < expiry.leastId) return false;
+    return membership.silence.durationMs(member) >= expiry.silenceMs;
+  }
+
+  /** Records the new address of a member that has moved. */
+  #readdress(core: RaftCore, now: number): void {
     for (const { id, address } of core.configuration.members) {
-      const reported = this.#membership.reportedAddress(id);
+      const reported = this.#options.membership.reportedAddress(id);
       if (reported === undefined || reported === address || isNowhere(reported)) continue;
-      if (core.changeMembers({ kind: "readdress", id, address: reported }, now).kind === "appended") this.#wake();
+      if (core.changeMembers({ kind: "readdress", id, address: reported }, now).kind === "appended")
+        this.#options.wake();
       return;
     }
   }

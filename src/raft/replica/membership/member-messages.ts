@@ -1,5 +1,6 @@
 import type { RaftCore } from "../../core/raft.js";
-import type { MemberChange, MemberChangeRefusal, NodeId } from "../../core/types.js";
+import type { Member, MemberChange, MemberChangeRefusal, NodeId } from "../../core/types.js";
+import { LIMITS } from "../options.js";
 
 const ID_MAX = 65_535;
 
@@ -22,6 +23,13 @@ export function notNowReason(reason: "transferring" | "termNotOpen" | "changeUnd
     case "changeUnderway":
       return "Another change of membership is under way.";
   }
+}
+
+export function notSilentReason({ id, address }: Member): string {
+  return (
+    `Node ${id} has another store, at ${address}. It is replaced once it has been silent for ` +
+    `${LIMITS.replaceAfterSilenceMs / 1000} s. If it is still running, give this node its own NODE_ID.`
+  );
 }
 
 /** Why the cluster will not have it, in a sentence. */

@@ -9,9 +9,11 @@ import { OtherClusters, type Service, type ServiceState } from "./foreign-cluste
 import { Identities } from "./identities.js";
 import { openCore } from "./open-core.js";
 import { PeerAddresses } from "./peer-addresses.js";
+import { MemberSilence } from "./silence.js";
 
 /** This node's place among the others: whether it is a member, its core once it is, and whom it keeps streams with. */
 export class Membership {
+  readonly silence = new MemberSilence((peer) => this.#identities.connectedStore(peer));
   readonly #options: ReplicaOptions;
   readonly #ports: ReplicaPorts;
   readonly #peers: PeerStatuses;
@@ -74,6 +76,7 @@ export class Membership {
       founders,
       configuration: recovery.configurations.at(-1)?.configuration ?? recovery.baseConfiguration,
       empty: recovery.empty,
+      autoRejoin: options.autoRejoin === true,
     });
     const settled = (configuration: Configuration) => this.#openCore(configuration);
     const { isEnding, failed } = parts;
@@ -133,12 +136,12 @@ export class Membership {
   }
 
   describe(): Description {
-    const { nodeId, storeId, clusterId, empty, version, level, configuration } = this.hello();
+    const { nodeId, storeId, clusterId, version, level, configuration } = this.hello();
     return {
       nodeId,
       storeId,
       clusterId,
-      empty,
+      empty: this.#identities.isEmpty,
       version,
       level,
       ...(configuration === undefined ? {} : { configuration }),
@@ -187,6 +190,9 @@ export class Membership {
   /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
   noteCluster(address: string, clusterId: string): void {
     this.#others.noteCluster(address, clusterId);
+    if (clusterId === "" || !this.#identities.noteExistingCluster()) return;
+    this.#bootstrap.settle();
+    this.#sendHelloToAll();
   }
 
   /** Whether a stream is up to a node that says that it is reached there. */
@@ -196,6 +202,7 @@ export class Membership {
 
   received(from: NodeId, hello: Hello): void {
     if (hello.nodeId === from) this.#others.called(hello);
+    this.silence.heard(hello.storeId);
     if (this.#bootstrap.received(from, hello)) this.#sendHelloToAll();
   }
 

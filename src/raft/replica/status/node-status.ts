@@ -86,7 +86,9 @@ export class NodeStatus {
     // A voter would start an election, but a learner keeps naming its last leader.
     if (!core.hasQuorum && !isVoter(core.configuration, core.id)) return "The leader has not been heard for a while.";
     if (this.#fetching.isUnderway) return "The node is too far behind, and fetches a snapshot.";
-    return this.#sessions.session === 0 ? this.#reasonUnregistered(core) : "";
+    if (this.#sessions.session === 0) return this.#reasonUnregistered(core);
+    const lacksVote = this.#options.awaitsVote === true && !isVoter(core.configuration, core.id);
+    return lacksVote ? "The node has caught up, and is waiting to become a voter." : "";
   }
 
   /** The node's session only opens once it has applied all the entries it missed. */

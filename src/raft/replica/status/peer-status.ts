@@ -7,6 +7,12 @@ import type { PeerStatus } from "../../transport/transport.js";
 export class PeerStatuses {
   readonly #statuses = new Map<NodeId, PeerStatus>();
   readonly #connected = new Set<NodeId>();
+  /** False if the peer's stream leads to another store than the member's. */
+  readonly #isOwnStore: (peer: NodeId) => boolean;
+
+  constructor(isOwnStore: (peer: NodeId) => boolean) {
+    this.#isOwnStore = isOwnStore;
+  }
 
   connected(peer: NodeId): void {
     this.#connected.add(peer);
@@ -18,6 +24,11 @@ export class PeerStatuses {
 
   isConnected(peer: NodeId): boolean {
     return this.#connected.has(peer);
+  }
+
+  /** Whether a stream is up to the member itself, and not to another store that claims its id. */
+  isReachable(member: NodeId): boolean {
+    return this.#connected.has(member) && this.#isOwnStore(member);
   }
 
   get connectedPeers(): readonly NodeId[] {
@@ -40,7 +51,7 @@ export class PeerStatuses {
   /** The voters within reach, those first that hold most of the leader's log. */
   successors(leader: RaftCore): readonly NodeId[] {
     return voterIds(leader.configuration)
-      .filter((id) => this.#connected.has(id))
+      .filter((id) => this.isReachable(id))
       .sort((a, b) => (leader.matchIndexOf(b) ?? 0) - (leader.matchIndexOf(a) ?? 0));
   }
 }

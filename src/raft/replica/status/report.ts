@@ -116,10 +116,11 @@ export function viewOf(
       id,
       kind,
       address,
-      role: status?.role ?? "unknown",
+      // A former leader's last status still says that it leads.
+      role: status === undefined || (status.role === "leader" && id !== core.leader) ? "unknown" : status.role,
       restAddress: status?.restAddress ?? "",
       grpcAddress: status?.grpcAddress ?? "",
-      reachable: id === self.nodeId || peers.isConnected(id),
+      reachable: id === self.nodeId || peers.isReachable(id),
       term: status?.term,
       lastIndex: status?.lastIndex,
       commitIndex: status?.commitIndex,

@@ -31,8 +31,8 @@ function shortened(text: string): string {
 function changeToWire(request: ChangeMembersRequest): NonNullable<WireRequest["change"]> {
   switch (request.kind) {
     case "add": {
-      const { nodeId, storeId, address, level = 0, leastId: leastNodeId = 0 } = request;
-      return { $case: "add", value: { nodeId, storeId, address, level, leastNodeId } };
+      const { nodeId, storeId, address, level = 0, leastId: leastNodeId = 0, replaces = false } = request;
+      return { $case: "add", value: { nodeId, storeId, address, level, leastNodeId, replaces } };
     }
     case "promote":
       return { $case: "promote", value: { nodeId: request.nodeId } };
@@ -56,12 +56,12 @@ export function decodeChangeRequest(bytes: Uint8Array): ChangeMembersRequest {
 function changeFromWire(change: WireRequest["change"]): ChangeMembersRequest {
   switch (change?.$case) {
     case "add": {
-      const { nodeId, storeId, address, level, leastNodeId: leastId } = change.value;
+      const { nodeId, storeId, address, level, leastNodeId: leastId, replaces } = change.value;
       for (const id of [nodeId, leastId]) if (id !== 0) checkNodeId(id);
       checkText("store_id", storeId);
       checkText("address", address);
       const wishes = { ...(level === 0 ? {} : { level }), ...(leastId === 0 ? {} : { leastId }) };
-      return { kind: "add", nodeId, storeId, address, ...wishes };
+      return { kind: "add", nodeId, storeId, address, ...wishes, ...(replaces ? { replaces } : {}) };
     }
     case "promote":
       checkNodeId(change.value.nodeId);

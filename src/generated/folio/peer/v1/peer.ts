@@ -44,6 +44,8 @@ export interface AddMember {
   level: number;
   /** Where the leader chooses: none below this one; absent: 1. */
   leastNodeId: number;
+  /** If the id belongs to another store that has gone silent, remove that store first. */
+  replaces: boolean;
 }
 
 export interface PromoteMember {
@@ -560,7 +562,7 @@ export const Asker: MessageFns<Asker> = {
 };
 
 function createBaseAddMember(): AddMember {
-  return { nodeId: 0, storeId: "", address: "", level: 0, leastNodeId: 0 };
+  return { nodeId: 0, storeId: "", address: "", level: 0, leastNodeId: 0, replaces: false };
 }
 
 export const AddMember: MessageFns<AddMember> = {
@@ -579,6 +581,9 @@ export const AddMember: MessageFns<AddMember> = {
     }
     if (message.leastNodeId !== 0) {
       writer.uint32(40).uint64(message.leastNodeId);
+    }
+    if (message.replaces !== false) {
+      writer.uint32(48).bool(message.replaces);
     }
     return writer;
   },
@@ -634,6 +639,14 @@ export const AddMember: MessageFns<AddMember> = {
             }
 
             message.leastNodeId = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.replaces = reader.bool();
             continue;
           }
         }

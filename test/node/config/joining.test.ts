@@ -1,0 +1,28 @@
+import t from "tap";
+import { loadConfig } from "../../../src/node/config/config.js";
+
+const joining = { NODE_ID: "4", JOIN: "10.0.0.1:7070", HOST: "10.0.0.4" };
+
+t.test("with AUTO_REJOIN, founders and later nodes share PEERS and JOIN", async (t) => {
+  const shared = { AUTO_REJOIN: "true", PEERS: "1=a:7070,2=b:7070", JOIN: "c:7070", LEARNER_EXPIRY_MS: "0" };
+  const founder = loadConfig({ ...shared, NODE_ID: "2" });
+  t.same([founder.peers.length, founder.join, founder.otherAddresses], [2, [], ["c:7070"]]);
+  const joiner = loadConfig({ ...shared, NODE_ID: "3" });
+  t.same([joiner.peers, joiner.join, joiner.learnerExpiryMs], [[], ["a:7070", "b:7070", "c:7070"], 0]);
+});
+
+t.test("a node that joins founds nothing, and becomes a voter unless told otherwise", (t) => {
+  const config = loadConfig({ ...joining, JOIN: "folio-1:7070, [::1]:7071,folio-1:7070" });
+  t.match(config, { nodeId: 4, peers: [], voter: true, leave: false, dataDir: "./data/node-4" });
+  t.strictSame(config.join, ["folio-1:7070", "[::1]:7071"], "asking twice at one address wins nothing");
+  const learner = loadConfig({
+    NODE_ID: "auto",
+    JOIN: "10.0.0.1:7070",
+    HOST: "10.0.0.4",
+    DATA_DIR: "/data",
+    VOTER: "false",
+    LEAVE: "true",
+  });
+  t.match(learner, { nodeId: "auto", voter: false, leave: true, dataDir: "/data" });
+  t.end();
+});

@@ -1,0 +1,101 @@
+import t from "tap";
+import { LIMITS } from "../../../../src/raft/replica/options.js";
+import { aFollower, clusterOf, setApart } from "../harness/lagging-node.js";
+import type { VirtualCluster, VirtualNode } from "../harness/virtual-cluster.js";
+
+const LONG_MS = 3 * LIMITS.replaceAfterSilenceMs;
+
+function replacement({ id, storeId, address }: Pick<VirtualNode, "id" | "storeId" | "address">) {
+  return { kind: "add", nodeId: id, storeId, address, replaces: true } as const;
+}
+
+function ask(cluster: VirtualCluster, request: ReturnType<typeof replacement>) {
+  const asked = cluster.leader.change(request);
+  cluster.time.until(() => asked.reply !== undefined);
+  return asked.reply;
+}
+
+function members(cluster: VirtualCluster): string {
+  return (cluster.leader.replica?.view().members ?? []).map(({ id, kind }) => `${id}${kind[0]}`).join(" ");
+}
+
+async function restartEmpty(node: VirtualNode): Promise<void> {
+  await node.crash();
+  node.wipe();
+  await node.start();
+}
+
+t.test("an empty node replaces its old store only after a silence, and the list is true meanwhile", async (t) => {
+  const cluster = await clusterOf(3, { autoRejoin: true, awaitsVote: true });
+  const lost = cluster.leader;
+  cluster.time.advance(2000);
+  await restartEmpty(lost);
+  cluster.time.advance(5000);
+  t.match(ask(cluster, replacement(lost)), { outcome: "refused", reason: /silent for 10 s/ });
+  const listed = cluster.leader.replica?.view().members.find(({ id }) => id === lost.id);
+  t.match(listed, { role: "unknown", reachable: false });
+
+  cluster.changed(replacement(lost));
+  cluster.time.until(() => /waiting to become a voter/.test(lost.replica?.view().reason ?? ""));
+  cluster.changed({ kind: "promote", nodeId: lost.id });
+  cluster.untilReady();
+  t.equal(members(cluster), "1v 2v 3v");
+});
+
+t.test("a member that is connected is never replaced, not even after the leader stalled", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const twin = replacement({ id: aFollower(cluster).id, storeId: "twin", address: "twin:7070" });
+  cluster.time.advance(LONG_MS);
+  t.match(ask(cluster, twin), { outcome: "refused" });
+  for (const node of cluster.nodes) node.time.pause();
+  cluster.time.advance(LONG_MS);
+  for (const node of cluster.nodes) node.time.resume();
+  cluster.time.advance(2000);
+  t.match(ask(cluster, twin), { outcome: "refused" });
+});
+
+t.test("a silent learner at another address is not replaced", async (t) => {
+  const cluster = await clusterOf(3, {});
+  cluster.changed({ kind: "add", nodeId: 4, storeId: "till", address: "till:7070" });
+  cluster.time.advance(LONG_MS);
+  const request = replacement({ id: 4, storeId: "new", address: "node-4:7070" });
+  t.match(ask(cluster, request), { outcome: "refused", reason: /remove node 4 first/ });
+  t.match(ask(cluster, { ...request, address: "till:7070" }), { outcome: "done" });
+});
+
+t.test("only silent learners with automatic ids expire", async (t) => {
+  const cluster = await clusterOf(3, { learnerExpiry: { leastId: 5, silenceMs: LONG_MS } });
+  for (const id of [4, 5, 6, 7]) {
+    const node = cluster.joiner(id);
+    await node.start();
+    cluster.changed({ kind: "add", nodeId: id, storeId: node.storeId, address: node.address });
+  }
+  cluster.changed({ kind: "promote", nodeId: 7 });
+  for (const id of [4, 5, 7]) setApart(cluster, cluster.node(id), true);
+  cluster.time.advance(LONG_MS - 2000);
+  t.equal(members(cluster), "1v 2v 3v 4l 5l 6l 7v");
+  cluster.time.advance(3 * LONG_MS);
+  t.equal(members(cluster), "1v 2v 3v 4l 6l 7v");
+});
+
+t.test("empty founders never create a cluster once one of them has met a survivor", async (t) => {
+  const cluster = await clusterOf(3, { autoRejoin: true });
+  const survivor = cluster.joiner(4);
+  await survivor.start();
+  cluster.changed({ kind: "add", nodeId: 4, storeId: survivor.storeId, address: survivor.address });
+  cluster.untilReady();
+  const founders = cluster.nodes.slice(0, 3);
+  for (const node of founders) await node.crash();
+  for (const id of [2, 3]) cluster.network.cut(id, 4);
+  for (const node of founders) {
+    node.wipe();
+    await node.start();
+  }
+  cluster.time.advance(1000);
+  await survivor.crash();
+  cluster.time.advance(LONG_MS);
+  t.same(
+    founders.map(({ replica }) => replica?.core),
+    [undefined, undefined, undefined],
+  );
+});
