@@ -12,7 +12,7 @@ export interface Certificates {
   readonly ca: string;
   /** Whom it names, as `PeerCertificate` has it. */
   readonly subjectaltname: string;
-  /** ms since the epoch. */
+  /** When the first certificate of its chain expires, in ms since the epoch. */
   readonly expiresAt: number;
 }
 
@@ -32,9 +32,9 @@ export async function readCertificates(folder: string): Promise<Certificates> {
   const ca = await read(folder, FILES.ca);
   const own = parsed(join(folder, FILES.cert), "certificate", () => new X509Certificate(cert));
   const privateKey = parsed(join(folder, FILES.key), "private key", () => createPrivateKey(key));
-  for (const authority of blocksOf(ca)) {
-    parsed(join(folder, FILES.ca), "certificate", () => new X509Certificate(authority));
-  }
+  const parseAll = (file: string, pem: string) =>
+    blocksOf(pem).map((block) => parsed(join(folder, file), "certificate", () => new X509Certificate(block)));
+  const issuers = [...parseAll(FILES.cert, cert).slice(1), ...parseAll(FILES.ca, ca)];
   if (!own.checkPrivateKey(privateKey)) {
     throw new CertificateFault(`${join(folder, FILES.key)} is not the key of the certificate in ${FILES.cert}`);
   }
@@ -45,7 +45,17 @@ export async function readCertificates(folder: string): Promise<Certificates> {
     const { reason = "OpenSSL refuses them" } = error as { readonly reason?: string };
     throw new CertificateFault(`${join(folder, FILES.cert)} with its key and ${FILES.ca} cannot serve: ${reason}`);
   }
-  return { cert, key, ca, subjectaltname: own.subjectAltName ?? "", expiresAt: Date.parse(own.validTo) };
+  return { cert, key, ca, subjectaltname: own.subjectAltName ?? "", expiresAt: chainExpiry(own, issuers) };
+}
+
+/** Follows the issuer that lasts longest, so a replaced or unrelated authority that is still in ca.crt doesn't count. */
+function chainExpiry(certificate: X509Certificate, candidates: readonly X509Certificate[]): number {
+  const expiry = ({ validTo }: X509Certificate) => Date.parse(validTo);
+  const issuers = candidates.filter((one) => certificate.checkIssued(one) && certificate.verify(one.publicKey));
+  const [issuer] = issuers.toSorted((one, other) => expiry(other) - expiry(one));
+  if (issuer === undefined) return expiry(certificate);
+  const others = candidates.filter((one) => !issuers.includes(one));
+  return Math.min(expiry(certificate), chainExpiry(issuer, others));
 }
 
 async function read(folder: string, file: string): Promise<string> {

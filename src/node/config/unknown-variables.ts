@@ -1,4 +1,5 @@
 import { isNearly } from "../../lib/similar-names.js";
+import { SERVICE_ADDRESS } from "./unquote.js";
 
 /** An unknown variable, and the one that was probably meant. */
 export interface Misspelt {
@@ -6,12 +7,10 @@ export interface Misspelt {
   readonly meant: string;
 }
 
-/** The prefix of the Compose file's own variables. A node doesn't read them. */
+/** The prefix of the Compose file's own variables. Only a node in Folio's image reads them. */
 const PREFIX = "FOLIO_";
 /** One letter from NODE_ID, but commonly set in containers. */
 const OF_OTHERS: readonly string[] = ["NODE_IP"];
-/** Kubernetes sets such for every service: one that is named folio gives FOLIO_PORT. */
-const ADDRESS_OF_A_SERVICE = /^(tcp|udp|sctp):\/\//;
 
 /**
  * What is nearly the name of a variable that is not set: by a letter too many, too few, changed or swapped, by case, or by
@@ -24,8 +23,7 @@ export function misspeltAmong(
 ): readonly Misspelt[] {
   const missing = known.filter((name) => (env[name] ?? "") === "");
   return Object.entries(env).flatMap(([given, value = ""]) => {
-    if (value === "" || ADDRESS_OF_A_SERVICE.test(value) || known.includes(given) || OF_OTHERS.includes(given))
-      return [];
+    if (value === "" || SERVICE_ADDRESS.test(value) || known.includes(given) || OF_OTHERS.includes(given)) return [];
     // Kubernetes sets X_SERVICE_PORT for a service named x, together with its host.
     const isOfService = given.endsWith("PORT") && env[given.replace(/PORT$/, "HOST")] !== undefined;
     const former = isOfService || !Object.hasOwn(formerNames, given) ? undefined : formerNames[given];

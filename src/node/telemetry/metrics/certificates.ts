@@ -11,7 +11,7 @@ export interface CertificateExpiry {
 export function registerCertificateGauge(registry: Registry, certificates: () => readonly CertificateExpiry[]): void {
   const gauge = new Gauge({
     name: "tls_certificate_expiry_timestamp_seconds",
-    help: "When the certificate that this node shows to peers or callers ends, since the epoch.",
+    help: "When this node's certificate for peers or callers, or an authority above it, expires, since the epoch.",
     labelNames: ["to"],
     registers: [registry],
     collect: () => {
