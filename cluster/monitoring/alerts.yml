@@ -1,4 +1,4 @@
-# Alert rules; docs/operations/alerts.md says what to do. alerts.test.yml shows for each the situation that it is for, and one in which it stays quiet.
+# Alert rules; docs/operations/alerts.md says what to do.
 groups:
   - name: folio
     rules:
@@ -16,7 +16,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has other data than the leader"
-          description: Stop this node, keep its folder, and let it join anew. Its log says what differs.
+          description: Stop this node, keep its folder, and replace its data. Its log says what differs.
           runbook: docs/operations/alerts.md#foliostatediverged
 
       - alert: FolioCommandFailed
@@ -32,16 +32,27 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: The others go on as long as they are a majority.
+          summary: "{{ $labels.instance }} does not respond"
+          description: The other nodes keep serving as long as they are a majority.
           runbook: docs/operations/alerts.md#folionodedown
+
+      - alert: FolioVoterMissing
+        expr: >-
+          max(raft_voters{job="folio"}) - count(raft_role{job="folio",role=~"leader|follower|candidate"} == 1) > 0
+          unless on () up{job="folio"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Voters that Prometheus doesn't scrape: {{ $value }}"
+          description: They are gone without being removed, or they run without a scrape target.
+          runbook: docs/operations/alerts.md#foliovotermissing
 
       - alert: FolioNodeNotReady
         expr: raft_node_ready{job="folio"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} runs and does not serve"
+          summary: "{{ $labels.instance }} is running but not ready"
           description: GET /ready at this node says why.
           runbook: docs/operations/alerts.md#folionodenotready
 
@@ -51,7 +62,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.member }} is {{ $value }} entries behind the leader"
-          description: Its disk or its network is too slow for what is drawn. Until it has caught up it cannot take over.
+          description: Its disk or its network is too slow for the load. Until it has caught up it cannot take over.
           runbook: docs/operations/alerts.md#foliomemberbehind
 
       - alert: FolioLeaderChangesOften
@@ -69,8 +80,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the draws end without a number"
-          description: Refusals for wrong input do not count here. Look at the health of the nodes first.
+          summary: "{{ $value | humanizePercentage }} of the draws fail"
+          description: Invalid requests don't count. Look at the health of the nodes first.
           runbook: docs/operations/alerts.md#foliodrawsfail
 
       - alert: FolioDrawsSlow
@@ -96,7 +107,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.prefix }} has used {{ $value | humanizePercentage }} of its numbers"
-          description: Raise its maximum, or have its next range ready. After the last number draws are refused.
+          description: Raise its maximum, or have its next range ready. After the last number, draws are rejected.
           runbook: docs/operations/alerts.md#folionumbersrunout
 
       - alert: FolioClockAhead
@@ -131,15 +142,24 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The last good backup is {{ $value | humanizeDuration }} old"
-          description: Whatever runs folio backup every day has stopped or fails. Its own log says why.
+          description: The daily backup job has stopped or fails. Its own log says why.
           runbook: docs/operations/alerts.md#foliobackupold
+
+      - alert: FolioNoBackup
+        expr: max(backup_timestamp_seconds{job="folio"}) == 0
+        for: 26h
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster has never had a backup
+          description: Schedule folio backup. If it is scheduled, its own log says why it fails.
+          runbook: docs/operations/alerts.md#folionobackup
 
       - alert: FolioCertificateEnds
         expr: tls_certificate_expiry_timestamp_seconds{job="folio"} - time() < 14 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "The certificate that {{ $labels.instance }} shows to {{ $labels.to }} ends in {{ $value | humanizeDuration }}"
+          summary: "The certificate of {{ $labels.instance }} for {{ $labels.to }}, or its authority, expires in {{ $value | humanizeDuration }}"
           description: Renew it; nodes read new files within a minute. docs/security.md#renew-certificates
           runbook: docs/operations/alerts.md#foliocertificateends
 

@@ -11,12 +11,11 @@ rule_files: [alerts.yml]
 scrape_configs:
   - job_name: folio
     static_configs:
-      # Of five nodes name folio-4 and folio-5, too.
       - targets: ["folio-1:8080", "folio-2:8080", "folio-3:8080"]
 
-  # For the profile `stores`. Without it these names don't resolve, and nothing is scraped.
-  - job_name: stores
+  # For the profiles `five` and `stores`. Without them these names don't resolve, and nothing is scraped.
+  - job_name: optional
     dns_sd_configs:
-      - { names: [stock, store-s1, store-s2, store-s3, store-s4], type: A, port: 8080 }
+      - { names: [folio-4, folio-5, stock, store-s1, store-s2, store-s3, store-s4], type: A, port: 8080 }
     relabel_configs:
       - { target_label: job, replacement: folio }

@@ -26,6 +26,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const applied = gauge("raft_applied_index", "Index of the last entry applied to the state.");
   const logEntries = gauge("storage_log_entries", "Entries that this node's log holds since it was last cut.");
   const logBytes = gauge("storage_log_bytes", "Bytes of the entries that this node's log holds.");
+  const voters = gauge("raft_voters", "How many members vote.");
   const healthy = gauge("raft_cluster_healthy", "1 if a leader is known and a quorum was in touch lately.");
   const ready = gauge("raft_node_ready", "1 if this node serves.");
   const timeAhead = gauge("cluster_time_ahead_seconds", "How far the cluster's time is ahead of this node's clock.");
@@ -45,6 +46,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     applied.set(cluster.appliedIndex);
     logEntries.set(cluster.logEntries);
     logBytes.set(cluster.logBytes);
+    voters.set(cluster.nodes.filter(({ kind }) => kind === "voter").length);
     healthy.set(cluster.healthy ? 1 : 0);
     ready.set(cluster.ready ? 1 : 0);
     timeAhead.set(cluster.timeAheadMs / 1000);
