@@ -6,7 +6,7 @@ import { ReplicatedState, SESSION_MACHINE_ID } from "../../raft/state-machine/re
 import { MemoryDisk } from "../../raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../raft/storage/memory/state-store.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
-import { mountMachines } from "../plugins/state-machines.js";
+import { mountMachines } from "../state-machines.js";
 
 const NONCE = "memory";
 

@@ -2,7 +2,7 @@ import { Batch } from "../../generated/folio/log/v1/log.js";
 import type { Configuration, LogIndex, NodeId, Position, Term } from "../../raft/core/types.js";
 import { ReplicatedState } from "../../raft/state-machine/replicated-state.js";
 import type { LogRecovery } from "../../raft/storage/log-store.js";
-import { mountMachines } from "../plugins/state-machines.js";
+import { mountMachines } from "../state-machines.js";
 import { endOf, RecoveryRefused, type Stores } from "./stores.js";
 
 /** What one node knows of its cluster, without asking its peers. */

@@ -6,7 +6,7 @@ import type { Command } from "../../sequence/command.js";
 import { encodeCommand } from "../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID, type SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../sequence/result.js";
-import { mountMachines } from "../plugins/state-machines.js";
+import { mountMachines } from "../state-machines.js";
 import { checkpoint, type Stores, writeLog } from "./stores.js";
 
 const ENTRIES_PER_READ = 256;

@@ -3,7 +3,7 @@ import { ReplicatedState } from "../../raft/state-machine/replicated-state.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import type { SnapshotPart } from "../../raft/storage/snapshot/stream.js";
 import type { StateBuilder, StateRow, StateStore } from "../../raft/storage/state-store.js";
-import { mountMachines } from "../plugins/state-machines.js";
+import { mountMachines } from "../state-machines.js";
 import { goOnAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
 import { assertPlausible } from "./known-series.js";
 import { RecoveryRefused, rowsOf, type Stores } from "./stores.js";

@@ -1,4 +1,4 @@
-import { mountMachines } from "../../../src/node/plugins/state-machines.js";
+import { mountMachines } from "../../../src/node/state-machines.js";
 import type { ReplicaObserver } from "../../../src/raft/replica/ports.js";
 import { Replica } from "../../../src/raft/replica/replica.js";
 import type { Machine } from "../../../src/raft/state-machine/state-machine.js";

@@ -1,0 +1,31 @@
+// The order of the folders, as import rules for .dependency-cruiser.cjs.
+
+const layers = ["lib", "raft", "sequence", "api", "client", "node", "admin", "cli", "console"];
+
+/** The same inside two of those folders. Files at the top that aren't listed join the parts, and may import all of them. */
+const innerLayers = {
+  api: `backend.ts auth/ schema/ observability/ endpoint/ rest/ grpc/ openapi/ audit/ events/ import/ sequences/ periods/
+    numbers/ cluster/ legacy/ demo/`,
+  node: `config/ telemetry/ replica-calls.ts backend.ts monitoring-keys.ts state-machines.ts recovery/ data-dir/ join/ plugins/
+    bootstrap/ tasks/ workers/`,
+};
+
+module.exports = [
+  ...layers.slice(0, -1).map((layer, position) => ({
+    name: "layers-import-downwards",
+    comment: "A folder of src imports only the folders listed before it. The shop's mount points are the exception.",
+    severity: "error",
+    from: { path: `^src/${layer}/` },
+    to: { path: `^src/(${layers.slice(position + 1).join("|")})/` },
+  })),
+  ...Object.entries(innerLayers).flatMap(([folder, list]) =>
+    list.split(/\s+/).map((part, position, parts) => ({
+      name: "inner-layers-import-downwards",
+      comment:
+        "A part of api or node imports only the parts listed before it, so no folders import each other in a circle.",
+      severity: "error",
+      from: { path: `^src/${folder}/${part}` },
+      to: { path: `^src/${folder}/`, pathNot: `^src/${folder}/(${parts.slice(0, position + 1).join("|")})` },
+    })),
+  ),
+];
