@@ -15,9 +15,9 @@ export interface QueryResult {
   readonly answer: QueryAnswer;
   readonly servedBy: number;
   readonly leaderId: number | undefined;
-  /** The log index that the answer reflects. */
+  /** The log index that the result reflects. */
   readonly appliedIndex: number;
-  /** How many committed entries this node knows of and has not applied. */
+  /** How many committed entries this node knows of but hasn't applied. */
   readonly lag: number;
   readonly clusterHealthy: boolean;
 }
@@ -35,13 +35,13 @@ export interface MemberView {
   readonly lastIndex: number | undefined;
   readonly commitIndex: number | undefined;
   readonly appliedIndex: number | undefined;
-  /** Durable and equal to the leader's log up to here, as far as the asked node knows. */
+  /** The member's log is durable and matches the leader's up to here, as far as this node knows. */
   readonly matchIndex: number | undefined;
   /** Entries behind the leader's last one. */
   readonly lag: number | undefined;
-  /** Of its software, as it last said; "" where it was never heard. */
+  /** The software version that the member last reported; "" if it never did. */
   readonly version: string;
-  /** The newest level that its version knows; undefined where it was never heard. */
+  /** The highest level that the member supports; undefined if it never reported one. */
   readonly newestLevel: number | undefined;
 }
 
@@ -50,19 +50,19 @@ export interface ClusterView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
   readonly term: number;
-  /** What the cluster decides by: it rises once every member runs a version that knows the next one. */
+  /** The feature level in force. It rises once every member supports the next one. */
   readonly level: number;
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** What this node's log holds since it was last cut, or since the snapshot that it began anew with. */
+  /** The size of this node's log since its last compaction or snapshot. */
   readonly logEntries: number;
   readonly logBytes: number;
   readonly nodes: readonly MemberView[];
-  /** A leader is known and a quorum was in touch lately, as far as this node can tell. */
+  /** A leader is known and a quorum was reachable recently, as far as this node can tell. */
   readonly healthy: boolean;
-  /** This node serves: it belongs to a cluster, has a session, knows a leader, and is not stopping. */
+  /** This node serves requests: it belongs to a cluster, has a session, knows a leader, and isn't stopping. */
   readonly ready: boolean;
-  /** Why it is not ready, in a sentence; "" when it is. */
+  /** Why the node isn't ready, in a sentence; "" if it is. */
   readonly reason: string;
   /** How far the cluster's time, by which numbers are dated, is ahead of this node's clock. */
   readonly timeAheadMs: number;
@@ -75,19 +75,19 @@ export interface ClusterView {
 }
 
 /**
- * All that an edge sees of the node. Both calls reject with OperatingFailure only
- * (src/lib/errors.ts); what the domain refuses is a value.
+ * The API's only view of the node. `propose` and `query` reject only with OperatingFailure (src/lib/errors.ts). A
+ * refusal by the domain is a result.
  */
 export interface Backend {
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult>;
-  /** @param options where another call follows, which must end in time as well */
+  /** @param options pass the deadline if a proposal follows that must also finish in time */
   query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult>;
   cluster(): ClusterView;
   /** Cheap enough to read for every draw, unlike `cluster`. Absent where there is no other node to choose. */
   readonly isLeader?: boolean | undefined;
 }
 
-/** The part of it that draws need. */
+/** The part of the backend that draws need. */
 export type DrawBackend = Pick<Backend, "propose" | "isLeader">;
 
 /** A risk that the operator should fix before production. */
@@ -97,11 +97,11 @@ export interface SecurityWarning {
   readonly problem: string;
   /** What to do, naming the setting. */
   readonly remedy: string;
-  /** Others than this machine can make use of it. */
+  /** Other machines can exploit it. */
   readonly isExposed: boolean;
 }
 
-/** Signs what callers keep as evidence, with this node's own key. */
+/** Signs checkpoints with this node's key, so that callers can keep them as evidence. */
 export interface CheckpointSigner {
   /** Ed25519. */
   sign(text: string): Promise<{
@@ -112,17 +112,17 @@ export interface CheckpointSigner {
   }>;
 }
 
-/** What an operator wants of the membership. */
+/** A membership change that an operator requests. */
 export type MembershipChange =
   /**
-   * The node that answers at the address (host:port of its peer listener) becomes a learner, and with `voter` a voter
-   * once it has caught up. A member stays what it is.
+   * Adds the node at `address` (host:port of its peer listener) as a learner. With `voter`, it is promoted once it has
+   * caught up. An existing member is left as it is.
    */
   | { readonly kind: "add"; readonly id: number; readonly address: string; readonly voter: boolean }
-  /** A learner that has caught up becomes a voter. */
+  /** Makes a learner that has caught up a voter. */
   | { readonly kind: "promote"; readonly id: number }
   | { readonly kind: "remove"; readonly id: number }
-  /** Leadership is handed over; undefined: to the voter with the most complete log. */
+  /** Transfers leadership. Without an id, it goes to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly id: number | undefined };
 
 export interface ClusterMember {
@@ -133,19 +133,19 @@ export interface ClusterMember {
 }
 
 export type MembershipOutcome =
-  /** It is so now. */
+  /** The change has committed, or was already in effect. */
   | {
       readonly kind: "done";
       readonly members: readonly ClusterMember[];
-      /** As the answering node knows it. */
+      /** The leader, as far as this node knows. */
       readonly leaderId: number | undefined;
     }
-  /** The cluster will not have it, or not now; nothing changed. */
+  /** The cluster refused the change, at least for now. Nothing changed. */
   | { readonly kind: "refused"; readonly detail: string }
   /** There is no such member; nothing changed. */
   | { readonly kind: "absent"; readonly detail: string };
 
-/** What operators do to the cluster itself. Any node takes it and sees to it that the leader hears of it. */
+/** Operations on the cluster itself. Any node accepts them, and forwards them to the leader if needed. */
 export interface Administration {
   /**
    * Resolves when the change has committed. Rejects with OperatingFailure only.
@@ -159,8 +159,8 @@ export interface Administration {
     by?: { readonly principal: string; readonly requestId: string },
   ): Promise<MembershipOutcome>;
   /**
-   * A consistent copy of this node's state, in the format of a backup file, read while it is iterated; to end the
-   * iteration early lets go of it. Iterating throws OperatingFailure where it cannot be taken.
+   * A consistent copy of this node's state, in the backup file format. It is read lazily, and ending the iteration
+   * early releases it. Iterating throws OperatingFailure if no copy can be taken.
    * @param consistency undefined: linearizable if the node catches up soon, otherwise local
    */
   backup(consistency?: Consistency): AsyncIterable<Uint8Array>;

@@ -23,13 +23,13 @@ export interface GrpcServerOptions
   readonly backend: Backend;
   readonly plugins: readonly PluginService[];
   readonly signer: CheckpointSigner;
-  /** Of this software, for Health's details. */
+  /** Folio's version, for the details of Health. */
   readonly version: string;
-  /** Callers come by way of this node's front processes, many on one connection. */
+  /** Calls arrive through this node's worker processes, many on one connection. */
   readonly isBehindWorkers?: boolean;
 }
 
-/** SequentialIDService in both packages, those of plugins, grpc.health.v1.Health and server reflection. */
+/** Serves SequentialIDService in both packages, the plugins' services, grpc.health.v1.Health and server reflection. */
 export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
   const { backend } = options;
   const server = new Server(options.isBehindWorkers === true ? innerOptions : serverOptions);
@@ -77,7 +77,7 @@ export function services(
   ];
 }
 
-/** @throws Error for an RPC that got past the compiler without a role: it would be open to any caller */
+/** @throws Error for an RPC without a role, which would be open to any caller */
 export function handlersOf(
   rpcs: readonly (readonly [name: string, rpc: AnyRpc])[],
   edge: UnaryEdge,

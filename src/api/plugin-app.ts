@@ -12,19 +12,19 @@ import { endConnectionsOnClose } from "./rest/shutdown.js";
 import { speakTls } from "./rest/tls.js";
 import type { RestApp } from "./rest/types.js";
 
-/** What the ports of plugins have in common. */
+/** What the HTTP ports of plugins have in common. */
 
 const BODY_LIMIT_BYTES = 1024 * 1024;
 const ARRIVAL_TIMEOUT_MS = 30_000;
 
 interface PortSettings extends Pick<FastifyServerOptions, "genReqId" | "routerOptions"> {
-  /** How long a connection may say nothing, also while an answer is awaited. */
+  /** The idle timeout of a connection, which also applies while it waits for a response. */
   readonly silenceMs: number;
-  /** Ends what is not found. */
+  /** The body of a 404. */
   readonly notFound: string;
 }
 
-/** An app without routes that binds no port yet. */
+/** Creates an app without routes that isn't listening yet. */
 export function portApp({ silenceMs, notFound, ...own }: PortSettings): RestApp {
   const app: RestApp = fastify({
     logger: false,
@@ -39,20 +39,20 @@ export function portApp({ silenceMs, notFound, ...own }: PortSettings): RestApp 
   return app;
 }
 
-/** What every port has, whatever is served there. */
+/** The settings that every port has. */
 export interface ListenerOptions {
   readonly connections?: ConnectionCap | undefined;
   /** Undefined: callers connect without TLS. */
   readonly tls?: CallerSecurity | undefined;
   /** Proxies whose X-Forwarded-For is trusted; undefined: none. */
   readonly proxies?: TrustedProxies | undefined;
-  /** Where calls are written down; undefined: nowhere. */
+  /** The request log and this port's name in it; undefined: requests aren't logged. */
   readonly requests?: { readonly log: RequestLog; readonly edge: string } | undefined;
 }
 
 /**
  * Sets up how connections are accepted and drained. Register anything that must stop before the drain first.
- * @param drainMs how long clients may take over an answer once the app closes
+ * @param drainMs how long clients may take to read a response once the app closes
  */
 export function openTo(app: RestApp, door: ListenerOptions, drainMs: number): void {
   speakTls(app, door.tls);
@@ -83,7 +83,7 @@ interface Description {
   readonly hasKeys: boolean;
 }
 
-/** /openapi.json and /swagger, of all routes that are added from now on. */
+/** Adds /openapi.json and /swagger, which describe all routes that are added afterwards. */
 export async function describe(app: RestApp, { hasKeys, ...about }: Description): Promise<void> {
   const key = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
   const keys = { components: { securitySchemes: { key } }, security: [{ key: [] }] };

@@ -22,8 +22,8 @@ import type { RestApp, RestOptions } from "./rest/types.js";
 import { refuseLostHeaders, refuseUnknownQueries } from "./rest/validator.js";
 
 /**
- * The REST edge: validation, access, error mapping. Binds no port; call `listenAt` on what it returns
- * and `close` to end it, which lets calls finish that have arrived.
+ * Builds the REST server. Call `listenAt` on it to listen, and `close` to stop it once the requests that have arrived
+ * are done.
  */
 export async function buildRestApp(options: RestOptions): Promise<RestApp> {
   const app = openServer(options);

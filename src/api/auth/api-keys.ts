@@ -9,19 +9,18 @@ export const ANONYMOUS = "anonymous";
 export type Authorisation =
   | {
       readonly ok: true;
-      /** ANONYMOUS, the caller's name, or that of a key without one, which does not give the key away. */
+      /** ANONYMOUS, the caller's name, or for an unnamed key, a name derived from its digest. */
       readonly principal: string;
-      /** What the same caller may have been called before, its keys' own names first; absent: nothing else. */
+      /** The caller's former names, starting with those derived from its keys. */
       readonly earlierPrincipals?: readonly string[];
-      /** By an administrator's key; absent: not. */
       readonly isAdministrator?: true;
-      /** Which of the keys that the cluster holds it was; absent: one of this node's settings, or none. */
+      /** The id of the cluster key. Absent for a key from this node's settings, or none. */
       readonly keyId?: string;
-      /** How many calls a minute it may make at each node; absent: as many as others. */
+      /** The key's own rate limit at each node. */
       readonly callsPerMinute?: number;
-      /** It may change some sequences only, or numbers of some sites. */
+      /** The key is restricted to some sequences or sites. */
       readonly isRestricted?: true;
-      /** Which ones, and it reads no others; absent: it reads all. */
+      /** The only sequences that the key may read or change. Absent: it reads all. */
       readonly readablePrefixes?: readonly string[];
     }
   | {
@@ -30,24 +29,23 @@ export type Authorisation =
         readonly code: "UNAUTHENTICATED" | "FORBIDDEN";
         /** A sentence for the caller. */
         readonly detail: string;
-        /** Who it is, where that is known. */
+        /** The caller, if it is known. */
         readonly principal?: string;
       };
     };
 
-/** A key of a caller that has a lasting name: whichever of its keys it sends, it is the same caller. */
 interface NamedKey {
   readonly name: string;
   readonly key: string;
 }
 
-/** Keys as the environment has them: with the name of their caller, or bare. */
+/** The keys from the environment, with or without their caller's name. */
 export interface KeySettings {
   readonly clients: readonly (string | NamedKey)[];
   readonly admins: readonly (string | NamedKey)[];
 }
 
-/** What the cluster holds of a caller, beside what this node's settings say. */
+/** A key that is stored in the cluster, as opposed to this node's settings. */
 interface ClusterKey {
   readonly holder: {
     readonly name: string;
@@ -62,7 +60,7 @@ interface ClusterKey {
   readonly key: { readonly digest: string };
 }
 
-/** The keys that the cluster holds, as this node knows them now. */
+/** The cluster's keys, as this node currently knows them. */
 export interface ClusterKeys {
   /** The roles of all clients that have a key. */
   readonly roles: ReadonlySet<string>;
@@ -70,7 +68,7 @@ export interface ClusterKeys {
   readonly isClosed: boolean;
   /** @param digest SHA-256, in hexadecimal */
   find(digest: string): FoundKey | undefined;
-  /** @param id as `find` gives it */
+  /** @param id as returned by `find` */
   findById(id: string): FoundKey | undefined;
 }
 
@@ -88,10 +86,10 @@ interface HeldKey {
   readonly authorisation: Authorisation & { readonly ok: true };
 }
 
-/** Who may call: what the edges ask. */
+/** What the servers need to authorize a request. */
 export type CallerAccess = Pick<ApiKeys, "tokens" | "authorise" | "waits">;
 
-/** Longer than any key in use, and short enough to be hashed in passing. */
+/** Longer than any real key, and short enough to hash cheaply. */
 const KEY_LENGTH_MAX = 512;
 const PRINCIPAL_DIGITS = 8;
 const MINUTE_MS = 60_000;
@@ -124,7 +122,7 @@ export class ApiKeys {
     this.replace(keys);
   }
 
-  /** From now on these are the keys of this node's settings. */
+  /** Replaces the keys from this node's settings. */
   replace(keys: KeySettings): void {
     const all = [...keys.clients, ...keys.admins];
     // A client may have called anonymously before keys became mandatory. While they aren't, anonymous calls belong to others.
@@ -137,10 +135,10 @@ export class ApiKeys {
   }
 
   /**
-   * Without keys for readers and drawers, their calls are open to all callers; without any for operators and
+   * Without keys for readers and drawers, their calls are open to all callers. Without keys for operators and
    * administrators, theirs are refused. Each role includes the lower ones.
-   * @param key as presented; undefined or empty when there is none
-   * @param bearer of a token: then no key counts
+   * @param key as presented; undefined or empty if there is none
+   * @param bearer a verified token, which takes precedence over the key
    */
   authorise(key: string | undefined, needed: Role, bearer?: Bearer): Authorisation {
     if (bearer !== undefined) return this.#authoriseBearer(bearer, needed);
@@ -163,15 +161,15 @@ export class ApiKeys {
     return this.#cluster.isClosed;
   }
 
-  /** Whether the cluster holds that key, and not this node's settings. */
+  /** Whether the key is one of the cluster's, rather than from this node's settings. */
   isHeldByCluster(key: string | undefined): boolean {
     if (key === undefined || key.length > KEY_LENGTH_MAX) return false;
     return this.#cluster.find(digestOf(key).toString("hex")) !== undefined;
   }
 
   /**
-   * Spends a call of the caller's own budget, if it has one.
-   * @returns how long it has to wait where there is nothing left, ms
+   * Counts a call against the key's own rate limit, if it has one.
+   * @returns how many ms to wait if the limit is exceeded
    */
   waits({ principal, callsPerMinute }: Authorisation & { readonly ok: true }): number | undefined {
     if (callsPerMinute === undefined) return undefined;
@@ -210,7 +208,7 @@ export class ApiKeys {
     if (!isRole(held.holder.role)) return unknownKey();
     const { name, formerNames, limits } = held.holder;
     const isRestricted = limits.prefixes.length + limits.sites.length > 0;
-    // Earlier versions made such keys. What administrators do concerns all sequences.
+    // Earlier versions allowed restricted administrator keys, but administration concerns all sequences.
     const isDemoted = isRestricted && held.holder.role === "administrator";
     const role = isDemoted ? "operator" : held.holder.role;
     const authorisation: Authorisation = {
@@ -232,7 +230,7 @@ export class ApiKeys {
 
 const BEARER = /^Bearer +(?<token>\S+) *$/i;
 
-/** @param authorization the header of that name */
+/** Extracts a bearer token from the Authorization header. */
 export function tokenIn(authorization: string | undefined): string | undefined {
   return authorization === undefined ? undefined : BEARER.exec(authorization)?.groups?.["token"];
 }

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 
-/** As a caller would send them in headers. */
+/** The values of the X-API-Key and Authorization headers. */
 export interface Credentials {
   readonly key?: string | undefined;
   readonly authorization?: string | undefined;
@@ -17,7 +17,7 @@ export class EventTickets {
   readonly #now: () => number;
 
   /**
-   * @param secret nodes that share it take each other's tickets; "": only this node's are valid
+   * @param secret nodes that share it accept each other's tickets; "": only this node's are valid
    * @param now ms since the epoch
    */
   constructor(secret: string, now: () => number = Date.now) {
@@ -34,7 +34,7 @@ export class EventTickets {
       .encrypt(this.#key);
   }
 
-  /** @returns undefined: it has expired, or is none */
+  /** @returns undefined if the ticket has expired or is invalid */
   async open(ticket: string): Promise<Credentials | undefined> {
     const { errors, jwtDecrypt } = await import("jose");
     try {

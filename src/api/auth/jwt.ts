@@ -16,11 +16,11 @@ export interface TokenSettings {
   readonly audience: string;
   /** Where the identity provider publishes its keys. */
   readonly keysUrl: string;
-  /** The claim with the roles; where none is called that, dots lead into nested ones. */
+  /** The claim with the roles. If no claim has this exact name, dots select nested claims. */
   readonly rolesClaim: string;
 }
 
-/** Who a token says that its bearer is, which key of the cluster's it stands for, or why it does not count. */
+/** A verified token: its subject and role, the cluster key that it stands for, or why it is invalid. */
 export type Bearer =
   | { readonly principal: string; readonly role: Role }
   | { readonly keyId: string }
@@ -32,29 +32,29 @@ export interface KnownTokens {
   bearer(token: string): Promise<Bearer>;
 }
 
-/** No other one, whatever the token's header says and the provider's keys would suit (RFC 8725 §3.1). */
+/** The only accepted algorithms, whatever the token's header or the provider's keys say (RFC 8725 §3.1). */
 const ALGORITHMS = ["RS256", "PS256", "ES256", "EdDSA"];
 const CLOCK_TOLERANCE_SECONDS = 30;
-/** Longer ones are not looked at. */
+/** Longer tokens are rejected without parsing. */
 const TOKEN_LENGTH_MAX = 8192;
 const SUBJECT_LENGTH_MAX = 200;
-/** Keys that the provider has taken back count no longer than this, and the time that it takes to answer. */
+/** A key that the provider has revoked stays valid for at most this long, plus the time of the fetch. */
 const REFRESH_MS = 300_000;
 /** Tokens with unknown key ids trigger a lookup at most this often. */
 const LOOKUP_MS = 30_000;
-/** Of the provider's whole answer, in bytes. */
+/** The size limit of the provider's response, in bytes. */
 const KEYS_LENGTH_MAX = 512 * 1024;
 /** Claims that only ID tokens have. Those identify a user but grant no access (RFC 8725 §3.11). */
 const ID_TOKEN_CLAIMS = ["at_hash", "c_hash"];
 
-/** Keycloak says in the payload what a token is; older versions put a nonce into access tokens, too. */
+/** Keycloak puts a token's type in the payload. Its older versions also put a nonce in access tokens. */
 function isIdToken(payload: JWTPayload): boolean {
   const { typ } = payload;
   return typ === "ID" || ("nonce" in payload && typ !== "Bearer") || ID_TOKEN_CLAIMS.some((claim) => claim in payload);
 }
 
 interface Time {
-  /** Milliseconds that never go back. */
+  /** A monotonic clock, in ms. */
   readonly now: () => number;
   readonly repeat: (work: () => Promise<void>, everyMs: number) => void;
 }
@@ -64,7 +64,7 @@ const SYSTEM_TIME: Time = {
   repeat: (work, everyMs) => void setInterval(() => void work(), everyMs).unref(),
 };
 
-/** Access tokens of an identity provider (RFC 9068, and those that come without its type). */
+/** Verifies an identity provider's access tokens (RFC 9068, or plain JWTs). */
 export class Tokens implements KnownTokens {
   readonly areNeeded = true;
   readonly #settings: TokenSettings;
@@ -90,7 +90,7 @@ export class Tokens implements KnownTokens {
       return this.#bearerOf(payload);
     } catch (error) {
       if (error instanceof errors.JOSEError) return { fault: error.message };
-      // The provider cannot be reached, or answers something else.
+      // The provider is unreachable, or its response is invalid.
       return { fault: "the identity provider's keys cannot be read now" };
     }
   }
@@ -110,7 +110,7 @@ export class Tokens implements KnownTokens {
   }
 }
 
-/** An answer that is longer than any set of keys is not read to its end. */
+/** Like fetch, but stops reading a response that is too long for a key set. */
 async function fetchShort(url: string, options: RequestInit): Promise<Response> {
   const response = await fetch(url, options);
   const parts: Uint8Array[] = [];
@@ -138,7 +138,7 @@ class ProviderKeys {
     repeat(() => this.#ask().catch(() => undefined), REFRESH_MS);
   }
 
-  /** @throws JOSEError where the token does not count, or the provider's own error */
+  /** @throws JOSEError if the token is invalid, or the error of fetching the keys */
   async verify(token: string, rules: JWTVerifyOptions): Promise<JWTVerifyResult> {
     if (this.#set === undefined) await this.#lookUp();
     try {
@@ -164,7 +164,7 @@ class ProviderKeys {
     }
   }
 
-  /** Not again within half a minute, whether the provider answered or not. */
+  /** Fetches the keys at most once every LOOKUP_MS, whether the last fetch succeeded or not. */
   #lookUp(): Promise<void> {
     return this.#now() - this.#askedAt < LOOKUP_MS ? this.#asking : this.#ask();
   }

@@ -1,4 +1,4 @@
-/** What a call used up of its caller's budget. */
+/** A caller's rate limit after a call was counted. */
 export interface Spent {
   readonly allowed: boolean;
   /** Calls per window. */
@@ -6,11 +6,11 @@ export interface Spent {
   /** Calls in this window so far, this one included; may exceed the limit. */
   readonly current: number;
   readonly remaining: number;
-  /** Until the window ends, ms; more than 0. */
+  /** The time until the window ends; always positive. */
   readonly resetMs: number;
 }
 
-/** Both edges of a node spend from one of these, so that a caller has one budget per node. */
+/** REST and gRPC share one limiter, so that a caller has one budget at each node. */
 export interface RateLimiter {
   /** Calls per window. */
   readonly limit: number;
@@ -18,14 +18,14 @@ export interface RateLimiter {
   spend(key: string): Spent;
 }
 
-/** More callers than this within one window share one budget: memory stays bounded. */
+/** Further callers in the same window share one budget, so that memory stays bounded. */
 const CALLERS_MAX = 100_000;
 const OTHERS = "others";
 
 export interface FixedWindow {
   readonly limit: number;
   readonly windowMs: number;
-  /** Milliseconds that never go back. */
+  /** A monotonic clock, in ms. */
   readonly now: () => number;
 }
 

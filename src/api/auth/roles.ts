@@ -1,9 +1,9 @@
-/** What callers may be: each may do what those before it may, too. */
+/** Each role includes those before it. */
 export const ROLES = ["reader", "drawer", "operator", "administrator"] as const;
 
 export type Role = (typeof ROLES)[number];
 
-/** What each is there for, as it ends a sentence. */
+/** What each role may do, for the documentation. */
 export const ROLE_MEANINGS: Readonly<Record<Role, string>> = {
   reader: "sees everything, and changes nothing",
   drawer: "draws numbers, and settles what it drew",

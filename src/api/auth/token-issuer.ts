@@ -7,8 +7,8 @@ const NAME = "folio-key";
 const TOKEN_LENGTH_MAX = 2048;
 
 /**
- * Tokens that stand for a key of the cluster's for an hour: for programs that can get a token and send no key. They are worth
- * what the key is worth at the time, and nothing once it has ended.
+ * Issues tokens that stand for a cluster key for an hour, for programs that can use OAuth but can't send a key. A token
+ * has the key's current permissions, and becomes invalid when the key is revoked.
  */
 export class KeyTokens implements KnownTokens {
   /** Enabling these tokens doesn't make credentials mandatory. Only keys do. */
@@ -18,9 +18,9 @@ export class KeyTokens implements KnownTokens {
   readonly #others: KnownTokens | undefined;
 
   /**
-   * @param secret what they are signed with, the same on all nodes
+   * @param secret the signing secret, which all nodes share
    * @param now ms since the epoch
-   * @param others those of an identity provider
+   * @param others verifies an identity provider's tokens
    */
   constructor(secret: string, now: () => number, others?: KnownTokens) {
     this.#key = new TextEncoder().encode(secret);
@@ -29,7 +29,7 @@ export class KeyTokens implements KnownTokens {
     this.areNeeded = others?.areNeeded === true;
   }
 
-  /** @param keyId by which the cluster knows the key */
+  /** @param keyId the id of a cluster key */
   async issue(keyId: string): Promise<{ readonly token: string; readonly seconds: number }> {
     const issuedAt = Math.floor(this.#now() / 1000);
     const token = await new SignJWT({})

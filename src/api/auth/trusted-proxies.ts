@@ -2,10 +2,10 @@ import { BlockList, isIP, isIPv4 } from "node:net";
 
 const FAMILY = { 4: "ipv4", 6: "ipv6" } as const;
 
-/** Stands for connections over a Unix socket, which have no address: the node's own front processes. */
+/** Stands for connections over a Unix socket, which have no address. They come from the node's own workers. */
 export const BY_FILE = "unix:";
 
-/** Proxies whose word counts for who is calling. Both edges of a node ask one of these. */
+/** The proxies whose X-Forwarded-For is trusted. REST and gRPC share one instance. */
 export class TrustedProxies {
   readonly #addresses = new BlockList();
   readonly #trustsFiles: boolean;
@@ -22,7 +22,7 @@ export class TrustedProxies {
     }
   }
 
-  /** @param address an IPv4 one may be written as IPv6, as sockets that serve both give it */
+  /** @param address may be an IPv4-mapped IPv6 address, as dual-stack sockets report it */
   has(address: string): boolean {
     // grpc-js calls an empty address unknown.
     if (address === "" || address === "unknown") return this.#trustsFiles;
@@ -32,9 +32,9 @@ export class TrustedProxies {
   }
 
   /**
-   * The address that the call came from: of the peer, or what the last trusted proxy on the way says of its own.
-   * @param forwardedFor X-Forwarded-For, in which every proxy appends its peer: what stands left of the first address that is
-   *   not trusted may have been made up
+   * The client's address: the peer's, or the one that the outermost trusted proxy reports.
+   * @param forwardedFor X-Forwarded-For, to which each proxy appends its peer. Anything left of the first untrusted
+   * address may be forged.
    */
   callerOf(peer: string, forwardedFor: string | undefined): string {
     const way = forwardedFor === undefined ? [] : forwardedFor.split(",").map((address) => address.trim());

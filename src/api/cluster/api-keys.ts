@@ -14,7 +14,7 @@ import { authorProperties } from "../schema/requests.js";
 import { instant, nullable } from "../schema/responses.js";
 import { DrawActivity } from "../sequences/activity-reader.js";
 
-/** Who has an API key, and what it may do. Like all that concerns the cluster itself, it is for REST only. */
+/** Manages API keys and their permissions. Like all cluster administration, this is REST only. */
 
 /** Too long to guess, so an unsalted digest is enough to hide it. */
 const KEY_BYTES = 24;
@@ -197,7 +197,7 @@ export const END_KEY = defineEndpoint({
   handler: ({ name }, context) => change({ action: "end", name }, context),
 });
 
-/** Made before it is proposed: neither the log nor a backup ever holds it. */
+/** Only the digest is proposed, so neither the log nor a backup ever contains the key. */
 function newKey(): { readonly key: string; readonly digest: string } {
   const key = `folio_${randomBytes(KEY_BYTES).toString("base64url")}`;
   return { key, digest: createHash("sha256").update(key).digest("hex") };

@@ -17,13 +17,13 @@ const consistency = Type.Unsafe<Consistency>({
     "which may be stale. By default the node tries the first, then falls back to the second",
 });
 
-/** GET /cluster/backup: a consistent copy of the asked node's state, as `folio restore` takes it. */
+/** GET /cluster/backup: streams a consistent copy of this node's state, for `folio restore`. */
 export function backupRoutes(app: RestApp, administration: Administration, logger: Logger): void {
   const file = { description: "A backup file", content: { [MEDIA_TYPE]: { schema: { type: "string" } } } };
   app.get(
     "/cluster/backup",
     {
-      // A HEAD would take a whole copy to say nothing about it.
+      // A HEAD request would take a whole copy for nothing.
       exposeHeadRoute: false,
       config: { access: "administrator" },
       schema: {

@@ -6,7 +6,6 @@ import { reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant } from "../schema/responses.js";
 
-/** Like all that concerns the cluster itself, it is for REST only. */
 export const SET_CLOCK_BACK = defineEndpoint({
   name: "setClockBack",
   route: "POST /cluster/clock",

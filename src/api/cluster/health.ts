@@ -4,13 +4,13 @@ import { letMonitors } from "../rest/hooks/monitoring-auth.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
 import { nullableInteger, problemResponses } from "../schema/responses.js";
 
-/** The second of each is what an older service called it, as are some members of the answers. */
+/** The paths under /health/ come from an older service, as do some response fields. */
 const LIVE_PATHS = ["/livez", "/health/live"];
 const READY_PATHS = ["/ready", "/readyz", "/health/ready"];
 
 const refusal = { "4xx": problemResponses["4xx"] };
 
-/** No key of the API is needed, whatever is configured. */
+/** These routes never need an API key. */
 const OPEN = { tags: ["health"] };
 
 /**
@@ -110,12 +110,14 @@ function metricsRoute(app: RestApp, metrics: RestOptions["metrics"], onRequest: 
   );
 }
 
-/** Only where there is one: monitoring may compare whole answers. */
+/** Omits an empty warning, because monitoring may compare whole responses. */
 function warned(warning: string): { readonly warning?: string } {
   return warning === "" ? {} : { warning };
 }
 
-/** /health/live as getHealthLive. The older service's paths are deprecated. */
+/**
+ * Derives the operationId from a path: /health/live becomes getHealthLive. The older service's paths are deprecated.
+ */
 function operationOf(path: string): { readonly operationId: string; readonly deprecated?: true } {
   const operationId = `get${path.replace(/\/(.)/g, (_slash, letter: string) => letter.toUpperCase())}`;
   return path.startsWith("/health/") ? { operationId, deprecated: true } : { operationId };

@@ -6,7 +6,6 @@ import { instant } from "../schema/responses.js";
 
 const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 
-/** Like all that concerns the cluster itself, it is for REST only. */
 export const NOTE_BACKUP = defineEndpoint({
   name: "noteBackup",
   route: "POST /cluster/backups",

@@ -16,7 +16,7 @@ const body = Type.Object(
     client_id: Type.Optional(Type.String({ description: "The key's name, where Authorization has none" })),
     client_secret: Type.Optional(Type.String({ description: "The key, where Authorization has none" })),
   },
-  // What else the standard's clients send is to be ignored (RFC 6749, 3.2).
+  // Unknown parameters must be ignored (RFC 6749, 3.2).
   { additionalProperties: true, examples: [{ grant_type: "client_credentials" }] },
 );
 const answer = Type.Object(
@@ -33,7 +33,7 @@ const content = {
   },
 };
 
-/** What the standard's clients read of an error (RFC 6749, 5.2). */
+/** The OAuth error code for a problem (RFC 6749, 5.2). */
 function standardCode({ code, errors }: Problem, body: unknown): string {
   switch (code) {
     case "UNAUTHENTICATED":
@@ -54,21 +54,24 @@ function standardCode({ code, errors }: Problem, body: unknown): string {
   }
 }
 
-/** Beside what other errors have. */
+/** Adds OAuth's `error` and `error_description` to a problem document. */
 function standardError(problem: Problem, payload: string, reply: FastifyReply): string {
   const error = standardCode(problem, reply.request.body);
   if (error === "invalid_client") reply.header("www-authenticate", 'Basic realm="folio"');
   if (error === "unauthorized_client") reply.code(400);
   reply.header("content-type", "application/json");
-  // It may hold no other characters.
+  // OAuth allows only these characters in a description.
   const description = problem.message.replaceAll('"', "'").replaceAll(/[^\x20-\x5b\x5d-\x7e]/g, "?");
   return JSON.stringify({ error, error_description: description, ...JSON.parse(payload) });
 }
 
-/** POST /token: the client credentials grant (RFC 6749, 4.4). */
+/**
+ * POST /token: the client credentials grant (RFC 6749, 4.4). Not a declared endpoint, because OAuth prescribes its own
+ * body and error formats.
+ */
 export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void {
   app.register((scope: RestApp, _options, done) => {
-    // As the standard has it; JSON goes, too, as everywhere.
+    // OAuth sends a form. JSON is accepted too, as on every route.
     scope.addContentTypeParser(FORM, { parseAs: "string", bodyLimit: FORM_LENGTH_MAX }, (_request, text, parsed) => {
       const fields = [...new URLSearchParams(String(text))];
       const names = fields.map(([name]) => name);

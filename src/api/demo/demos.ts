@@ -2,12 +2,12 @@ import { performance } from "node:perf_hooks";
 import { type DemoNumbers, PLACES, type Place } from "./drawer.js";
 import { countOf, type DemoReport, judge, verdictText } from "./report.js";
 
-/** Names and order of the steps are those that pages of the older service show. */
+/** The names and order of the steps match what the older service's pages show. */
 
 const ABANDONED: Place = { site: "site-2", partition: "partition-b", documentType: "suppressed" };
 const [FIRST, SECOND] = PLACES;
 
-/** One caller, six documents of two sites. */
+/** One caller draws numbers for six documents at two sites. */
 export async function basicDemo(numbers: DemoNumbers): Promise<DemoReport> {
   const steps = ["Six documents of two sites ask for a number, one after the other."];
   const drawn: number[] = [];
@@ -35,7 +35,7 @@ export interface ManyCalls {
   readonly calls: number;
 }
 
-/** Many callers at the same moment. */
+/** Many callers draw at the same time. */
 export async function concurrentDemo(numbers: DemoNumbers, { callers, calls }: ManyCalls): Promise<DemoReport> {
   const { drawn, failures, elapsedMs } = await drawAtOnce(numbers, { callers, calls });
   const verdict = judge(drawn);
@@ -78,7 +78,7 @@ export async function gapsDemo(numbers: DemoNumbers): Promise<DemoReport> {
   return { name: "Gap Management Demo", steps: [...steps, summary], sequences: drawn, success, summary };
 }
 
-/** As fast as it goes. */
+/** Draws as fast as possible, and reports throughput and latency. */
 export async function loadDemo(numbers: DemoNumbers, many: ManyCalls): Promise<DemoReport> {
   const { drawn, failures, elapsedMs, latenciesMs } = await drawAtOnce(numbers, many);
   const verdict = judge(drawn);

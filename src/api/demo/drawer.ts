@@ -30,7 +30,7 @@ export class DemoNumbers {
     this.#provenance = provenance;
   }
 
-  /** Released numbers are drawn again here. @throws OperatingFailure */
+  /** Creates the sequence if needed, with reuse of released numbers. @throws OperatingFailure */
   async open(): Promise<void> {
     await this.#propose({
       kind: "configure",
@@ -46,7 +46,7 @@ export class DemoNumbers {
     return counterOf(await this.#propose(this.#draw(place, "")));
   }
 
-  /** Asks until there is an answer: the document's name makes sure that it gets one number only. */
+  /** Retries until there is a result. The document reference guarantees that only one number is drawn. */
   async nextFor(documentRef: string, place: Place, signal: AbortSignal): Promise<number> {
     for (;;) {
       try {

@@ -15,13 +15,13 @@ export interface Failover {
   readonly backend: Backend;
   readonly administration: Administration;
   readonly numbers: DemoNumbers;
-  /** Names the documents of this run: a number belongs to each of them for good. */
+  /** A unique prefix for this run's document references, since each keeps its number permanently. */
   readonly run: string;
   /** Ends the node's process at once, as a power cut would. */
   readonly kill: (leader: MemberView) => Promise<void>;
 }
 
-/** The leader is killed while numbers are drawn, and they go on. */
+/** Kills the leader while numbers are drawn, and shows that draws continue. */
 export async function failoverDemo({ backend, administration, numbers, run, kill }: Failover): Promise<DemoReport> {
   const name = "Failover Demo";
   const present = backend.cluster().nodes.filter(({ reachable, kind }) => reachable && kind === "voter").length;

@@ -1,4 +1,4 @@
-/** What a demonstration showed, in plain words. */
+/** The outcome of a demonstration, in plain words. */
 export interface DemoReport {
   readonly name: string;
   readonly steps: readonly string[];
@@ -7,12 +7,12 @@ export interface DemoReport {
   readonly summary: string;
 }
 
-/** What numbers drawn by many callers at once say together. */
+/** Duplicates and gaps among the numbers that a demonstration drew. */
 export interface Verdict {
   readonly first: number;
   readonly last: number;
   readonly twice: number;
-  /** Between the first and the last: drawn by others meanwhile, or lost. */
+  /** Numbers between the first and the last that other callers drew meanwhile, or that were lost. */
   readonly missing: number;
 }
 
@@ -34,7 +34,7 @@ export function verdictText({ first, last, twice, missing }: Verdict): string {
   return `${first} to ${last}: ${twice === 0 ? "none twice" : `ERROR: ${twice} twice`}, ${gaps}`;
 }
 
-/** 1 number, 2 numbers */
+/** Pluralizes: 1 number, 2 numbers. */
 export function countOf(count: number, one: string): string {
   return `${count} ${one}${count === 1 ? "" : "s"}`;
 }

@@ -113,7 +113,7 @@ async function run({ backend, caller }: RestContext, demo: (numbers: DemoNumbers
   return { ...outcome, steps: [...steps], sequences: [...sequences], timestamp: exactTime(Date.now()) };
 }
 
-/** Resolves when its connection breaks. */
+/** Asks a node to kill itself, and resolves when the connection breaks. */
 async function killNode(
   { id, restAddress }: MemberView,
   key: string | string[] | undefined,

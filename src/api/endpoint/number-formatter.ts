@@ -4,7 +4,7 @@ import { NumberRenderers, type RenderNumber } from "../../sequence/format/render
 import type { Drawn, NumberRange } from "../../sequence/result.js";
 import { FULL_NUMBERS_MAX } from "../schema/fields.js";
 
-/** What both edges answer to draws, before each gives it its own field names. */
+/** The values in a draw's response, before REST or gRPC gives them field names. */
 
 export interface AnsweredNumber {
   readonly counter: number;
@@ -18,13 +18,13 @@ export interface AnsweredRange {
   readonly lastFullNumber: string;
 }
 
-/** Numbers, and what tells how they are written. */
+/** Counters, and everything needed to format them. */
 export type WrittenNumbers = Pick<Drawn, "definition" | "date" | "scope" | "ranges">;
 
-/** How many numbers are left, where they are few; undefined otherwise. */
+/** How many numbers are left, if they are running low; otherwise undefined. */
 function remainingOf({ definition, ranges, reused }: Drawn): number | undefined {
   const last = ranges.at(-1)?.last;
-  // A number that was released says nothing of where the counter is.
+  // A reused number doesn't show where the counter is.
   return last === undefined || reused !== undefined ? undefined : fewLeft(definition, last);
 }
 
@@ -33,7 +33,10 @@ export function remainingField(drawn: Drawn): { readonly remaining?: number } {
   return remaining === undefined ? {} : { remaining };
 }
 
-/** A retry gets the same answer as the draw that created the sequence: its caller may have missed that one. */
+/**
+ * A retry gets the same `created` as the draw that created the sequence, since its caller may have missed that
+ * response.
+ */
 export function hasCreated({ created, replayed, definition, time, ranges }: Omit<Drawn, "kind">): boolean {
   if (!replayed) return created;
   return !definition.explicit && time === definition.createdAt && ranges[0]?.first === definition.start;
@@ -48,7 +51,7 @@ export function remainingInt64(drawn: Drawn): bigint | undefined {
   return remaining === undefined ? undefined : BigInt(remaining);
 }
 
-/** Answers to draws; one per edge, since it remembers how the numbers of each definition are written. */
+/** Formats drawn numbers. Keep one for each server: it caches the compiled templates. */
 export class NumberFormatter {
   readonly #renderers = new NumberRenderers();
   #time = 0;
@@ -79,7 +82,7 @@ export class NumberFormatter {
     return numbers;
   }
 
-  /** Each of the numbers: at most FULL_NUMBERS_MAX. */
+  /** Formats every number in the ranges, which hold at most FULL_NUMBERS_MAX. */
   written(numbers: WrittenNumbers): AnsweredNumber[] {
     const render = this.#renderer(numbers);
     const { step } = numbers.definition;
@@ -96,7 +99,7 @@ export class NumberFormatter {
     return this.numbers(drawn).map(({ fullNumber }) => fullNumber);
   }
 
-  /** When it was drawn. All draws of an entry share its time, so the last text is kept. */
+  /** The time of the draw. All draws in a log entry share it, so the last text is cached. */
   generatedAt(drawn: Drawn): string {
     if (drawn.time !== this.#time) {
       this.#time = drawn.time;

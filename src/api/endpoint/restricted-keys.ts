@@ -6,21 +6,21 @@ import type { Backend, Consistency } from "../backend.js";
 import { Problem } from "../schema/problem.js";
 import { answerOf } from "./results.js";
 
-/** The caller, with its restrictions. */
+/** A caller and its restrictions. */
 interface HeldCaller {
   readonly principal: string;
-  /** Sequences that it is held to; undefined: none. */
+  /** The sequences that its key is restricted to; undefined: no restriction. */
   readonly readablePrefixes?: readonly string[] | undefined;
   readonly isAdministrator?: boolean;
 }
 
-/** What a call is about, whatever was sent for it. */
+/** What a request concerns. The values haven't been validated yet. */
 interface CallSubject {
-  /** The sequences that it names; undefined and "" are none. */
+  /** The sequences that the request names. undefined and "" don't count. */
   readonly named: () => readonly unknown[];
-  /** The one that is meant where it names none; undefined: all. */
+  /** The sequence that applies if the request names none; undefined: all of them. */
   readonly preset?: string | undefined;
-  /** Of records. */
+  /** The audit record kind being requested. */
   readonly kind?: unknown;
   readonly isChange: boolean;
 }
@@ -31,12 +31,12 @@ export function mayRead({ readablePrefixes }: Pick<HeldCaller, "readablePrefixes
   return readablePrefixes?.some((one) => one === prefix) !== false;
 }
 
-/** Of a reservation's id. */
+/** Extracts the prefix from a reservation id. */
 export function reservedPrefix(id: unknown): unknown {
   return typeof id === "string" ? id.split("~", 1)[0] : undefined;
 }
 
-/** Why the call is refused before anything else is looked at; undefined: it is not. */
+/** Checks a request against the key's restrictions. @returns undefined if it is allowed */
 export function heldProblem(caller: HeldCaller, { named, preset, kind, isChange }: CallSubject): Problem | undefined {
   const { readablePrefixes, principal } = caller;
   if (readablePrefixes !== undefined) {
@@ -61,7 +61,7 @@ function clusterProblem({ principal, isAdministrator = false }: HeldCaller): Pro
   return new Problem(code, "records of the cluster itself need an administrator's key", { principal });
 }
 
-/** A page of the sequences that the caller may know of. */
+/** A page of the sequences that the caller may see. */
 export async function definitionsFor(
   { readablePrefixes }: Pick<HeldCaller, "readablePrefixes">,
   backend: Backend,

@@ -6,8 +6,8 @@ import { noSequence, problemOfRefusal } from "../schema/problem.js";
 export type ResultKind = Exclude<CommandResult, Refused>["kind"];
 
 /**
- * The result of the kind that the command must have; a refusal becomes a problem.
- * @param wireName what the caller calls a field of the command
+ * Narrows a command's result to the expected kind, and throws a refusal as a problem.
+ * @param wireName translates a field of the command to the request's name for it
  */
 export function resultOf<Kind extends ResultKind>(
   result: CommandResult,
@@ -19,7 +19,7 @@ export function resultOf<Kind extends ResultKind>(
   return result as Extract<CommandResult, { readonly kind: Kind }>;
 }
 
-/** The answer of the kind that the query must have; a sequence that is not there is a 404. */
+/** Narrows a query's answer to the expected kind. A missing sequence is a 404. */
 export function answerOf<Kind extends Exclude<QueryAnswer, Absent>["kind"]>(
   answer: QueryAnswer,
   kind: Kind,

@@ -3,36 +3,35 @@ import type { Role } from "../auth/roles.js";
 import type { ProposeOptions } from "../backend.js";
 import type { Caller } from "../schema/caller.js";
 
-/** What a handler knows of its call beside the request. */
+/** What an RPC knows about its call besides the request. */
 export interface CallContext {
   readonly caller: Caller;
-  /** The client's deadline for a proposal; the node's own if it gave none. */
+  /** The client's deadline for a proposal; undefined: the node's default. */
   readonly proposeOptions: ProposeOptions | undefined;
-  /** For reads that take a while; absent: on a stream of draws, which has none. */
+  /** Lets slow reads stop when the caller disconnects. Absent for streamed draws. */
   readonly isAborted?: (() => boolean) | undefined;
 }
 
 /**
- * What one RPC does with a request that is a message of the right type and whose caller may make it.
- * It throws or rejects with what `problemOf` understands.
+ * A unary RPC. `run` gets a well-formed message from an authorized caller, and throws errors that `problemOf`
+ * understands.
  */
 export interface Rpc<Request, Response> {
-  /** "open": needs no key and spends no budget. */
+  /** "open": needs no key and isn't rate-limited. */
   readonly access: Role | "open";
-  /** It is about no sequence, or judges by itself which ones its caller may name. */
+  /** The RPC concerns no sequence, or checks the caller's restrictions itself. */
   readonly allowsRestrictedKeys?: true;
-  /** Which sequences a request names; absent: that of `prefix` or `reservation_id`. */
+  /** The sequences that a request names. Default: its `prefix` or `reservation_id`. */
   sequencesIn?(request: Request): readonly unknown[];
   run(request: Request, context: CallContext): Promise<Response>;
 }
 
-/** One that answers as often as there is something to say, until its caller has gone. */
+/** A server-streaming RPC. It runs until it has sent everything or its caller disconnects. */
 export interface StreamingRpc<Request, Response> {
   readonly access: Role;
-  /** These two: as for others. */
   readonly allowsRestrictedKeys?: true;
   sequencesIn?(request: Request): readonly unknown[];
-  /** Nothing is read ahead of the caller. */
+  /** Iterated only as fast as the caller reads. */
   stream(request: Request, signal: AbortSignal): AsyncIterable<Response>;
 }
 
@@ -42,7 +41,7 @@ interface GeneratedRpc {
   responseDeserialize(bytes: Buffer): unknown;
 }
 
-/** All RPCs that a .proto file declares for a service: one without a handler does not compile. */
+/** The handlers of all RPCs of a service. A missing one is a compile error. */
 export type RpcsOf<Service extends Readonly<Record<keyof Service, GeneratedRpc>>> = {
   readonly [Name in keyof Service]: Service[Name]["responseStream"] extends true
     ? StreamingRpc<ReturnType<Service[Name]["requestDeserialize"]>, ReturnType<Service[Name]["responseDeserialize"]>>
@@ -60,19 +59,19 @@ type NameOf<RequestStreams extends boolean, ResponseStreams extends boolean> = {
 type Request<Name extends keyof Generated> = ReturnType<Generated[Name]["requestDeserialize"]>;
 type Response<Name extends keyof Generated> = ReturnType<Generated[Name]["responseDeserialize"]>;
 
-/** As the .proto file declares them. */
+/** The unary RPCs of SequentialIDService. */
 export type RpcName = NameOf<false, false>;
 export type RpcResponse<Name extends RpcName> = Response<Name>;
 export type RpcNamed<Name extends RpcName> = Rpc<Request<Name>, Response<Name>>;
 export type StreamingRpcName = NameOf<false, true>;
 export type StreamingRpcNamed<Name extends StreamingRpcName> = StreamingRpc<Request<Name>, Response<Name>>;
 
-/** StreamNext: what it does with each draw. */
+/** StreamNext, which passes each draw to `runEach`. */
 export interface DrawStreamRpc {
   readonly access: Role;
   readonly runEach: RpcNamed<"getNext">["run"];
-  /** Aborted when callers are sent elsewhere. */
+  /** Aborted when clients should move to another node. */
   readonly leaving: AbortSignal;
-  /** Aborted when the node ends. */
+  /** Aborted when the node stops. */
   readonly closing: AbortSignal;
 }

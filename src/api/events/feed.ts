@@ -7,26 +7,26 @@ import { invalidField, Problem } from "../schema/problem.js";
 
 /** How often the journal is checked while a client waits. Events of one interval are read together. */
 const LOOK_EVERY_MS = 25;
-/** Each holds a connection, and on a busy cluster every one of them reads all that is drawn. */
+/** Each follower holds a connection, and on a busy cluster reads every draw. */
 const FOLLOWERS_MAX = 250;
 
 export interface Following {
-  /** How long nothing may come before an empty page says so. */
+  /** After this long without events, an empty page is sent. */
   readonly quietMs: number;
-  /** The reader has gone. */
+  /** Aborted when the reader disconnects. */
   readonly signal: AbortSignal;
 }
 
 /**
- * The journal as it grows, from any place on. What a node has applied has committed and never changes, so a reader who names the last
- * event that it saw goes on at any node without missing one or seeing one twice. A page is read when the one before it was taken:
- * a slow reader costs the node one page.
+ * Follows the journal from any position. Applied entries are committed and never change, so a reader can resume at any
+ * node from the last event that it saw, without missing or repeating one. The next page is read only when the previous
+ * one has been taken, so a slow reader costs one page of memory.
  */
 export class EventFeed {
   readonly #backend: Backend;
   #followers = 0;
   #isStopped = false;
-  /** The next look at the journal's end, which all who wait share. */
+  /** The next poll of the applied index, shared by all waiting readers. */
   #nextLook: Promise<number> | undefined;
 
   constructor(backend: Backend) {
@@ -34,10 +34,10 @@ export class EventFeed {
   }
 
   /**
-   * The first page comes at once, though it may be empty. Ends when the node stops or the reader has gone.
-   * @param write what the reader makes of a page
-   * @throws Problem VALIDATION_ERROR, or NOT_EXECUTED where another node can serve: this one has too many followers
-   * @throws OperatingFailure when this node is cut off from the cluster, so that nothing more would come
+   * Yields the first page at once, even if it is empty. Ends when the node stops or the reader disconnects.
+   * @param write converts a page for the reader
+   * @throws Problem VALIDATION_ERROR, or NOT_EXECUTED if this node has too many followers
+   * @throws OperatingFailure if this node is cut off from the cluster, so that no more events would come
    */
   async *follow<Written extends string | object>(
     query: EventsQuery,
@@ -62,8 +62,8 @@ export class EventFeed {
   }
 
   /**
-   * Reads page after page; undefined: there are no more. No generator: that would hold each page until the next one is asked for, and a
-   * reader may have stopped for good.
+   * Returns a function that reads the next page, or undefined at the end. A generator would keep each page in memory
+   * until the next call, which may never come.
    */
   #reader<Written>(
     query: EventsQuery,
@@ -73,7 +73,7 @@ export class EventFeed {
     let { after } = query;
     let isMore = true;
     let appliedIndex = 0;
-    // Checked periodically, so that clients don't wait forever at a node that is cut off.
+    // A periodic linearizable read keeps clients from waiting forever at a node that is cut off.
     let isDue = true;
     return async () => {
       const quietAt = performance.now() + quietMs;
@@ -100,7 +100,7 @@ export class EventFeed {
     return page;
   }
 
-  /** Waits for entries behind the index. @returns whether it is time to say that there is nothing */
+  /** Waits for entries after the index. @returns true if the wait timed out, so that an empty page is due */
   async #isQuiet(
     appliedIndex: number,
     { quietAt, signal }: { readonly quietAt: number; readonly signal: AbortSignal },

@@ -28,7 +28,7 @@ import { EventFeed } from "./feed.js";
 import { acceptsEventStream, comeAgain, EVENT_STREAM, eventStream, streamedPage } from "./sse.js";
 
 const SECOND_MS = 1000;
-/** Well before a silent socket is taken for dead, here (api/rest-app.ts) or by a proxy. */
+/** The interval of empty pages: well below the idle timeout here (api/rest/server.ts) and in proxies. */
 const STREAM_QUIET_MS = 10 * SECOND_MS;
 
 const ticketField = Type.String({ maxLength: 16_384, description: "a ticket, where no key can be sent" });
@@ -44,7 +44,10 @@ const querystring = Type.Object(
   },
   noExtraProperties,
 );
-/** What a client of server-sent events sends when it connects again: it wins over the URL's `after`, which is that of its beginning. */
+/**
+ * An SSE client sends Last-Event-ID when it reconnects. It overrides `after`, which is still the original starting
+ * point.
+ */
 const headers = Type.Object({ "last-event-id": Type.Optional(eventsAfterField) });
 
 const eventsAnswer = Type.Object({
@@ -57,7 +60,7 @@ const content = {
   [EVENT_STREAM]: { schema: Type.Unsafe<Readable>(streamSchema) },
 };
 
-/** GET /events: the audit trail of all sequences as it grows, in pages that wait or as a stream. */
+/** GET /events: follows the audit trail of all sequences, by long polling or as server-sent events. */
 export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): void {
   const feed = new EventFeed(backend);
   app.addHook("preClose", async () => feed.stop());
@@ -83,7 +86,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
       reply.header("cache-control", "no-store");
       if (!acceptsEventStream(request.headers.accept)) {
         const quietMs = waitSeconds * SECOND_MS;
-        // Until the next request the socket may be silent for that much longer.
+        // Extend the socket's idle timeout by the wait.
         reply.raw.setTimeout(app.server.timeout + quietMs, () => reply.raw.destroy());
         const { records, next } = await firstEvents(
           feed.follow(query, { quietMs, signal }, (page) => page),
@@ -146,7 +149,7 @@ function eventsQuery(query: Static<typeof querystring>, lastEventId: string | un
   return prefix === undefined ? asked : { ...asked, prefix };
 }
 
-/** The first page that has any, or else what there is when the time is over. */
+/** The first page with events, or an empty page when the wait is over. */
 async function firstEvents(
   pages: AsyncIterable<EventsAnswer>,
   isPatient: boolean,

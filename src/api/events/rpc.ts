@@ -9,7 +9,7 @@ import { eventsAfterField, flagField, PAGE_LIMIT_DEFAULT, prefixField } from "..
 import { Problem } from "../schema/problem.js";
 import type { EventFeed } from "./feed.js";
 
-/** An empty response tells the caller that the node lives. */
+/** An empty response at this interval tells the caller that the node is alive. */
 const QUIET_MS = 10_000;
 
 const readRequest = requestReader({
@@ -28,7 +28,7 @@ export function watchRpc(feed: EventFeed): StreamingRpcNamed<"watch"> {
         events: records.map(eventOf),
         next,
       }));
-      // Only the caller ends such a call in good order.
+      // A watch never ends with OK: the client must know that it has to reconnect.
       throw new Problem("NOT_EXECUTED", "The node is shutting down: use another one.");
     },
   };

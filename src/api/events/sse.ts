@@ -3,14 +3,14 @@ import type { EventRecord, EventsAnswer } from "../../sequence/query.js";
 import { numberedRecordOf } from "../audit/record-schema.js";
 import { SENT_FOR_PAGES } from "../rest/hooks/cors.js";
 
-/** Server-sent events, as the HTML standard has them (9.2). */
+/** Server-sent events (HTML standard, 9.2). */
 export const EVENT_STREAM = "text/event-stream";
-/** How long a client waits before it connects again. */
+/** How long a client waits before it reconnects. */
 const RECONNECT_MS = 1000;
 
 /**
- * When no more pages can be read here the stream just ends: the client connects again, to whichever node, and goes on.
- * @param pages as `streamedPage` writes them
+ * If reading fails, the stream just ends. The client reconnects to any node and resumes.
+ * @param pages formatted by `streamedPage`
  */
 export async function* eventStream(pages: AsyncIterable<string>): AsyncGenerator<string, void, undefined> {
   yield `retry: ${RECONNECT_MS}\n\n`;
@@ -33,12 +33,12 @@ function eventOf(record: EventRecord): string {
   return `id: ${record.cursor ?? record.messageId}\ndata: ${JSON.stringify(numberedRecordOf(record))}\n\n`;
 }
 
-/** Whether the client asks for a stream; quality values are for those who take either. */
+/** Whether the client asks for a stream. Quality values are ignored. */
 export function acceptsEventStream(accept: string | undefined): boolean {
   return accepts(accept, EVENT_STREAM);
 }
 
-/** Whether the header names the type itself. */
+/** Whether an Accept header names the type explicitly. */
 export function accepts(accept: string | undefined, type: string): boolean {
   return (accept ?? "").split(",").some((range) => range.split(";", 1)[0]?.trim().toLowerCase() === type);
 }

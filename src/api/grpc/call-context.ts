@@ -11,7 +11,7 @@ import type { Rpc } from "../endpoint/rpc.js";
 import type { Caller } from "../schema/caller.js";
 import { invalidField, ownBudgetSpent, Problem, refusedCall } from "../schema/problem.js";
 
-/** Who may call, and how often. */
+/** Authentication and rate limits for gRPC. */
 export interface Gate {
   readonly access: CallerAccess;
   /** undefined: calls are not limited. */
@@ -23,8 +23,8 @@ export interface Gate {
 type Call = Pick<ServerUnaryCall<unknown, unknown>, "metadata" | "getPeer" | "getDeadline">;
 
 /**
- * Lets the call in, or not.
- * @returns who calls
+ * Authorizes a call and counts it against the rate limits.
+ * @returns the caller
  * @throws Problem RATE_LIMIT_EXCEEDED, UNAUTHENTICATED or FORBIDDEN
  */
 export function admit(call: Call, gate: Gate, needed: Role, bearer?: Bearer): Omit<Caller, "requestId"> {
@@ -35,7 +35,7 @@ export function authorisationOf(call: Call, gate: Gate, needed: Role, bearer?: B
   return gate.access.authorise(textOf(call.metadata, "x-api-key"), needed, bearer);
 }
 
-/** Spends the caller's budget for one call. @throws as `admit` */
+/** Counts one call against the rate limits, and rejects it if it isn't authorized. @throws as `admit` */
 export function admitAs(authorisation: Authorisation, call: Call, gate: Gate): Omit<Caller, "requestId"> {
   if (gate.limiter !== undefined) {
     const spent = gate.limiter.spend(budgetKey(authorisation, addressOf(call, gate.proxies)));
@@ -59,7 +59,7 @@ export function requireAdmitted(authorisation: Authorisation): Authorisation & {
   throw refusedCall(authorisation);
 }
 
-/** What of an RPC says whom it is for. */
+/** An RPC's access rules. */
 type Audience<Request> = Pick<Rpc<Request, unknown>, "access" | "allowsRestrictedKeys" | "sequencesIn">;
 
 /**
@@ -74,15 +74,15 @@ export function requireOwn<Request>(caller: Omit<Caller, "requestId">, request: 
   if (problem !== undefined) throw problem;
 }
 
-/** What a token says of the caller; undefined: there is none, or this node accepts no tokens. */
+/** Verifies the bearer token; undefined if there is none, or this node accepts no tokens. */
 export function bearerOf(call: Call, { access: { tokens } }: Gate): Promise<Bearer> | undefined {
   const token = tokens === undefined ? undefined : tokenIn(textOf(call.metadata, "authorization"));
   return token === undefined ? undefined : tokens?.bearer(token);
 }
 
 /**
- * Of the time that the client waits, this much is kept for the answer that says what became of the call: a node looks at
- * its deadlines ten times a second, and the way back takes a moment, too.
+ * Part of the client's deadline is reserved for the response that reports the outcome: the node checks deadlines ten
+ * times a second, and the response needs time to travel.
  */
 const VERDICT_LATENESS_MS = 100;
 const WAY_BACK_SHARE = 0.125;
@@ -94,7 +94,7 @@ export function proposeOptionsOf(call: Call): ProposeOptions | undefined {
   return proposeOptionsWithin(timeLeftMs(call));
 }
 
-/** Until the client's deadline; Infinity if it gave none. */
+/** The time until the client's deadline; Infinity if it set none. */
 export function timeLeftMs(call: Pick<Call, "getDeadline">): number {
   const deadline = call.getDeadline();
   return deadline === Number.POSITIVE_INFINITY ? deadline : Number(deadline) - Date.now();
@@ -114,7 +114,7 @@ export function textOf(metadata: Metadata, name: string): string | undefined {
   return typeof value === "string" ? value : undefined;
 }
 
-/** Where the call comes from, for limits and logs. */
+/** The client's address, for rate limits and logs. */
 export function addressOf(call: Pick<Call, "metadata" | "getPeer">, proxies: TrustedProxies | undefined): string {
   const peer = call.getPeer();
   // grpc-js gives "address:port", with IPv6 addresses bare.

@@ -6,7 +6,7 @@ import { encodeRpcStatus } from "./rpc-status.js";
 /** Trailers must stay well below what HTTP/2 peers accept (8 KiB is usual); details may quote the caller. */
 const DETAIL_LENGTH_MAX = 1000;
 
-/** A problem as gRPC says it: status, sentence, and ErrorInfo in `grpc-status-details-bin`. */
+/** Converts a problem to a gRPC status, with ErrorInfo in `grpc-status-details-bin`. */
 export function statusOfProblem(problem: Problem, requestId: string): StatusObject {
   const { status: code, message: details, field } = failureOf(problem);
   const metadata = new Metadata();
@@ -26,7 +26,7 @@ export function statusOfProblem(problem: Problem, requestId: string): StatusObje
   return { code, details, metadata };
 }
 
-/** The same for one of many that share a stream. */
+/** Converts a problem to the failure of one draw on a stream. */
 export function failureOf(problem: Problem): StreamedFailure {
   return {
     status: status[problem.grpcStatus],
@@ -37,7 +37,7 @@ export function failureOf(problem: Problem): StreamedFailure {
   };
 }
 
-/** encodeURI, with which grpc-js writes the sentence, throws on half surrogate pairs. */
+/** grpc-js encodes the message with encodeURI, which throws on lone surrogates. */
 function wellFormed(text: string): string {
   return text.replace(/\p{Surrogate}/gu, "\ufffd");
 }

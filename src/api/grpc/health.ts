@@ -10,7 +10,7 @@ const POLL_INTERVAL_MS = 100;
 
 type Watcher = ServerWritableStream<unknown, unknown>;
 
-/** grpc.health.v1.Health: everything follows what `isReady` says. */
+/** grpc.health.v1.Health. All services report what `isReady` returns. */
 export class ServingStatus {
   readonly #health = new HealthImplementation(Object.fromEntries(NAMES.map((name) => [name, "NOT_SERVING"])));
   readonly #isReady: () => boolean;

@@ -8,21 +8,24 @@ interface Activity {
   idleSince: number;
 }
 
-/** Knows which connections of a gRPC port have calls. Their bytes don't show it: a stream may be silent, and idle clients ping. */
+/**
+ * Tracks which connections of a gRPC port have calls in flight. Traffic doesn't show it: a stream may be silent, and
+ * idle clients ping.
+ */
 export class IdleConnections {
-  /** By both ends: with TLS, a session has another socket than the one that was accepted. */
+  /** Keyed by both addresses, because with TLS a session's socket isn't the one that was accepted. */
   readonly #activities = new Map<string, Activity>();
 
-  /** @param server that has its connection injector already */
+  /** @param server must have its connection injector already */
   constructor(server: Server) {
-    // grpc-js has no public way to its sessions.
+    // grpc-js has no public API for its sessions.
     const servers: ReadonlyMap<Http2Server, unknown> = server["http2Servers"];
     for (const http2 of servers.keys()) http2.on("session", (session) => this.#countCalls(session));
   }
 
-  /** @param socket that was just accepted */
+  /** Starts tracking a socket that was just accepted. */
   follow(socket: Socket): IdleSince {
-    // Front processes connect through a file, and keep their place.
+    // Workers connect through a Unix socket, and are never evicted.
     if (socket.remotePort === undefined) return () => undefined;
     const ends = endsOf(socket);
     const activity = { calls: 0, idleSince: performance.now() };

@@ -4,17 +4,16 @@ import type { ConnectionCap } from "../../lib/net/connection-limit.js";
 import { bindEverywhere, type Lookup } from "../../lib/net/listen-all.js";
 import type { IdleConnections } from "./idle-connections.js";
 
-/** A session that lives answers a ping every half minute (server-options.ts). */
+/** A live session answers a ping every 30 seconds (server-options.ts). */
 const SILENT_MS_MAX = 120_000;
 
 /**
- * Listens at every address of a host name and hands on who connects. grpc-js would listen by itself, but its `Server` has no
- * option that limits connections, and keeps the listening socket to itself; what it offers is to be given connections
- * (`createConnectionInjector`).
+ * Listens on every address of a host name and passes each connection to grpc-js (`createConnectionInjector`). grpc-js
+ * could listen by itself, but it can't limit connections and doesn't expose its listening socket.
  */
 export class Listener {
   readonly #servers: Server[] = [];
-  /** With how much each had said when it was looked at last. */
+  /** Each socket's `bytesRead` at the last sweep. */
   readonly #sockets = new Map<Socket, number>();
   readonly #sweep: NodeJS.Timeout;
   #closed: Promise<unknown> | undefined;
@@ -25,13 +24,13 @@ export class Listener {
 
   constructor(options: {
     readonly take: (socket: Socket) => void;
-    /** undefined: there is no limit. */
+    /** undefined: no connection limit. */
     readonly cap: ConnectionCap | undefined;
-    /** Without it no connection makes room for another. */
+    /** Lets the limit evict idle connections for new ones. */
     readonly idle?: IdleConnections;
-    /** undefined: as the system does it. */
+    /** Resolves host names; undefined: the system's resolver. */
     readonly lookup: Lookup | undefined;
-    /** How long a connection may say nothing at all; default two minutes. */
+    /** How long a connection may send nothing at all. Default: two minutes. */
     readonly silentMsMax?: number;
   }) {
     this.#take = options.take;
@@ -55,22 +54,21 @@ export class Listener {
     });
   }
 
-  /** Takes no more connections. @returns when those that were taken have ended */
+  /** Stops accepting connections. @returns when the existing ones have closed */
   refuse(): Promise<unknown> {
     this.#closed ??= Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
     return this.#closed;
   }
 
-  /** At a socket in the file system. */
+  /** Listens on a Unix socket. */
   async listenByFile(path: string): Promise<void> {
     await this.#listenAt({ path });
   }
 
   /**
-   * Takes no more connections, and breaks those that are left after `limitMs`: one whose peer does not end its own half,
-   * since it stands still or is gone, would stay for ever. Nothing else sees them once their sessions have ended.
-   *
-   * @returns when those that were taken have ended, too
+   * Stops accepting connections, and destroys those that are left after `limitMs`. A peer that is frozen or gone never
+   * closes its half, and nothing else tracks a socket once its session has ended.
+   * @returns when all connections have closed
    */
   async close(limitMs: number): Promise<void> {
     const closed = this.refuse();
@@ -84,8 +82,8 @@ export class Listener {
   }
 
   /**
-   * grpc-js ends the session of a peer that stands still or has gone, and then looks at it no more; its connection may stay for
-   * ever, and count against the connection limit.
+   * grpc-js ends the session of a frozen or vanished peer but forgets its socket, which would count against the
+   * connection limit forever.
    */
   #breakSilent(): void {
     for (const [socket, bytesRead] of this.#sockets) {

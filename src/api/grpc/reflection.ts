@@ -16,8 +16,8 @@ interface Service {
 }
 
 /**
- * Server reflection, v1 and v1alpha: of the public API and of the standard health service. The library reads all descriptors when it is
- * made, a tenth of what a start takes, so it is made at the first question.
+ * Adds server reflection, v1 and v1alpha, for the public API and the standard health service. The library is set up on
+ * first use, because parsing the descriptors would take a tenth of the start-up time.
  */
 export function addReflection(server: Server, plugins: readonly PluginProtocol[]): void {
   let made: readonly Service[] | undefined;
@@ -51,13 +51,13 @@ function methodOf(definition: ServiceDefinition) {
   return method;
 }
 
-/** In the order of SERVICES. */
+/** The library's services, in the order of SERVICES. */
 function reflectionServices(ofPlugins: readonly string[]): readonly Service[] {
   const fileDescriptorProtos = [
     ...[fileDescriptor, olderFileDescriptor, ...ofPlugins].map((file) => Buffer.from(file, "base64")),
     ...Object.values(healthService).flatMap((method) => method.requestType.fileDescriptorProtos),
   ];
-  // The library looks at nothing but the descriptors; of its kinds of definition this one needs no codec.
+  // The library reads only the descriptors. An enum is the one kind of definition that needs no codec.
   const files = { format: "Protocol Buffer 3 EnumDescriptorProto", type: {}, fileDescriptorProtos } as const;
   const services: Service[] = [];
   const collector = {

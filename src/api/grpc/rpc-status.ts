@@ -1,6 +1,6 @@
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 
-/** google.rpc.Status with an ErrorInfo and, where waiting helps, a RetryInfo; field numbers are those of google/rpc. */
+/** google.rpc.Status with an ErrorInfo and, if waiting helps, a RetryInfo. The field numbers come from google/rpc. */
 export interface RpcStatus {
   /** gRPC status code. */
   readonly code: number;

@@ -11,23 +11,23 @@ import { Listener } from "./listener.js";
 
 export interface GrpcPortOptions {
   readonly logger: Logger;
-  /** How long `drain` waits for calls under way; default 5000. */
+  /** How long `drain` waits for calls in flight. Default: 5000. */
   readonly drainMs?: number;
-  /** How many connections there may be at once; undefined: as many as the system has room for. */
+  /** The connection limit; undefined: none. */
   readonly connectionsMax?: number;
-  /** Another process takes the connections, and hands them over. */
+  /** Another process accepts the connections and hands them over. */
   readonly isHandedOver?: boolean;
   /** Undefined: callers connect without TLS. */
   readonly tls?: CallerSecurity | undefined;
-  /** How the host's name is looked up; default: as the system does it. */
+  /** Resolves host names. Default: the system's resolver. */
   readonly lookup?: Lookup;
-  /** Called when clients are sent elsewhere: draw streams must finish gracefully. */
+  /** Called when clients should move to another node: draw streams must finish gracefully. */
   readonly leaves?: () => void;
   /** Called when open-ended streams must end. */
   readonly ends?: () => void;
 }
 
-/** A port for callers over gRPC. */
+/** A public gRPC port. */
 export interface GrpcServer {
   /**
    * @param port 0: a free one
@@ -35,21 +35,24 @@ export interface GrpcServer {
    * @throws Error whose message names the address and why it cannot be listened on
    */
   listen(host: string, port: number): Promise<number>;
-  /** At a socket in the file system. */
+  /** Listens on a Unix socket. */
   listenByFile(path: string): Promise<void>;
-  /** Sends callers elsewhere: no connection is taken any more, and none takes another call. Those under way go on. */
+  /** Sends clients to other nodes: accepts no more connections or calls. Calls in flight continue. */
   sendAway(): void;
-  /** Reports NOT_SERVING, takes no new connection or call, and waits for calls under way; breaks them off after `drainMs`. */
+  /**
+   * Reports NOT_SERVING, accepts no more connections or calls, and waits for calls in flight. Cancels them after
+   * `drainMs`.
+   */
   drain(): Promise<void>;
   /** Ends every connection at once. Not needed after `drain`, and harmless. */
   close(): void;
 }
 
 const DRAIN_MS = 5000;
-/** The longest that a timer takes. */
+/** The maximum delay of a timer. */
 const NEVER_MS = 2 ** 31 - 1;
 
-/** @param server with its services, listening nowhere */
+/** @param server has its services, and isn't listening yet */
 export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServer {
   const { connectionsMax, logger, isHandedOver, ends } = options;
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
@@ -60,14 +63,13 @@ export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServ
   const take = secure === undefined ? serve : (socket: Socket) => secure.take(socket);
   const listener = new Listener({ take, cap, idle: new IdleConnections(server), lookup: options.lookup });
   /**
-   * Lets every connection end when its calls have ended, and breaks it after `limitMs`: streams of reflection last as long
-   * as their client likes, and without channelz forceShutdown of grpc-js 1.14.7 breaks nothing.
-   *
-   * @returns when the last one has ended
+   * Closes each connection once its calls have ended, and destroys it after `limitMs`. A reflection stream lasts as
+   * long as its client likes, and without channelz, forceShutdown in grpc-js 1.14.7 closes nothing.
+   * @returns when the last connection has closed
    */
   const end = async (limitMs: number): Promise<void> => {
     ends?.();
-    // Sessions first, so that clients still hear why their calls break off.
+    // Sessions first, so that clients learn why their calls end.
     injector.drain(limitMs);
     secure?.close();
     await listener.close(limitMs);
@@ -97,7 +99,7 @@ export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServ
   };
 }
 
-/** Takes no more calls; ends when the last connection has ended. */
+/** Accepts no more calls, and resolves when the last connection has closed. */
 function shutDown(server: Server): Promise<void> {
   return new Promise((resolve, reject) => {
     server.tryShutdown((error) => {

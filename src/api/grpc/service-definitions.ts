@@ -14,9 +14,9 @@ interface GeneratedRpc {
   responseDeserialize(bytes: Buffer): unknown;
 }
 
-/** The generated definition of an RPC, but for requests that do not decode: those reach the handler as Malformed. */
+/** Makes an RPC's decoder strict. A request that doesn't decode reaches the handler as Malformed. */
 function guarded(rpc: GeneratedRpc, nested?: NestedMessages): GeneratedRpc {
-  // The generated function passes on what it is given, and messages are read from a reader as well.
+  // The generated function passes its argument on to a decoder that also accepts a reader.
   const decode = (reader: BinaryReader) => rpc.requestDeserialize(reader as unknown as Buffer);
   return {
     ...rpc,
@@ -24,10 +24,10 @@ function guarded(rpc: GeneratedRpc, nested?: NestedMessages): GeneratedRpc {
   };
 }
 
-/** Requests that came in one message: what is broken in one must not end up in another. */
+/** The nested messages of StreamNext. A malformed draw must not spill into the next one. */
 const STREAMED: NestedMessages = new Map([[1, new Map([[2, new Map()]])]]);
 
-/** Every RPC that the .proto file has. */
+/** Applies strict decoding to every RPC of a service. */
 export function guardedService(rpcs: Readonly<Record<string, GeneratedRpc>>): ServiceDefinition {
   return Object.fromEntries(Object.entries(rpcs).map(([name, rpc]) => [name, guarded(rpc)]));
 }
@@ -43,6 +43,6 @@ export const olderDefinition = guardedService(older.SequentialIDServiceService);
 /** A plugin's gRPC service, as its .proto file describes it. */
 export interface PluginProtocol {
   readonly definition: ServiceDefinition;
-  /** In base64, for reflection. */
+  /** The file descriptor in base64, for reflection. */
   readonly fileDescriptor: string;
 }

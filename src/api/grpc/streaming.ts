@@ -9,8 +9,9 @@ import { answered, fail, nameCall, shownName, type UnaryEdge, wellFormed } from 
 const STALLED_MS = 60_000;
 
 /**
- * A streaming RPC as grpc-js wants it. What comes next is read when the caller has room for it.
- * @param name as the generated code has it
+ * Wraps a server-streaming RPC as a grpc-js handler. The next response is produced only when the previous one has been
+ * sent.
+ * @param name the RPC's name in the generated code
  */
 export function streaming<Request, Response>(
   name: string,
@@ -29,7 +30,7 @@ export function streaming<Request, Response>(
       const request = wellFormed(call.request);
       requireOwn(caller, request, rpc);
       for await (const response of rpc.stream(request, reading.signal)) {
-        // It may outlive the key or the token that it began with.
+        // A stream may outlive the key or token that it started with.
         const authorisation = authorisationOf(call, edge, rpc.access, await bearerOf(call, edge));
         requireOwn(requireAdmitted(authorisation), request, rpc);
         await sent(call, response, reading.signal);
@@ -49,8 +50,8 @@ export function streaming<Request, Response>(
 }
 
 /**
- * Settles when the response has left: until then it takes memory, and so would each one behind it.
- * @throws Problem when the caller takes too long, and the signal's reason when it has gone
+ * Writes a response and waits until it has been sent, so that responses don't pile up in memory.
+ * @throws Problem if the caller stalls, or the signal's reason if it disconnects
  */
 function sent<Response>(
   call: ServerWritableStream<unknown, Response>,
@@ -58,7 +59,7 @@ function sent<Response>(
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    // grpc-js tells nothing of what is written to a caller that left before.
+    // grpc-js never calls back for a write to a caller that has already left.
     signal.throwIfAborted();
     const settle = (end: () => void) => {
       clearTimeout(stalled);

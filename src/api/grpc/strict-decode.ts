@@ -1,6 +1,8 @@
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 
-/** Bytes that are no message of the expected type. grpc-js would answer INTERNAL if the decoder threw. */
+/**
+ * Bytes that aren't a message of the expected type. If the decoder threw instead, grpc-js would respond with INTERNAL.
+ */
 export class Malformed {
   constructor(readonly reason: string) {}
 }
@@ -12,7 +14,7 @@ function decodeUtf8(bytes: Uint8Array): string {
   return utf8.decode(bytes);
 }
 
-/** By field number: those whose bytes are messages that have to be looked through, too, and what is nested in them. */
+/** The fields that hold nested messages to check as well, by field number. */
 export interface NestedMessages extends ReadonlyMap<number, NestedMessages> {}
 
 const NONE: NestedMessages = new Map();
@@ -22,8 +24,8 @@ interface Decoder<Message> {
 }
 
 /**
- * Decodes a request. Stricter than the generated code, which ends silently at a zero tag or a stray end of a group and
- * keeps broken text.
+ * Decodes a request more strictly than the generated code, which stops silently at a zero tag or a stray end-group tag,
+ * and accepts invalid UTF-8.
  * @returns Malformed instead of throwing
  */
 export function decodeRequest<Message>(

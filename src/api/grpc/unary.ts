@@ -24,7 +24,7 @@ export interface UnaryEdge extends Gate {
   readonly logger: Logger;
   readonly requestLog: RequestLog;
   readonly requestIds: RequestIds;
-  /** Ends the process: an invariant did not hold while a call was answered. */
+  /** Ends the process after an invariant was violated during a call. */
   readonly crash: (violation: InvariantViolation) => void;
 }
 
@@ -36,8 +36,8 @@ type AnyCall =
   | ServerDuplexStream<unknown, unknown>;
 
 /**
- * An RPC as grpc-js wants it: one callback per call, whatever happens.
- * @param name as the generated code has it
+ * Wraps an RPC as a grpc-js handler, which calls back exactly once.
+ * @param name the RPC's name in the generated code
  */
 export function unary<Request, Response>(
   name: string,
@@ -83,12 +83,14 @@ export function unary<Request, Response>(
   };
 }
 
-/** As the .proto file has it. */
+/** The RPC's name in the .proto file. */
 export function shownName(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1);
 }
 
-/** A name that the client gave goes back to it; to send initial metadata otherwise would cost for nothing. */
+/**
+ * Returns the call's request id. Only an id from the client is echoed, because sending initial metadata is expensive.
+ */
 export function nameCall(call: AnyCall, requestIds: RequestIds): string {
   const given = requestIds.given(call.metadata);
   if (given === undefined) return requestIds.made();
@@ -110,11 +112,11 @@ export interface CallRecord {
   readonly call: AnyCall;
   readonly startedMs: number;
   readonly span: CallSpan | undefined;
-  /** What its caller needs to be; absent: a reader. */
+  /** The role that the call needs. Default: reader. */
   readonly role?: Role;
 }
 
-/** For the metrics and the log. */
+/** Records a finished call in the metrics and the log. */
 export function answered(
   { rpc, requestId, edge, call, startedMs, span, role = "reader" }: CallRecord,
   problem?: Problem,
@@ -131,7 +133,7 @@ export function answered(
   if (problem !== undefined) requestLog.refused({ method: rpc }, described, { role, problem });
 }
 
-/** Tells the caller, and the log what it has to know. */
+/** Sends an error to the caller, and records it. */
 export function fail(answer: (status: StatusObject) => void, error: unknown, failed: CallRecord): void {
   const problem = problemFor(error, failed);
   answer(statusOfProblem(problem, failed.requestId));
@@ -143,7 +145,7 @@ export function fail(answer: (status: StatusObject) => void, error: unknown, fai
 export function problemFor(error: unknown, { edge, rpc, requestId, call }: CallRecord): Problem {
   const problem = problemOf(error);
   const context = { rpc, request_id: requestId, caller: addressOf(call, edge.proxies), code: problem.code };
-  // A caller that went away is no fault of this node's.
+  // A cancelled call isn't this node's fault.
   if (problem.code === "INTERNAL_ERROR" && !call.cancelled) {
     edge.logger.error({ ...context, err: error }, "request failed");
   } else {

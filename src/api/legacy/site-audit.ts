@@ -4,7 +4,7 @@ import type { AuditRecord } from "../../sequence/query.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import type { Backend } from "../backend.js";
 
-/** What became of a number, with the site that it was drawn for. */
+/** Copies the site, partition and document type of a draw to a later record about the same number. */
 export function placedAs({ site, partition, documentType }: AuditRecord, change: AuditRecord): AuditRecord {
   return {
     ...change,

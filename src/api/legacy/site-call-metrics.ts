@@ -2,7 +2,7 @@ import type { ClusterView } from "../backend.js";
 import { plainTime, STRATEGY } from "./site-responses.js";
 import type { SiteStatistics } from "./site-statistics.js";
 
-/** Of the calls that this node answered. */
+/** The count and latency of the draws that this node served. */
 export class SiteCalls {
   count = 0;
   #totalMs = 0;
@@ -20,7 +20,7 @@ export class SiteCalls {
 }
 
 interface Figures {
-  /** Up to now. */
+  /** Must have been brought up to date. */
   readonly statistics: SiteStatistics;
   /** Numbers that wait to be drawn again, ascending. */
   readonly gaps: readonly number[];
@@ -29,7 +29,7 @@ interface Figures {
   readonly view: ClusterView;
 }
 
-/** What GET /sequence/stats answers. */
+/** The response of GET /sequence/stats. */
 export function siteFigures({ statistics, gaps, currentCounter, calls, view }: Figures): object {
   const { nodes, healthy, leaderId, timeAheadMs } = view;
   // Records have the cluster's time.

@@ -5,7 +5,7 @@ const DOCUMENT =
   "one number for each document is what POST /api/v1/next gives; here an Idempotency-Key makes a call safe to repeat";
 const KEY = "send the header Idempotency-Key";
 
-/** Names from other calls and other systems, each with what these calls take instead. */
+/** Field names from other routes and systems, each with what to send here instead. */
 const INSTEAD: Readonly<Record<string, string>> = {
   site: "siteId",
   partition: "partitionId",
@@ -21,10 +21,10 @@ const INSTEAD: Readonly<Record<string, string>> = {
   document_ref: DOCUMENT,
 };
 
-/** What the older service took and did nothing with. */
+/** Fields that the older service accepted and ignored. */
 const WITHOUT_EFFECT = ["requestTime", "metadata"];
 
-/** Other fields pass: callers of the older service send some. */
+/** A schema that accepts unknown fields, because callers of the older service send some. */
 export function open<Fields extends TProperties>(fields: Fields, examples: readonly object[] = []) {
   const names = Object.keys(fields);
   const instead = Object.entries(INSTEAD).map(([name, meant]) => {
@@ -38,7 +38,7 @@ export function open<Fields extends TProperties>(fields: Fields, examples: reado
   });
 }
 
-/** For a call that takes all its input from the query. */
+/** The body of a route that takes all its input from the query. */
 export function nothingBut(query: TProperties): TSchema {
   const instead = Object.fromEntries(Object.keys(query).map((name) => [name, "send it in the query"]));
   return withUnknownFields(Type.Object({}, { additionalProperties: true, examples: [{}] }), { older: { instead } });

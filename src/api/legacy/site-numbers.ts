@@ -23,17 +23,17 @@ export interface SiteDraw {
 
 export interface SiteNumbersDrawn {
   readonly counters: readonly number[];
-  /** At least one had been released before. */
+  /** At least one of the numbers was released earlier and is being reused. */
   readonly gapFilled: boolean;
-  /** An earlier call under the same key drew them. */
+  /** An earlier call with the same idempotency key drew the numbers. */
   readonly replayed: boolean;
   readonly counter: number;
 }
 
-/** Numbers for several sites, over the same commands as any other call. */
+/** Draws and resets for the multi-site routes, with the same commands as any other route. */
 export class SiteNumbers {
   readonly #backend: Backend;
-  /** The sequence that all sites share is there. */
+  /** Whether the sites' shared sequence is known to exist. */
   #isOpen = false;
 
   constructor(backend: Backend) {
@@ -82,12 +82,12 @@ export class SiteNumbers {
         idempotencyKey,
       });
     }
-    // Members of an earlier level know no such keys.
+    // Below that level, reservations have no idempotency keys.
     const key = this.#backend.cluster().level < ONE_CALL_LEVEL ? {} : { idempotencyKey };
     return this.#backend.propose({ kind: "reserve", ...asked, limitMs: heldMs, late: false, ...key });
   }
 
-  /** How long such a number is held; 0: until a caller releases it. */
+  /** How long a suppressed number is reserved; 0: until a caller releases it. */
   async #heldMs(prefix: string): Promise<number> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     const { suppressedSeconds } =
@@ -105,7 +105,7 @@ export class SiteNumbers {
     return { ...reading, answer: answerOf(reading.answer, "status", prefix) };
   }
 
-  /** The same of several counters together. */
+  /** The status of several series, added up. */
   async standing(prefix: string, series: readonly ScopeValues[]): Promise<StatusFigures> {
     let figures = UNUSED;
     for (const scope of series) {
@@ -113,14 +113,14 @@ export class SiteNumbers {
       figures = {
         currentCounter: figures.currentCounter + currentCounter,
         released: figures.released + released,
-        // All counters of a sequence have this in common.
+        // This figure covers the whole sequence, so it isn't added up.
         totalGenerated,
       };
     }
     return figures;
   }
 
-  /** The counter begins anew at its first number; the audit trail stays. */
+  /** Restarts the counters at their first number. The audit trail is kept. */
   async reset(prefix: string, series: readonly ScopeValues[], provenance: Provenance): Promise<void> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     if (answer.kind === "absent") return;
@@ -134,8 +134,8 @@ export class SiteNumbers {
   }
 
   /**
-   * These callers expect that released numbers are drawn again. A definition that is there already stays, a sequence that was
-   * deleted comes back as any other does, and where sequences have to be defined, the draw is refused.
+   * Creates the shared sequence with reuse of released numbers, which these callers expect. An existing definition is
+   * kept, a deleted sequence comes back like any other, and if sequences must be defined first, the draw is refused.
    */
   async #open(provenance: Provenance): Promise<void> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");
@@ -161,7 +161,7 @@ const NAMES: Readonly<Record<string, string>> = {
   idempotencyKey: KEY_HEADER,
 };
 
-/** What these callers call a field of a command. */
+/** Translates a field of a command to these routes' name for it. */
 export function fieldName(field: string): string {
   return NAMES[field] ?? field;
 }

@@ -11,21 +11,20 @@ import { fieldName } from "./site-numbers.js";
 export interface SiteRelease {
   readonly prefix: string;
   readonly counter: number;
-  /** Who gives it back. */
+  /** The site and partition that release the number. */
   readonly scope: ScopeValues;
   readonly reason: string;
-  /** Tells a repeated call from a new one, where the site has drawn the same number again; "": none. */
+  /** Tells a retry from a new release, if the site has drawn the same number again; "": none. */
   readonly idempotencyKey: string;
 }
 
-/** How often the number may change hands while it is looked at. */
+/** How often to try if the number changes hands between the lookup and the release. */
 const LOOKS_MAX = 3;
 
 /**
- * Frees a number for the site and partition that hold it now.
- *
- * @returns false where they had given it back before, even if another site has drawn it since: nothing changed
- * @throws Problem where it was never theirs
+ * Releases a number on behalf of the site and partition that hold it.
+ * @returns false if they had already released it, even if another site has drawn it since
+ * @throws Problem if it was never theirs
  */
 export async function releaseForSite(
   backend: Backend,
@@ -52,7 +51,7 @@ export async function releaseForSite(
     const date = formatCivilDate(holder.date);
     const named = { prefix, period, scopeKey, counter, fullNumber, date, messageId: holder.draw.messageId };
     const result = await backend.propose({ kind: "release", ...named, ...given, reservation: "", provenance }, options);
-    // It went on to another draw since it was looked at.
+    // Another draw has taken the number since the lookup.
     const hasGoneOn = result.kind === "refused" && result.field === "messageId";
     if (!hasGoneOn || looks === LOOKS_MAX) return !resultOf(result, "released", fieldName).repeated;
   }

@@ -28,7 +28,7 @@ export function send(reply: FastifyReply, answer: object): string {
   return JSON.stringify(answer, undefined, 2);
 }
 
-/** As the older service answered requests that it could not read. */
+/** Reports an invalid request in the older service's format. */
 export function sendOlderError(problem: Problem, request: FastifyRequest, reply: FastifyReply): FastifyReply {
   request.problem = problem;
   const [path = ""] = request.url.split("?");

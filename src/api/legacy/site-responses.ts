@@ -1,23 +1,23 @@
 import type { AuditRecord } from "../../sequence/query.js";
 import { instantText } from "../endpoint/number-formatter.js";
 
-/** What callers of the older service for several sites read: names and values are its own. */
+/** Responses of the older multi-site service, with its own names and values. */
 
 export const SITES_SEQUENCE = "INVOICE";
 export const STRATEGY = "global-sequential";
 
-/** Which node answered. */
+/** The node that served the request. */
 export interface AnsweringNode {
   readonly nodeId: string;
   readonly instanceId: string;
 }
 
-/** Without fraction and zone, which is UTC. */
+/** UTC, without fraction or zone. */
 export function plainTime(time: number): string {
   return instantText(time).slice(0, "2026-11-20T08:30:00".length);
 }
 
-/** With a fraction, without the zone. */
+/** UTC with a fraction, without the zone. */
 export function exactTime(time: number): string {
   return instantText(time).slice(0, -1);
 }
@@ -30,7 +30,7 @@ const OPERATIONS: { readonly [Kind in AuditRecord["kind"]]?: string } = {
 
 export const SITE_AUDIT_KINDS = ["drawn", "reserved", "released"] as const satisfies readonly AuditRecord["kind"][];
 
-/** One record for each number, the highest first. */
+/** Expands an audit record to one record for each number, highest first. */
 export function siteRecordsOf(record: AuditRecord, node: AnsweringNode, step: number): object[] {
   const counters = (record.ranges ?? []).flatMap(({ first, last }) =>
     Array.from({ length: Math.min(RECORDS_MAX, (last - first) / step + 1) }, (_, place) => last - place * step),

@@ -46,7 +46,7 @@ const counterField = Type.Integer({
 });
 const place = { siteId: nameField, partitionId: nameField };
 const ofSequence = { prefix: Type.Optional(prefixField) };
-/** Where a sequence has a counter for each site, partition or type: which one is meant. */
+/** Selects a series, if the sequence has a counter for each site, partition or type. */
 const ofSeries = {
   ...ofSequence,
   siteId: Type.Optional(nameField),
@@ -64,13 +64,16 @@ interface SiteOptions {
   readonly logger: Pick<Logger, "info">;
 }
 
-/** /sequence/…: numbers for several sites, as the callers of an older service ask for them and read them. */
+/**
+ * /sequence/…: the routes of an older multi-site service. They aren't declared endpoints, because that service had its
+ * own error formats and ignored unknown fields.
+ */
 export async function siteRoutes(app: RestApp, options: SiteOptions): Promise<void> {
   await app.register(
     (scope, _options, done) => {
       const typed = scope as unknown as RestApp;
       typed.setValidatorCompiler(strayValidator(strayLog(options.logger)));
-      // Everything else is answered as elsewhere.
+      // Other errors get the usual problem document.
       typed.setErrorHandler((error, request, reply) => {
         const problem = problemOf(error);
         if (problem.code !== "VALIDATION_ERROR") throw error;
@@ -286,7 +289,7 @@ class SiteRoutes {
     return counters.sort((one, other) => one - other);
   }
 
-  /** Issued twice without a release in between. */
+  /** Numbers that were issued twice without a release in between. */
   async #duplicates(asked: AskedSeries, reading: ProposeOptions): Promise<readonly number[]> {
     const { prefix } = asked;
     const { scopeKey } = await this.#seriesOf(asked);
@@ -342,7 +345,7 @@ class SiteRoutes {
     if (answer.kind === "absent") return [];
     const { records } = answerOf(answer, "audit", prefix);
     const known = await this.#backend.query({ kind: "definition", prefix }, "local");
-    // The trail of one that was deleted stays.
+    // A deleted sequence keeps its audit trail.
     const definition = known.answer.kind === "definition" ? known.answer.definition : defaultDefinition(prefix, 0);
     const placed = await withSites(this.#backend, definition, records);
     return placed.flatMap((record) => siteRecordsOf(record, this.#node, definition.step)).slice(0, limit);
@@ -361,7 +364,7 @@ class SiteRoutes {
       }
     }
     const ofNumber = records.map((record) => ({ ...record, ranges: [{ first: counter, last: counter }] }));
-    // Each counter's own are in order already.
+    // The records of each series are already in order.
     return ofNumber
       .reverse()
       .sort((one, other) => other.time - one.time)

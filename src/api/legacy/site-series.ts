@@ -8,21 +8,21 @@ import type { SiteStatistics } from "./site-statistics.js";
 /** If a sequence has more series than this, the caller must name one. */
 const SERIES_MAX = 1000;
 
-/** What a call asks about. */
+/** The series that a request names. */
 export interface AskedSeries {
   readonly prefix: string;
-  /** Where a sequence has a counter for each site, partition or type: which one is meant. */
+  /** Selects a series, if the sequence has a counter for each site, partition or type. */
   readonly place: ScopeValues;
 }
 
 export interface FoundSeries {
-  /** What chooses each of them. */
+  /** The scope of each series. */
   readonly series: readonly ScopeValues[];
-  /** Of the one that was named among several; undefined: all of the sequence are meant. */
+  /** The key of the one series that was named; undefined: the whole sequence. */
   readonly scopeKey: string | undefined;
 }
 
-/** The counters that a caller asks about: one, or where none of several is named, those of all that drew from the sequence. */
+/** Finds the series that a request names, or all series that were drawn from if it names none. */
 export async function seriesAskedFor(
   backend: Backend,
   { prefix, place }: AskedSeries,

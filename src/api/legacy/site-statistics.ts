@@ -16,7 +16,7 @@ export class SiteStatistics {
   readonly #prefix: string;
   #after = "";
   #reading: Promise<void> | undefined;
-  /** Calls that drew, and numbers by `site:partition`. */
+  /** The number of draws. */
   calls = 0;
   lastTime: number | undefined;
   readonly numbersByPlace = new Map<string, number>();
@@ -24,11 +24,11 @@ export class SiteStatistics {
   recovered = 0;
   /** The longest time that a number stayed released before it was reused. */
   #longestGapMs = 0;
-  /** Numbers that are free or will be once their reservation runs out, and since when. */
+  /** When each released number became free, or when each reservation will expire. */
   readonly #freedAt = new Map<string, number>();
-  /** Calls by the second. */
+  /** Draws in each of the last seconds. */
   readonly #recent = new Map<number, number>();
-  /** Of all series that were ever drawn from. */
+  /** The keys of all series that were ever drawn from. */
   readonly scopeKeys = new Set<string>();
 
   constructor(backend: Backend, prefix: string) {
@@ -36,7 +36,7 @@ export class SiteStatistics {
     this.#prefix = prefix;
   }
 
-  /** Brings the figures up to now. @throws OperatingFailure when the journal cannot be read */
+  /** Reads the new records. @throws OperatingFailure if the journal can't be read */
   read(): Promise<void> {
     this.#reading ??= this.#goOn().finally(() => {
       this.#reading = undefined;
@@ -98,7 +98,7 @@ export class SiteStatistics {
     return longest;
   }
 
-  /** Calls in the last minute, on average. */
+  /** The average over the last minute. */
   callsPerSecond(now: number): number {
     const since = Math.floor(now / 1000) - RECENT_SECONDS;
     let calls = 0;

@@ -6,7 +6,7 @@ import { countField, documentDateField, flagField, textField } from "../schema/f
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { instant } from "../schema/responses.js";
 
-/** What draws take and answer. Both edges carry them out by code of their own, for speed (draw.ts). */
+/** The request and response schemas of draws (draw.ts). */
 
 export const drawProperties = {
   ...authorProperties,

@@ -5,17 +5,17 @@ import { failureOf } from "../grpc/error-status.js";
 import { counterField, requestIdField } from "../schema/fields.js";
 import { invalidField, type Problem } from "../schema/problem.js";
 
-/** What a client takes by default is 4 MiB: so many failures with long sentences fit. */
+/** Clients accept 4 MiB by default, which holds this many failures with long messages. */
 const ANSWERS_PER_MESSAGE_MAX = 1000;
 
 const readEnvelope = requestReader({ request_id: requestIdField, timeout_ms: counterField });
 
-/** What streamed draws need from the stream's owner, which keeps a `Begun` for each. */
+/** What streamed draws need from their stream, which keeps a record (`Begun`) of each. */
 export interface DrawStreamPort<Begun> {
   readonly draw: RpcNamed<"getNext">["run"];
-  /** @param requestId as its caller named it, which may be no good name */
+  /** @param requestId from the client, and not yet validated */
   readonly begun: (requestId: string) => Begun;
-  /** @throws Problem where this draw is not let in, or comes too late */
+  /** @throws Problem if the draw isn't authorized, or its deadline has passed */
   readonly contextOf: (draw: Begun, timeoutMs: number) => CallContext;
   readonly drawn: (draw: Begun) => void;
   /** @returns the error for the caller */
@@ -23,7 +23,7 @@ export interface DrawStreamPort<Begun> {
   readonly send: (answers: StreamedAnswer[]) => void;
 }
 
-/** Draws that came many in a message: each is a GetNext of its own, and waits for no other. */
+/** The draws of a stream. Each runs as its own GetNext, and doesn't wait for the others in its message. */
 export class StreamedDraws<Begun> {
   readonly #port: DrawStreamPort<Begun>;
   #answers: StreamedAnswer[] = [];
@@ -33,7 +33,7 @@ export class StreamedDraws<Begun> {
     this.#port = port;
   }
 
-  /** Begun, and not yet in an answer that was sent. */
+  /** Draws that have started and whose response hasn't been sent. */
   get underWay(): number {
     return this.#underWay;
   }
@@ -63,7 +63,7 @@ export class StreamedDraws<Begun> {
     this.#answer({ requestId, number: undefined, failure });
   }
 
-  /** Answers from the same log entry, or to one message of invalid requests, are sent together. */
+  /** Responses from the same log entry, or to one message of invalid requests, are sent together. */
   #answer(answer: StreamedAnswer): void {
     if (this.#answers.push(answer) === 1) setImmediate(() => this.#send());
   }

@@ -29,12 +29,15 @@ const DRAWS_PER_MESSAGE_MAX = 1000;
 const UNDER_WAY_MAX = 4096;
 /** A client that reads nothing for this long is disconnected. */
 const STALLED_MS = 60_000;
-/** A connection that is to end is broken a minute later (api/grpc/server-options.ts): by then its streams have ended in good order. */
+/**
+ * An aged connection is destroyed after a minute of grace (api/grpc/server-options.ts). Streams must end cleanly before
+ * then.
+ */
 const LIFE_MS = 45_000;
 
 type Call = ServerDuplexStream<StreamNextRequest | Malformed, StreamNextResponse>;
 
-/** StreamNext as grpc-js wants it. Whatever ends it: all that was read has been answered before. */
+/** Wraps StreamNext as a grpc-js handler. However the stream ends, every draw that was read gets its response first. */
 export function drawStream(
   rpc: DrawStreamRpc,
   edge: UnaryEdge,
@@ -124,12 +127,12 @@ class DrawStream {
   }
 
   #take(message: StreamNextRequest | Malformed): void {
-    // What was read ahead when it ended is not looked at.
+    // Ignore messages that were buffered when the stream stopped reading.
     if (this.#end !== undefined) return;
     try {
       const { draws } = wellFormed(message);
       if (draws.length > DRAWS_PER_MESSAGE_MAX) throw invalidField("draws", `at most ${DRAWS_PER_MESSAGE_MAX}`);
-      // A key that was withdrawn meanwhile counts no longer.
+      // The key may have been revoked since the last message.
       this.#authorisation = this.#authorise();
       for (const draw of draws) this.#draws.begin(draw);
       this.#goOn();
@@ -168,7 +171,7 @@ class DrawStream {
     this.#goOn();
   }
 
-  /** Reads on, or not for now, or ends. */
+  /** Resumes or pauses reading, or ends the stream once it has stopped and nothing is in flight. */
   #goOn(): void {
     if (this.#end === undefined) {
       if (this.#stalls !== undefined || this.#draws.underWay >= UNDER_WAY_MAX) this.#call.pause();

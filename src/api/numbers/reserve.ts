@@ -16,7 +16,7 @@ import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { instant, nullableInteger, nullableText } from "../schema/responses.js";
 import { createdAnswer } from "./draw-schemas.js";
 
-/** Numbers for a while: confirmed in time, or released by themselves. */
+/** Reserves numbers. Unless they are confirmed in time, they are released automatically. */
 export const RESERVE = defineEndpoint({
   name: "reserve",
   rpc: "reserve",

@@ -8,7 +8,7 @@ import { answerOf } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
-/** How a caller names a number that was drawn, or a reservation. */
+/** The request fields that identify a drawn number or a reservation. */
 export interface NamingFields {
   readonly client_id?: string;
   readonly generated_by?: string;
@@ -26,10 +26,9 @@ export interface NamingFields {
 }
 
 /**
- * Which number is meant, as the domain names it.
- *
- * @param releasing who gives it back; undefined: it is not given back
- * @throws Problem where there is none, or it is another's
+ * Resolves a request to the number that it names.
+ * @param releasing the caller's provenance if the number is being released
+ * @throws Problem if there is no such number, or it belongs to another draw
  */
 export async function namedNumber(
   given: NamingFields,
@@ -67,7 +66,7 @@ export async function namedNumber(
 /** The number's current draw and the one before. */
 const DRAWS_MOST = 2;
 
-/** Of the last draws of the number, oldest first. */
+/** The latest draws of the number, oldest first. */
 async function livesOf(given: NamingFields, backend: Backend): Promise<readonly FoundNumber[]> {
   const { prefix = "", counter, full_number: fullNumber, period = "" } = given;
   if ((counter === undefined) === (fullNumber === undefined)) {

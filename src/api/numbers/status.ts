@@ -45,7 +45,7 @@ export const GET_STATUS = defineEndpoint({
     leader_id: nullableInteger,
     applied_index: Type.Integer(),
     lag: Type.Integer({ description: "Committed entries that this node knows of and has not applied" }),
-    // By the names that callers of an older service read.
+    // Fields that callers of an older service read.
     redis_healthy: Type.Boolean(replicatedLog),
     queue_healthy: Type.Boolean(replicatedLog),
     database_healthy: Type.Boolean(replicatedLog),

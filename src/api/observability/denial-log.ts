@@ -8,11 +8,11 @@ const WINDOW_MS = 60_000;
 
 /** A change that a caller was not allowed to make. */
 export interface RefusedChange {
-  /** What the call needs. */
+  /** The role that the call needs. */
   readonly role: Role;
-  /** Where the call came from. */
+  /** The client's address. */
   readonly caller: string;
-  /** Whose key or token it was, where that is known. */
+  /** The owner of the key or token, if known. */
   readonly principal?: string | undefined;
   readonly request_id: string;
   readonly method: string;
@@ -27,7 +27,7 @@ interface Window {
   leftOut: number;
 }
 
-/** Tells the node's log who was refused a change, and counts what there are too many of. */
+/** Logs denied changes. Beyond a limit for each minute, it only counts them. */
 export class RefusalLog {
   readonly #logger: Pick<Logger, "warn">;
   readonly #windowMs: number;
@@ -38,7 +38,7 @@ export class RefusalLog {
     this.#windowMs = windowMs;
   }
 
-  /** Logs a refusal from a port with its own dialect. Reads are ignored. */
+  /** Logs a denial at a plugin's port, which has its own error format. Reads are ignored. */
   answered(
     { id, method, routeOptions, principal: known }: FastifyRequest,
     {

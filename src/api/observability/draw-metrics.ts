@@ -1,6 +1,6 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 
-/** What became of a draw: the `status` label. */
+/** The outcome of a draw: the `status` label. */
 export type DrawStatus = "success" | "replayed" | "refused" | "not_executed" | "outcome_unknown" | "failed";
 
 export interface DrawOutcome {
@@ -79,7 +79,7 @@ export class DrawMetrics {
 
   #children(prefix: string): Children {
     const counters = new Map(STATUSES.map((status) => [status, this.#generated.labels(prefix, status)]));
-    // A series that begins with its first failure would not show that one as an increase.
+    // Start at 0, or the first failure wouldn't show as an increase.
     for (const counter of counters.values()) counter.inc(0);
     return { counters, duration: this.#duration.labels(prefix) };
   }

@@ -4,11 +4,11 @@ import { Counter, type Registry } from "prom-client";
 const LABELLED_MAX = 100;
 const OTHER = "other";
 
-/** For whom numbers are drawn. */
+/** The site and person that numbers are drawn for. */
 export interface DrawOrigin {
   readonly site: string;
   readonly partition: string;
-  /** As the caller says, else the name of its key. */
+  /** `generated_by`, or else the key's name. */
   readonly person: string;
 }
 

@@ -3,14 +3,14 @@ import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } f
 import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
 import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
 
-// By way of the port: telemetry does not import the domain.
+// Derived from the port, because this folder doesn't import the domain.
 type Command = Parameters<Backend["propose"]>[0];
 type Draw = Extract<Command, { readonly kind: "draw" }>;
 type CommandResult = Awaited<ReturnType<Backend["propose"]>>;
 type Drawn = Extract<CommandResult, { readonly kind: "drawn" }>;
 type Query = Parameters<Backend["query"]>[0];
 
-/** A Backend that counts and times the draws that pass through it: one place for both edges. */
+/** A Backend that counts and times the draws that pass through it, for REST and gRPC alike. */
 export class MeasuredBackend implements Backend {
   readonly #inner: Backend;
   readonly #draws: DrawMetrics;
@@ -61,7 +61,7 @@ export class MeasuredBackend implements Backend {
     const startedMs = performance.now();
     this.#draws.began();
     const proposed = this.#inner.propose(command, options);
-    // Observe the promise without chaining, so that metrics don't delay the answer.
+    // Observe the promise without chaining, so that metrics don't delay the response.
     proposed.then(
       (result) => {
         this.#draws.record(outcomeOf(command, result, secondsSince(startedMs)));

@@ -7,31 +7,31 @@ import type { CallSpan, SpanAttributes, Tracing } from "./spans.js";
 
 export interface RequestLogOptions {
   readonly logger: Logger;
-  /** A line for every call, whatever the log's level. */
+  /** Log every request, whatever the log level. */
   readonly logRequests?: boolean;
-  /** Absent: calls are not counted. */
+  /** Absent: requests aren't counted. */
   readonly requestMetrics?: Pick<RequestMetrics, "answered"> | undefined;
-  /** Absent: calls leave no trace. */
+  /** Absent: requests aren't traced. */
   readonly tracing?: Tracing | undefined;
 }
 
-/** What of a call goes into its line. */
+/** The fields of a log line that identify the request. */
 export interface LoggedCall {
   readonly request_id: string;
   readonly caller: string;
-  /** The URL as it was called; undefined for RPCs. */
+  /** undefined for RPCs. */
   readonly url?: string;
 }
 
-/** A call that was answered at any port; `edge` is the port's name. */
+/** A finished request at any port; `edge` is the port's name. */
 export type PortCall = Omit<AnsweredCall, "edge"> & { readonly edge: string };
 
-/** Why a call was refused, and to whom. */
+/** Why a request failed, and who sent it. */
 export interface RefusedCall {
-  /** What its caller needs to be; readers change nothing. */
+  /** The role that the request needs. Readers' requests change nothing. */
   readonly role: Role;
   readonly problem: Problem;
-  /** Who called, where that is known and the problem does not say. */
+  /** The caller, if the problem doesn't name it. */
   readonly principal?: string;
 }
 
@@ -39,7 +39,7 @@ export interface RefusedCall {
 const OF_CALLERS: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "FORBIDDEN"]);
 const URL_LENGTH_MAX = 200;
 
-/** What gRPC answers when the server is to blame, as OpenTelemetry's conventions have it. */
+/** The gRPC statuses that are the server's fault, by OpenTelemetry's conventions. */
 const FAULTS: ReadonlySet<string | number> = new Set([
   ...["UNKNOWN", "DEADLINE_EXCEEDED", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS"],
 ]);
@@ -58,7 +58,7 @@ function attributesOf({ edge, method, route, status, problem }: AnsweredCall): S
   return { "folio.status": status, ...http, ...why };
 }
 
-/** Every call that was answered, on both edges: counted, and written down where that is asked for. */
+/** Counts and traces every finished REST and gRPC request, and logs it if enabled. */
 export class RequestLog {
   readonly #tracing: Tracing | undefined;
   readonly #metrics: Pick<RequestMetrics, "answered"> | undefined;
@@ -100,7 +100,7 @@ export class RequestLog {
     this.answeredAtPort(call, describe);
   }
 
-  /** Only writes: the ports for callers of older systems have metrics of their own, or none. */
+  /** Only logs a request. The plugins' ports have their own metrics, or none. */
   answeredAtPort(call: PortCall, describe: () => LoggedCall): void {
     if (this.#write === undefined) return;
     const { edge, method, route, status, problem, seconds } = call;

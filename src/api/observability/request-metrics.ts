@@ -1,16 +1,16 @@
 import { Counter, Histogram, type Registry } from "prom-client";
 import { DURATION_BUCKETS_SECONDS } from "./draw-metrics.js";
 
-/** A call that was answered at an edge. */
+/** A finished REST or gRPC request. */
 export interface AnsweredCall {
   readonly edge: "rest" | "grpc";
   /** GET, or an RPC's name. */
   readonly method: string;
-  /** As it is declared, such as /api/v1/status/:prefix; "" where there is none, and for RPCs. */
+  /** The route's pattern, such as /api/v1/status/:prefix; "" for RPCs. */
   readonly route: string;
   /** 200, or OK. */
   readonly status: string | number;
-  /** The problem's code; undefined: the call was not refused. */
+  /** The problem's code; undefined if the request succeeded. */
   readonly problem: string | undefined;
   readonly seconds: number;
 }
@@ -20,7 +20,7 @@ interface Children {
   readonly byStatus: Map<string | number, Counter.Internal>;
 }
 
-/** Counts and times the calls of both edges. Labels are resolved once for each route: a call costs a few look-ups. */
+/** Counts and times REST and gRPC requests. */
 export class RequestMetrics {
   readonly #http: Counter<"method" | "route" | "status">;
   readonly #httpDuration: Histogram<"method" | "route">;

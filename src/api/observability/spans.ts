@@ -1,10 +1,10 @@
-/** Calls as parts of a trace that began somewhere else, and goes on at the leader. */
+/** Distributed tracing. A trace may start at the caller, and continues at the leader. */
 export interface Tracing {
   /** @param parent the caller's `traceparent` (W3C Trace Context); a missing or invalid one starts a new trace */
   begin(name: string, parent: string | undefined): CallSpan;
-  /** What is known only once it is over. @param parent as a command carries it */
+  /** Records a span that has already ended. @param parent the `traceparent` of a command */
   record(name: string, parent: string, span: FinishedSpan): void;
-  /** Sends what is left. */
+  /** Flushes the remaining spans. */
   stop(): Promise<void>;
 }
 

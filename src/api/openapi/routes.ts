@@ -31,14 +31,14 @@ const PAGE_POLICY = {
   "style-src": "'self' 'unsafe-inline'",
 };
 
-/** Both are sent in the same way; Swagger UI holds one for each, and shows by a lock which calls need which. */
+/** Both keys use the same header. Two schemes let Swagger UI show which routes need which key. */
 const SENT = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
 const ADMINISTRATOR_KEY = {
   administratorKey: { ...SENT, description: "One of ADMIN_API_KEYS, or of an operator or administrator" },
 };
 const KEY = { key: { ...SENT, description: "One of API_KEYS, or an administrator's" } };
 
-/** Collects the schemas of all routes that are added from now on. */
+/** Collects the schemas of all routes that are added afterwards. */
 export async function collectSchemas(app: RestApp, { version, access, plugins = [] }: RestOptions): Promise<void> {
   const isOpen = access.authorise(undefined, "drawer").ok;
   // OpenAPI 3.1 has a place for the roles that a call needs.
@@ -63,10 +63,13 @@ export async function collectSchemas(app: RestApp, { version, access, plugins = 
   });
 }
 
-/** /openapi.json and /swagger, to which / leads. Only these pages are for browsers, so only they carry helmet's headers. */
+/**
+ * Serves /openapi.json and /swagger, and redirects / there. Only these pages are for browsers, so only they get
+ * helmet's headers.
+ */
 export const documentation: FastifyPluginAsyncTypebox = async (app) => {
   await app.register(helmet, { contentSecurityPolicy: false, strictTransportSecurity: false });
-  // Relative, so that it leads there from below a proxy's path, too.
+  // Relative, so that the redirect also works under a proxy's path prefix.
   app.get("/", { schema: { hide: true } }, (_request, reply) => reply.redirect("swagger/"));
   app.get("/openapi.json", { schema: { hide: true } }, async (request) => ({
     ...app.swagger(),
@@ -75,7 +78,7 @@ export const documentation: FastifyPluginAsyncTypebox = async (app) => {
   await app.register(swaggerUi, { routePrefix: "/swagger", staticCSP: PAGE_POLICY, uiConfig: { validatorUrl: null } });
 };
 
-/** The document is also saved and read elsewhere, where "/" would lead nowhere. */
+/** An absolute URL, because the document is also saved and used elsewhere. */
 function serversOf({ protocol, host }: FastifyRequest): { readonly url: string }[] {
   const url = `${protocol}://${host}`;
   return [{ url: URL.canParse(url) ? new URL(url).origin : "/" }];

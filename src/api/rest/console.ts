@@ -4,7 +4,7 @@ import type { FastifyPluginAsync } from "fastify";
 import type { Backend } from "../backend.js";
 import { memberOrigins, type Scheme } from "./hooks/member-origins.js";
 
-/** What src/console is built into. */
+/** The build output of src/console. */
 const FILES = [
   { path: "", file: "index.html", type: "text/html; charset=utf-8" },
   { path: "console.js", file: "console.js", type: "text/javascript; charset=utf-8" },
@@ -13,13 +13,13 @@ const FILES = [
   { path: "console.css", file: "console.css", type: "text/css; charset=utf-8" },
 ] as const;
 
-/** /console, to which /dashboard leads, too: pages that use this API, and nothing from elsewhere. */
+/** Serves the console at /console, and redirects /dashboard to it. Its pages load nothing from other hosts. */
 export const consolePages: FastifyPluginAsync<{ readonly backend: Backend; readonly scheme: Scheme }> = async (
   app,
   { backend, scheme },
 ) => {
   const hidden = { schema: { hide: true } };
-  // Relative, so that they lead there from below a proxy's path, too.
+  // Relative, so that the redirect also works under a proxy's path prefix.
   for (const path of ["/console", "/dashboard"]) {
     app.get(path, hidden, (_request, reply) => reply.redirect("console/"));
   }

@@ -1,12 +1,12 @@
 import type { FastifyReply } from "fastify";
 import type { ProposeOptions } from "../backend.js";
 
-/** For reads that take a while: they end when the connection does. */
+/** Query options that stop a slow read when the connection closes. */
 export function whileWaiting({ raw }: FastifyReply): Pick<ProposeOptions, "isAborted"> {
   return { isAborted: () => raw.destroyed };
 }
 
-/** Aborted when the connection ends, or the answer is out. */
+/** A signal that is aborted when the response is complete or the connection closes. */
 export function untilClosed({ raw }: FastifyReply): AbortSignal {
   const reading = new AbortController();
   raw.once("close", () => reading.abort());

@@ -6,9 +6,8 @@ const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
 /**
- * The first name that the object says twice. JSON.parse keeps the last of them without a word, and
- * another reader of the same text (a gateway, a log) may keep the first: which one was meant is not
- * for us to guess. Looks at the outermost object only, since no request holds another.
+ * Finds the first duplicate key of the outermost object. JSON.parse silently keeps the last value, while a gateway or a
+ * log may keep the first, so the request is ambiguous.
  * @param text well-formed JSON
  */
 export function repeatedMember(text: string): string | undefined {
@@ -43,7 +42,7 @@ export function repeatedMember(text: string): string | undefined {
   return undefined;
 }
 
-/** Of the string that opens at the given place: the next quote that no backslash takes away. */
+/** Finds the next unescaped quote after the opening one. */
 function closingQuote(text: string, opening: number): number {
   let at = text.indexOf('"', opening + 1);
   while (at > 0 && isEscaped(text, at)) at = text.indexOf('"', at + 1);

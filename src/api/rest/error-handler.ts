@@ -7,7 +7,7 @@ import { addressOf } from "./request-context.js";
 import type { RestApp, RestOptions } from "./types.js";
 
 export const MEDIA_TYPE = "application/problem+json";
-/** Enough for all routes that do not say otherwise. */
+/** The default limit. A route may set its own. */
 export const BODY_LIMIT_BYTES = 64 * 1024;
 
 type Reporting = Pick<RestOptions, "logger" | "crash" | "proxies">;
@@ -17,7 +17,7 @@ export function answerProblems(app: RestApp, options: Reporting): void {
   app.setErrorHandler((error, request, reply) => replyToError(error, request, reply, options));
 }
 
-/** For errors that fastify meets before it knows the route, such as a URL that cannot be decoded. */
+/** Handles errors that occur before routing, such as a URL that can't be decoded. */
 export function frameworkProblem(error: FastifyError, request: FastifyRequest, reply: FastifyReply): void {
   reply.header("x-request-id", request.id);
   sendProblem(problemOfFastify(error) ?? problemOf(error), request, reply);
@@ -63,7 +63,7 @@ export function documentOf(problem: Problem, requestId: string): string {
   });
 }
 
-/** fastify's own errors carry a status and are about the request as a whole. */
+/** Converts fastify's own 4xx errors, which concern the request as a whole. */
 export function problemOfFastify(error: unknown, bodyBytesMax = BODY_LIMIT_BYTES): Problem | undefined {
   if (!(error instanceof Error) || error instanceof Problem) return undefined;
   const { statusCode } = error as Partial<FastifyError>;
@@ -99,7 +99,7 @@ function detailOf(error: FastifyError, bodyBytesMax: number): string {
       return "the body must be sent as content-type application/json";
     case "FST_ERR_CTP_BODY_TOO_LARGE":
       return `the body must have at most ${bodyBytesMax} bytes`;
-    // These repeat the whole URL.
+    // fastify's messages for these would repeat the whole URL.
     case "FST_ERR_BAD_URL":
       return "the URL cannot be decoded";
     case "FST_ERR_MAX_PARAM_LENGTH":
@@ -109,7 +109,7 @@ function detailOf(error: FastifyError, bodyBytesMax: number): string {
   }
 }
 
-/** What is not even HTTP: answered on the bare socket, under a name of ours. */
+/** Responds to input that isn't valid HTTP, directly on the socket. */
 export function answerClientError(error: NodeJS.ErrnoException, socket: Socket, requestId: string): void {
   if (error.code === "ECONNRESET" || !socket.writable) {
     socket.destroy();

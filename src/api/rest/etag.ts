@@ -11,7 +11,7 @@ export const conditionHeaders = Type.Object({
   "if-none-match": Type.Optional(Type.String({ description: "*: only if there is no definition yet" })),
 });
 
-/** Of a request that reads a definition. */
+/** The conditional headers of a request that reads a definition. */
 export const readingHeaders = Type.Object({
   "if-match": Type.Optional(
     Type.String({ description: "ETags of versions, or *: 412 unless one of them is in force" }),
@@ -26,14 +26,17 @@ export function versionTag(version: number): string {
 }
 
 export interface Condition {
-  /** Versions one of which must be in force, 0 being none at all; "any": whichever there is; undefined: nothing must. */
+  /**
+   * The versions of which one must be current, where 0 means no definition. "any": a definition must exist. undefined:
+   * no condition.
+   */
   readonly wanted: readonly number[] | "any" | undefined;
-  /** The header that says so. */
+  /** The header that set the condition, for errors. */
   readonly header: string;
 }
 
 /**
- * What a change is meant for: nothing at all, or ETags as GET answers them; a single one may lack its quotes.
+ * Parses the condition of a change. ETags are as GET returns them, but a single one may lack its quotes.
  * @throws Problem VALIDATION_ERROR
  */
 export function conditionOf(headers: IncomingHttpHeaders): Condition {
@@ -46,10 +49,10 @@ export function conditionOf(headers: IncomingHttpHeaders): Condition {
 
 const ENTITY_TAG = /(?:W\/)?"[\x21\x23-\x7e\x80-\xff]*"/g;
 const OWN_TAG = /^"?([1-9][0-9]{0,14})"?$/;
-/** Stands in no header. */
+/** A placeholder that can't occur in a header. */
 const TAG_MARK = "\u0000";
 
-/** Tags are compared strongly (RFC 9110 §13.1.1): weak ones, and what is no version of ours, match nothing. */
+/** Tags are compared strongly (RFC 9110 §13.1.1): weak tags, and tags that aren't versions, match nothing. */
 function wantedBy(ifMatch: string | undefined): Condition["wanted"] {
   if (ifMatch === undefined) return undefined;
   if (ifMatch.trim() === "*") return "any";
@@ -71,11 +74,10 @@ function versionsIn(tags: readonly string[]): number[] {
 }
 
 /**
- * The version that the command is to expect. The log compares one version only, so a choice is made beforehand; should
- * another change come between, the log still refuses.
- *
- * @param inForce the version there is; undefined: none
- * @returns undefined: whatever is in force
+ * Chooses the version that the command expects. Apply compares only one version, so a list is resolved here first. If
+ * another change comes in between, apply still refuses the command.
+ * @param inForce reads the current version; undefined: there is no definition
+ * @returns undefined: any version
  * @throws Problem PRECONDITION_FAILED
  */
 export async function expectedVersionOf(
@@ -86,7 +88,7 @@ export async function expectedVersionOf(
   if (wanted !== "any" && wanted.length === 1) return wanted[0];
   const found = await inForce();
   if (found !== undefined) {
-    // Should it be deleted in between, the change founds it anew.
+    // If the sequence is deleted in between, the change creates it again.
     if (wanted === "any") return undefined;
     if (wanted.includes(found)) return found;
   }
@@ -107,7 +109,7 @@ function unmet(header: string, found: number | undefined): Problem {
   return new Problem("PRECONDITION_FAILED", message, { errors: [{ field: header, expected: "met", message }] });
 }
 
-/** Whether a reader holds this version already. ETags are compared weakly, as If-None-Match wants it. */
+/** Whether the client has this version already. If-None-Match compares ETags weakly. */
 export function isUnchanged(version: number, headers: IncomingHttpHeaders): boolean {
   const held = headers["if-none-match"]?.split(",") ?? [];
   return held.some((tag) => tag.trim() === "*" || tag.trim().replace(/^W\//, "") === versionTag(version));

@@ -5,13 +5,13 @@ import { repeatedMember } from "./duplicate-json-keys.js";
 import { whenDue } from "./scheduler.js";
 import type { RestApp } from "./types.js";
 
-/** Property names that would reach an object's prototype; none of them is a field of any request. */
+/** Property names that could pollute a prototype. No request has such a field. */
 const POISON = ["__proto__", "constructor"];
 
 /**
- * Bodies are application/json in UTF-8 and nothing else: broken text is not stored with replacement characters in it,
- * and a name stands once. fastify's parser refuses malformed text and poisoned property names with one and the same
- * error; here the caller learns which it was.
+ * Accepts only application/json in valid UTF-8 and without duplicate keys, so that no text is stored with replacement
+ * characters. fastify's parser reports malformed JSON and prototype poisoning with the same error; this one tells them
+ * apart.
  */
 export function acceptJsonOnly(app: RestApp): void {
   const parse = app.getDefaultJsonParser("error", "error");
@@ -46,7 +46,7 @@ function problemOfText(text: string): Problem {
   } catch {
     return invalidField("", "well-formed JSON");
   }
-  // Well-formed and refused all the same: the parser saw one of these, escaped or not.
+  // The JSON is well-formed, so the parser rejected one of these names, possibly escaped.
   const field = POISON.find((name) => text.includes(name)) ?? "__proto__";
   return invalidField(field, "absent: no request has a field of this name");
 }

@@ -5,12 +5,11 @@ import { bindEverywhere, type Lookup } from "../../lib/net/listen-all.js";
 import type { RestApp } from "./types.js";
 
 /**
- * Gives the app `listenAt`. fastify's own `listen` takes one address of a name, or, for localhost alone, makes a server of
- * its own for each further one: nothing here would see those, neither the limit of connections nor closing. So further
- * addresses are listened at here, and what comes to them is handed to the one server.
- *
- * @param cap undefined: there is no limit
- * @param lookup undefined: as the system does it
+ * Adds `listenAt` to the app. fastify's `listen` binds only one address of a host name, except for localhost, where it
+ * creates extra servers that the connection limit and the shutdown wouldn't see. So this binds the other addresses
+ * itself and hands their connections to fastify's server.
+ * @param cap undefined: no connection limit
+ * @param lookup undefined: the system's resolver
  */
 export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, lookup: Lookup | undefined): void {
   const further: Server[] = [];
@@ -22,7 +21,7 @@ export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, l
       await app.listen({ host: address, port });
       return portOf(app.server);
     }
-    // As an HTTP server takes its own.
+    // The same socket options as an HTTP server's.
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
       app.server.emit("connection", socket);
     });
@@ -37,12 +36,12 @@ export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, l
     // Close right after pending connections were accepted: the system resets any still in its backlog.
     setImmediate(() => {
       closed.push(...further.map((server) => new Promise((resolve) => server.close(resolve))));
-      // Only the listener: that of HTTP would end idle connections as well, and comes later.
+      // Close only the listener. http.Server's close also ends idle connections, so it comes later.
       Reflect.apply(Server.prototype.close, app.server, []);
       done();
     });
   });
-  // The app's own server does not count what came to the others.
+  // fastify's server doesn't wait for the connections of the other listeners.
   app.addHook("onClose", async () => {
     await Promise.all(closed);
     cap?.close();

@@ -1,7 +1,7 @@
 /**
  * Reads the first chunk in advance, so that an early failure can still be sent as a problem. The source is released
  * when the reader stops.
- * @returns undefined: there are none
+ * @returns undefined if there are no chunks
  */
 export async function begun<Chunk>(
   chunks: AsyncIterable<Chunk>,
@@ -22,7 +22,7 @@ export async function begun<Chunk>(
         try {
           return await iterator.next();
         } catch (error) {
-          // The status has gone out long ago: only the log can tell.
+          // The status has already been sent, so the error can only be logged.
           failed(error);
           throw error;
         }

@@ -17,7 +17,7 @@ export function callerOf(request: FastifyRequest): Caller {
   };
 }
 
-/** Where the call comes from, for limits and logs. */
+/** The client's address, for rate limits and logs. */
 export function addressOf(request: FastifyRequest, proxies: TrustedProxies | undefined): string {
   const peer = request.socket.remoteAddress ?? "";
   const forwardedFor = request.headers["x-forwarded-for"];
@@ -29,9 +29,9 @@ export function addressOf(request: FastifyRequest, proxies: TrustedProxies | und
 const WAIT_PREFERENCE = /(?:^|[,;]\s*)wait=(\d{1,6}(?:\.\d{1,3})?)(?:$|[\s,;])/;
 
 /**
- * How long the caller waits, by `Prefer: wait=SECONDS` (RFC 7240 §4.3): the answer that a call ends with at its
- * deadline should still find it there. Preferences that are not understood are ignored, as the RFC says. It knows whole
- * seconds only; fractions are taken as well, since a client with several nodes to ask may have less for each.
+ * Reads the caller's deadline from `Prefer: wait=SECONDS` (RFC 7240 §4.3), so that a timeout response still reaches it.
+ * Unknown preferences are ignored, as the RFC requires. Fractions are accepted beyond the RFC, since a client that
+ * tries several nodes may have less than a second for each.
  */
 export function proposeOptionsOf(request: FastifyRequest): ProposeOptions | undefined {
   const { prefer } = request.headers;
@@ -43,7 +43,7 @@ export function proposeOptionsOf(request: FastifyRequest): ProposeOptions | unde
 export const KEY_HEADER = "idempotency-key";
 
 /**
- * The key of a call; the routes' schemas say what it may be.
+ * Reads the Idempotency-Key header, which the route's schema has validated.
  * @throws Problem VALIDATION_ERROR if it was sent twice
  */
 export function idempotencyKeyOf(request: FastifyRequest): string | undefined {

@@ -1,7 +1,7 @@
-/** Longer bodies wait for their turn. */
+/** Longer bodies are parsed one at a time, with pauses in between. */
 const LONG_BODY_LENGTH = 65_536;
 
-/** Those who wait for their turns, first come, first served. */
+/** The queue of waiters, first in, first out. */
 const waiting: (() => void)[] = [];
 let isTaken = false;
 
@@ -30,7 +30,7 @@ function endTurn(): void {
   if (waiting.length > 0) takeTurn();
 }
 
-/** Reads a body at once, or a long one when its turn has come. */
+/** Parses a short body at once, and queues a long one. */
 export function whenDue(length: number, read: () => void): void {
   if (length <= LONG_BODY_LENGTH) read();
   else void yieldToEventLoop().then(read);

@@ -3,8 +3,8 @@ import writerOf from "fast-json-stringify";
 type Writer = (answer: unknown) => string;
 
 /**
- * Writes answers as their schemas say. Each is compiled when it is first needed: a node that starts has some hundred of them, which
- * took it a fifth of its time.
+ * Serializes responses by their schemas. Each is compiled on first use, because compiling all of them took a fifth of
+ * the start-up time.
  */
 export const answerWriter = ({ schema }: { readonly schema: unknown }): Writer => {
   let writer: Writer | undefined;

@@ -16,28 +16,30 @@ import { speakTls } from "./tls.js";
 import type { RestApp, RestOptions } from "./types.js";
 import { requestValidator } from "./validator.js";
 
-/** A request must have arrived by then, body included, */
+/** The time limit for receiving a whole request. */
 const ARRIVAL_TIMEOUT_MS = 30_000;
-/** and its headers by then. Node's default is longer than the limit above, and Node then swaps the two. */
+/**
+ * The time limit for receiving the headers. Node's default exceeds the limit above, and Node would then swap the two.
+ */
 const HEADERS_TIMEOUT_MS = 15_000;
-/** How late either may be noticed. */
+/** How often Node checks both limits. */
 const ARRIVAL_CHECK_MS = 5000;
-/** A socket waits in silence as long as the backend may take, and this much longer. */
+/** A socket's idle timeout is the backend's deadline plus this margin. */
 const SILENCE_MARGIN_MS = 20_000;
 const DRAIN_MS = 5000;
 
-/** What a listener for REST needs to know, whatever it answers. */
+/** The options that the node's and the workers' REST servers share. */
 export type ServerOptions = Omit<
   RestOptions,
   "backend" | "administration" | "signer" | "access" | "limiter" | "metrics" | "version"
 >;
 
-/** The framework with every limit of a REST port. */
+/** Creates a fastify instance with the limits of a REST port. */
 export function openServer(options: ServerOptions): RestApp {
   const nameRequest = requestIds();
   const { proxies, keepAliveTimeoutMs } = options;
   const app: RestApp = fastify({
-    // Requests get no logger of their own: what is worth a line goes to the node's.
+    // A child logger for each request is expensive. Errors go to the node's logger instead.
     logger: false,
     bodyLimit: BODY_LIMIT_BYTES,
     requestTimeout: ARRIVAL_TIMEOUT_MS,
@@ -48,10 +50,10 @@ export function openServer(options: ServerOptions): RestApp {
     },
     connectionTimeout: options.requestDeadlineMs + SILENCE_MARGIN_MS,
     keepAliveTimeout: keepAliveTimeoutMs,
-    // For the host that a page was asked for; who calls is found out in the same way on both edges (`addressOf`).
+    // Only for `request.host`. The client's address comes from `addressOf`, as over gRPC.
     ...(proxies === undefined ? {} : { trustProxy: (address?: string) => proxies.has(address ?? "") }),
     forceCloseConnections: "idle",
-    // While closing, calls are answered by the backend, which knows whether it still can.
+    // During shutdown, the backend decides whether it can still serve a request.
     return503OnClosing: false,
     routerOptions: { maxParamLength: PARAMETER_LENGTH_MAX },
     onProtoPoisoning: "error",
@@ -60,7 +62,7 @@ export function openServer(options: ServerOptions): RestApp {
     genReqId: nameRequest,
     frameworkErrors: frameworkProblem,
     clientErrorHandler: (error, socket) => {
-      // Balancers open connections ahead: one that has said nothing yet waits as long as one between two requests.
+      // Load balancers open connections in advance. One that has sent nothing yet gets the keep-alive timeout.
       if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && socket.bytesRead === 0) socket.setTimeout(keepAliveTimeoutMs);
       else answerClientError(error, socket, nameRequest({ headers: {} }));
     },
@@ -72,7 +74,7 @@ export function openServer(options: ServerOptions): RestApp {
   return app;
 }
 
-/** How calls are named, refused and written down, and how connections begin and end. */
+/** Adds request ids, error handling, the request log, TLS, listening and graceful shutdown. */
 export function answerInOrder(app: RestApp, options: ServerOptions): void {
   app.addHook("onRequest", echoRequestId);
   app.addHook("onRequest", refuseBrokenQuery);
@@ -89,7 +91,7 @@ function connectionCap({ connectionsMax, logger, isHandedOver }: ServerOptions):
   return new ConnectionCap({ edge: "REST", connectionsMax, logger, isHandedOver });
 }
 
-/** Static files of pages have no route worth telling apart from the next. */
+/** The route label of requests that matched none. */
 const NO_ROUTE = "none";
 
 function reportAnswers(app: RestApp, options: ServerOptions): void {

@@ -11,30 +11,29 @@ const BETWEEN_CALLS_MS = 300;
 interface Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** When a look first found the answer begun. */
+  /** When the shutdown first noticed that the response had started. */
   begunAt: number | undefined;
 }
 
 interface Connection {
-  /** Mostly one. A set would hold on to those of before until the next whole garbage collection. */
+  /** Usually one. A Set would keep finished exchanges alive until the next full garbage collection. */
   readonly exchanges: Exchange[];
-  /** When it was opened, or an answer was out. */
+  /** When the connection was opened, or its last response finished. */
   idleSince: number;
-  /** An answer says, or will say, that the connection ends with it. */
+  /** A response has, or will have, `Connection: close`. */
   ends: boolean;
 }
 
 /**
- * Lets callers go in order. After `endKeepAlive` each answer ends its connection, and what comes behind it is not carried
- * out (RFC 9112, 9.6): the next call goes to another node. A call that met a connection just being closed would have an
- * unknown fate, so closing first waits a moment for those who are in the middle of calls.
+ * Disconnects clients gracefully. After `endKeepAlive`, each response closes its connection, and requests pipelined
+ * behind it aren't executed (RFC 9112, 9.6), so the next request goes to another node. A request that races with a
+ * closing connection has an unknown outcome, so closing first waits briefly for busy clients.
  *
- * A closing app owes its answer to every request that has arrived whole. Node ends the connections that are idle as closing
- * begins; others would hold the listener up: one whose answer came later for as long as its keep-alive lasts, one that never
- * said anything or whose request stopped half way for as long as it likes, since Node looks for those no more, and one whose
- * caller does not read. So all are looked at until none is left.
+ * A closing app responds to every request that has arrived completely. Node closes only the connections that are idle
+ * when closing starts. Others would delay the shutdown: one that becomes idle later, one with no request or half a
+ * request, and one whose client doesn't read. So all connections are polled until none is left.
  *
- * @param drainMs how long a caller may take over an answer that has begun
+ * @param drainMs how long a client may take to read a response that has started
  */
 export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
   const open = new Map<Socket, Connection>();
@@ -44,7 +43,7 @@ export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
     open.set(socket, { exchanges: [], idleSince: performance.now(), ends: false });
     socket.once("close", () => open.delete(socket));
   });
-  // Before fastify's own listener, which may answer at once.
+  // Runs before fastify's listener, which may respond synchronously.
   app.server.prependListener("request", (request, response) => {
     const connection = open.get(request.socket);
     if (connection === undefined) return;
@@ -89,7 +88,7 @@ export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
   });
 }
 
-/** Of several requests at once all are answered. */
+/** Closes the connection after its newest request, so that all pipelined requests get their responses. */
 function endWithNewest(connection: Connection): void {
   const newest = connection.exchanges.at(-1)?.response;
   if (newest === undefined || newest.headersSent) return;
@@ -103,7 +102,7 @@ function isBetweenCalls({ exchanges, idleSince }: Connection): boolean {
 
 function isOwed(exchange: Exchange, now: number, drainMs: number): boolean {
   if (!exchange.request.complete) return false;
-  // The backend says for itself how long it may take.
+  // The backend enforces its own deadline.
   if (!exchange.response.headersSent) return true;
   exchange.begunAt ??= now;
   return now < exchange.begunAt + drainMs;

@@ -34,7 +34,7 @@ export interface DemoOptions {
 export interface PluginRoutes {
   /** For OpenAPI. */
   readonly tags: readonly { readonly name: string; readonly description: string }[];
-  /** Added to the answer of GET /cluster: the console chooses its pages by them. */
+  /** Flags for GET /cluster, by which the console chooses its pages. */
   readonly features: Readonly<Record<string, boolean>>;
   /** @param scope its hooks and handlers don't affect other routes */
   register(scope: RestApp, reporting: Pick<RestOptions, "logger" | "crash">): void;
@@ -47,18 +47,18 @@ export interface RestOptions extends RequestLogOptions {
   readonly access: CallerAccess;
   /** Issues tokens for keys; undefined: this node issues none. */
   readonly keyTokens?: Pick<KeyTokens, "issue"> | undefined;
-  /** What is open at this node, or missing; absent: it does not say. */
+  /** Security problems to report in GET /cluster. */
   readonly safety?: (() => readonly SecurityWarning[]) | undefined;
-  /** For pages that follow events; absent: tickets count at this node only. */
+  /** Issues and opens tickets for web pages that follow events. Default: tickets are valid at this node only. */
   readonly tickets?: EventTickets | undefined;
   /** Who may read metrics and details of health; absent: any caller. */
   readonly monitors?: ApiKeys | undefined;
   /** Undefined: calls are not limited. */
   readonly limiter: RateLimiter | undefined;
   readonly metrics: Registry;
-  /** Of Folio, for documentation and health. */
+  /** Folio's version, for the documentation and /health. */
   readonly version: string;
-  /** The longest that the backend makes a call wait, ms; sockets are kept longer. */
+  /** The longest time that the backend keeps a request waiting. Socket timeouts are longer. */
   readonly requestDeadlineMs: number;
   /** Origins whose pages may call, such as https://erp.example, or "*"; default: none but this node's own. */
   readonly allowedOrigins?: readonly string[];
@@ -66,7 +66,7 @@ export interface RestOptions extends RequestLogOptions {
   readonly proxies?: TrustedProxies | undefined;
   /** Undefined: callers connect without TLS. */
   readonly tls?: CallerSecurity | undefined;
-  /** Callers come by way of this node's front processes, which speak TLS with them. */
+  /** Requests arrive through this node's workers, which terminate TLS. */
   readonly isBehindWorkers?: boolean;
   /** How long a connection may wait for its next request. */
   readonly keepAliveTimeoutMs: number;
@@ -74,19 +74,19 @@ export interface RestOptions extends RequestLogOptions {
   readonly demo?: DemoOptions | undefined;
   /** Absent: numbers only. */
   readonly plugins?: readonly PluginRoutes[];
-  /** How many connections there may be at once; undefined: as many as the system has room for. */
+  /** The connection limit; undefined: none. */
   readonly connectionsMax?: number;
-  /** Another process takes the connections, and hands them over. */
+  /** Another process accepts the connections and hands them over. */
   readonly isHandedOver?: boolean;
-  /** How long a caller may take over an answer once the app closes; default 5000. */
+  /** How long a client may take to read a response once the app closes. Default: 5000. */
   readonly drainMs?: number;
-  /** How the host's name is looked up; default: as the system does it. */
+  /** Resolves host names. Default: the system's resolver. */
   readonly lookup?: Lookup;
-  /** Ends the process: an invariant did not hold while a request was answered. */
+  /** Ends the process after an invariant was violated during a request. */
   readonly crash: (violation: InvariantViolation) => void;
 }
 
-/** The app with types drawn from the schemas. */
+/** A fastify instance that infers request types from the schemas. */
 export type RestApp = FastifyInstance<
   RawServerDefault,
   RawRequestDefaultExpression,
@@ -105,52 +105,55 @@ declare module "fastify" {
      */
     readonly listenAt: (host: string, port: number) => Promise<number>;
     /**
-     * From now on each answer ends its connection.
+     * From now on, each response closes its connection.
      * @returns when busy clients have sent one more request, whose response closes their connection
      */
     readonly endKeepAlive: () => Promise<void>;
-    /** Whether the request came behind one whose answer ends the connection: it is not carried out. */
+    /** Whether the request was pipelined behind a response that closes the connection. It is then not executed. */
     readonly isLate: (request: IncomingMessage) => boolean;
-    /** Since when the connection has had no request, by `performance.now()`; undefined while it has one. */
+    /** When the connection became idle, by `performance.now()`; undefined while it has a request. */
     idleSince(socket: Socket): number | undefined;
   }
   interface FastifyContextConfig {
-    /** Who may call the route; absent: any caller, and without a limit. */
+    /** The role that the route needs. Outside /api/v1, a route without one is open and not rate-limited. */
     readonly access?: Role;
-    /** The key may come as OAuth has it, by Basic authentication or in the body. */
+    /** The key may come as OAuth client credentials, by Basic authentication or in the body. */
     readonly takesClientCredentials?: true;
-    /** Whom the call is from may stand in a ticket in the URL, since browsers let pages send no header with it. */
+    /** The credentials may come as a ticket in the URL, since a browser's EventSource can't send headers. */
     readonly takesTicket?: true;
-    /** The sequence that is meant where a call names none; absent: all of them. */
+    /** The sequence that applies if a request names none. Default: all of them. */
     readonly defaultPrefix?: string;
     /** For this sequence, drawers may call it, whatever `access` says. */
     readonly drawersPrefix?: string;
-    /** Which sequences a call names; absent: those that path, query and body have as `prefix`. */
+    /** The sequences that a request names. Default: `prefix` in the path, query and body. */
     readonly sequencesIn?: (request: { readonly params: unknown; readonly body: unknown }) => readonly unknown[];
-    /** With `preview=true` in its query it promises its caller nothing, and readers may call it, whatever `access` says. */
+    /** With `preview=true` in the query, the route changes nothing and readers may call it, whatever `access` says. */
     readonly hasPreview?: true;
-    /** Callers who are held to some sequences may call it without naming one: it is about none, leaves out the others, or judges by itself. */
+    /**
+     * Restricted keys may call the route without naming a sequence: it concerns none, filters its response, or checks
+     * them itself.
+     */
     readonly allowsRestrictedKeys?: true;
   }
   interface FastifyRequest {
-    /** Who calls; known in handlers of routes that have `access`. */
+    /** The caller's name. Set for routes that have `access`. */
     principal: string;
-    /** What the caller may have been called before. */
+    /** The caller's former names. */
     earlierPrincipals: readonly string[] | undefined;
     isAdministrator: boolean;
-    /** Which of the keys that the cluster holds it came with. */
+    /** The id of the cluster key that the request used. */
     keyId: string | undefined;
-    /** It may change some sequences only, or numbers of some sites. */
+    /** The key is restricted to some sequences or sites. */
     isRestricted: boolean;
-    /** Which sequences; undefined: it reads all. */
+    /** The sequences that the key is restricted to; undefined: it reads all. */
     readablePrefixes: readonly string[] | undefined;
-    /** What a token says of the caller; undefined: there was none. */
+    /** The verified bearer token; undefined if there was none. */
     bearer: Bearer | undefined;
-    /** Whether the caller would still be let in; of routes that have `access`. */
+    /** Whether the caller's credentials are still valid for this route. */
     isStillAuthorized(): Promise<boolean>;
-    /** Why it was refused; undefined: it was not. */
+    /** Why the request failed; undefined if it didn't. */
     problem: Problem | undefined;
-    /** Where traces are kept. */
+    /** Set if tracing is enabled. */
     span: CallSpan | undefined;
   }
 }

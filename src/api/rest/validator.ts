@@ -6,14 +6,14 @@ import { queryBeside, strayCheck, type strayLog } from "../schema/unknown-fields
 import { type FieldCheck, fieldCheck } from "../schema/validator.js";
 import type { RestApp } from "./types.js";
 
-/** A route that says nothing of a query takes none: a count in the query of a POST must not be lost in silence. */
+/** A route without a query schema accepts no query, so that a `count` in the query of a POST isn't ignored silently. */
 export function refuseUnknownQueries(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     if (route.schema !== undefined) route.schema = { querystring: Type.Object({}, noExtraProperties), ...route.schema };
   });
 }
 
-/** The same where `strayValidator` checks: a field of the body must not be lost in the query. */
+/** For routes that use `strayValidator`: rejects body fields that are sent in the query. */
 export function refuseStrayQueries(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     const body = route.schema?.body as TSchema | undefined;
@@ -58,9 +58,8 @@ export function refuseLostHeaders(app: RestApp): void {
 type Verdict = true | { readonly value: unknown } | { readonly error: Problem };
 
 /**
- * Compiles a route's schemas. Bodies are taken as they are: nothing is coerced or filled in, and a null only says that its
- * field is absent. In a query string, where everything is text, integers and booleans are read in their
- * plain decimal and literal form only: "1.5", "0x10" and "1e3" stay text and are refused.
+ * Compiles a route's schemas. Bodies are never coerced or given defaults, and null counts as absent. In a query,
+ * integers and booleans are parsed only in their plain form: "1.5", "0x10" and "1e3" stay text and are rejected.
  */
 export const requestValidator: FastifySchemaCompiler<TSchema> = ({ schema, httpPart }) => {
   const check = fieldCheck(schema);
@@ -73,12 +72,14 @@ export const requestValidator: FastifySchemaCompiler<TSchema> = ({ schema, httpP
   };
 };
 
-/** Words the error of a request with invalid values, with fields that were meant otherwise, or with both. */
+/** Builds the error for a request with invalid values, misnamed fields, or both. */
 type Rejection = (invalid: readonly FieldError[], strays: readonly FieldError[]) => Problem;
 
 const straysFirst: Rejection = (invalid, strays) => invalidFields(strays.length > 0 ? strays : invalid);
 
-/** The same for calls that ignore unknown fields, except probable mistakes (api/schema/unknown-fields.ts). */
+/**
+ * Compiles the schemas of routes that ignore unknown fields, except probable mistakes (api/schema/unknown-fields.ts).
+ */
 export function strayValidator(
   passedOver: ReturnType<typeof strayLog>,
   reject = straysFirst,
@@ -98,7 +99,7 @@ export function strayValidator(
   };
 }
 
-/** There is nothing that a body would have to say. */
+/** preValidation: treats a missing body as {}. */
 export function withoutBody(request: FastifyRequest, _reply: FastifyReply, done: () => void): void {
   if (request.body === undefined) request.body = {};
   done();
@@ -109,7 +110,7 @@ function verdict(check: FieldCheck, value: unknown): { readonly error: Problem }
   return errors.length === 0 ? undefined : { error: invalidFields(errors) };
 }
 
-/** No schema admits null, so that only a body which fails has to be looked at for some. */
+/** No schema accepts null, so only a body that fails needs to be searched for nulls. */
 function bodyVerdict(check: FieldCheck, body: unknown, schema: TSchema): Verdict {
   const failed = verdict(check, body);
   if (failed === undefined) return true;
@@ -153,7 +154,7 @@ function readQuery(query: unknown, readers: ReadonlyMap<string, Reader>): unknow
   return read;
 }
 
-/** 17 digits are past 2^53 in any case and stay text. */
+/** 17 digits always exceed 2^53, so they stay text. */
 function readInteger(text: string): unknown {
   return /^-?[0-9]{1,16}$/.test(text) ? Number(text) : text;
 }

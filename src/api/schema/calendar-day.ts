@@ -1,7 +1,7 @@
-/** What the domain can put into a period: it knows no later year, since a fiscal year may be the next one. */
+/** The domain supports no later year, since a fiscal year may be named after the next one. */
 const YEAR_MAX = "9998";
 
-/** Whether YYYY-MM-DD, digits as they are, is a day of the calendar: no 30 February. */
+/** Whether a YYYY-MM-DD text is a real date, unlike 30 February. */
 export function isDay(text: string): boolean {
   const time = Date.parse(`${text}T00:00:00Z`);
   if (Number.isNaN(time)) return false;

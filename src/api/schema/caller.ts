@@ -1,21 +1,21 @@
 import type { Provenance, ScopeValues } from "../../sequence/command.js";
 import { underOneName } from "./deprecated-fields.js";
 
-/** Who asks for a command, on whose behalf and where. Absent and empty mean the same for every text. */
+/** The provenance and scope of commands. For every text, absent and empty mean the same. */
 
-/** Who the edge found the caller to be. */
+/** The authenticated caller of a request. */
 export interface Caller {
   readonly principal: string;
-  /** What it may have been called before; undefined: nothing else. */
+  /** The caller's former names. */
   readonly earlierPrincipals?: readonly string[] | undefined;
   readonly requestId: string;
-  /** By an administrator's key, whatever the call needs. */
+  /** The caller is an administrator, whatever role the request needs. */
   readonly isAdministrator?: boolean;
-  /** Which of the keys that the cluster holds it came with; undefined: none of them. */
+  /** The id of the cluster key that the request used, if any. */
   readonly keyId?: string | undefined;
-  /** It may change some sequences only, or numbers of some sites. */
+  /** The key is restricted to some sequences or sites. */
   readonly isRestricted?: boolean | undefined;
-  /** Which sequences; undefined: it reads all. */
+  /** The sequences that the key is restricted to; undefined: it reads all. */
   readonly readablePrefixes?: readonly string[] | undefined;
   readonly traceparent?: string | undefined;
 }

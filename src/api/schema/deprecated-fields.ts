@@ -2,19 +2,19 @@ import { type TSchema, Type } from "typebox";
 import { textField } from "./fields.js";
 import { invalidField } from "./problem.js";
 
-/** What programs written for an older service send to administrators' calls beside the fields of today. */
+/** Field names that programs written for an older service still send. */
 
 /** Marks a field in /openapi.json as one that new programs don't need. */
 export function deprecated<Field extends TSchema>(field: Field): Field {
   return { ...field, deprecated: true };
 }
 
-/** Who makes the change: the older name of `generated_by`. */
+/** `admin_user` is the older name of `generated_by`. */
 export const olderAuthorProperties = { admin_user: Type.Optional(deprecated(textField)) };
 
 /**
- * A field that has an older name, too.
- * @throws Problem VALIDATION_ERROR where both are given and say different things
+ * Reads a field that also has an older name.
+ * @throws Problem VALIDATION_ERROR if both are given and differ
  */
 export function underOneName<Name extends string, Value>(
   body: { readonly [Key in Name]?: Value },

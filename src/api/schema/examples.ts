@@ -7,11 +7,11 @@ import {
   type SettingName,
 } from "../../sequence/definition/definition.js";
 
-/** What the documentation shows of requests and answers, and what its "Try it out" sends. */
+/** Examples for /openapi.json, which "Try it out" also sends. */
 
 const TIME = "2026-12-18T06:05:24.749Z";
 
-/** Parameters that "Try it out" sends, by operation, where those that must be there have no example that fits. */
+/** The parameters that "Try it out" sends, by operation, where a required parameter's own example doesn't fit. */
 export const TRIED_PARAMETERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   defineSequence: { prefix: "LEX" },
   setDefinition: { prefix: "LEX" },

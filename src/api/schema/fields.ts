@@ -6,12 +6,12 @@ import { TEMPLATE_LENGTH_MAX } from "../../sequence/definition/template/parser.j
 import { RESERVED_MAX, RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
 
 /**
- * The fields of requests that both edges share: what they may hold, and the sentence that says so
- * (`description`), which is documentation and error message at once.
+ * The schemas of request fields, for REST and gRPC. A field's `description` completes the sentence "… must be", and
+ * serves as both documentation and error message.
  */
 
 export const COUNT_MAX = 1_000_000;
-/** A batch answers every single number up to this count, and ranges only above it. */
+/** A batch lists every number up to this count, and only ranges above it. */
 export const FULL_NUMBERS_MAX = 10_000;
 const RESERVED_SECONDS_MAX = RESERVED_MS_MAX / 1000;
 export const PREVIEW_COUNT_MAX = 1000;
@@ -21,7 +21,7 @@ export const TEXT_LENGTH_MAX = 200;
 export const KEY_LENGTH_MAX = 255;
 export const REASON_LENGTH_MAX = 500;
 
-/** No control characters, no line or paragraph separators, no half surrogate pairs. */
+/** No control characters, line or paragraph separators, or lone surrogates. */
 const PRINTABLE = "^[^\\u0000-\\u001f\\u007f-\\u009f\\u2028\\u2029\\ud800-\\udfff]*$";
 export const SAFE_INTEGER = `an integer from 0 to ${Number.MAX_SAFE_INTEGER}`;
 
@@ -54,9 +54,9 @@ export const prefixField = Type.String({
   examples: ["SG"],
 });
 
-/** Who asks and on whose behalf, as the journal keeps it. */
+/** Free text that goes into the audit trail. */
 export const textField = printable(0, TEXT_LENGTH_MAX);
-/** Longer than any template with a site in it. */
+/** Longer than any number, even with a site in it. */
 export const fullNumberField = printable(1, 1000);
 /** Text that isn't blank. */
 function worded(most: number) {
@@ -73,7 +73,7 @@ export const countField = integer(1, COUNT_MAX);
 export const reservedCountField = integer(1, RESERVED_MAX);
 export const ttlField = integer(1, RESERVED_SECONDS_MAX, " (seconds)");
 export const bindingField = Type.Unsafe<"early" | "late">({ ...word(["early", "late"]) });
-/** The sequence, and the message id of the command that reserved: so each call knows which sequence it is about. */
+/** The prefix and the reserving command's message id, so that the id alone names the sequence. */
 export const reservationIdField = Type.String({
   pattern: "^[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}~[0-9]{1,16}-[0-9]{1,9}$",
   description: "the id of a reservation, as the answer to it has it",
@@ -87,20 +87,20 @@ export const versionField = counter(1);
 
 export const DAY_EXPECTED = "a date that exists, from 1000-01-01 to 9998-12-31, as YYYY-MM-DD";
 
-/** The day must exist, too: api/custom-endpoints.ts checks that. */
+/** The pattern accepts 30 February, so handlers also check `isDay`. */
 export const documentDateField = Type.String({
   pattern: "^([1-9][0-9]{3}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01]))?$",
   description: DAY_EXPECTED,
   examples: ["2026-11-20"],
 });
 
-/** As the answers of draws name it. */
+/** A period as the responses of draws name it. */
 export const periodField = Type.String({
   pattern: "^([0-9]{4}(-[0-9]{2}(-[0-9]{2})?|-W[0-9]{2}|-Q[1-4]|-FY[0-9]{2,4})?)?$",
   description: "a period as YYYY, YYYY-MM, YYYY-MM-DD, YYYY-W01 or YYYY-Q1, or nothing for the current one",
 });
 
-/** Whatever the reset rule. */
+/** A calendar period, independent of the sequence's reset rule. */
 export const closedPeriodField = Type.String({
   pattern: "^[0-9]{4}(-[0-9]{2}(-[0-9]{2})?|-W[0-9]{2}|-Q[1-4])?$",
   description: "a year, quarter, month, week or day, as 2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20",
@@ -109,7 +109,7 @@ export const closedPeriodField = Type.String({
 export const periodModeField = word([...CLOSING_MODES, "open"]);
 
 export const idempotencyKeyField = Type.String({
-  // Two quotes are an empty key, which would make one draw of many.
+  // `""` would be an empty key, and unrelated draws would share it.
   pattern: `^(?!""$)[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$`,
   description: `1 to ${KEY_LENGTH_MAX} printable ASCII characters, with or without quotes around them`,
 });
@@ -131,7 +131,7 @@ export const gapStateField = Type.Unsafe<"reserved" | "released" | "void" | "ski
 export const LATER_PAGE_EXPECTED = "the `next` of an earlier page";
 export const laterPageField = Type.String({ maxLength: 500, description: LATER_PAGE_EXPECTED });
 
-/** What journalled events are called. */
+/** The kinds of audit records. */
 export const auditKindField = Type.Unsafe<AuditChoice>({ ...word(AUDIT_CHOICES) });
 
 export const messageIdField = Type.String({
@@ -139,12 +139,12 @@ export const messageIdField = Type.String({
   description: "a message id, as records carry it",
 });
 
-/** Where to go on with the events. */
+/** The position after which events resume. */
 export const eventsAfterField = Type.String({
   pattern: "^([0-9]{1,16}-[0-9]{1,9}(-[0-9]{1,9})?(~[0-9a-f]{8})?|latest)$",
   description: "the cursor or the message id of an event, or latest for what comes from now on",
 });
-/** Proxies commonly end a call that is silent for a minute. */
+/** Proxies commonly close a connection that is idle for a minute. */
 export const WAIT_SECONDS_MAX = 50;
 export const waitSecondsField = integer(0, WAIT_SECONDS_MAX);
 
@@ -163,10 +163,10 @@ export const instantField = Type.String({
 export const NODE_ID_MAX = 65_535;
 export const NODE_ID_EXPECTED = `the id of a node, from 1 to ${NODE_ID_MAX}`;
 export const nodeIdField = Type.Integer({ minimum: 1, maximum: NODE_ID_MAX, description: NODE_ID_EXPECTED });
-/** In a path; nodes.ts reads it. */
+/** A node id in a path, where it is text. */
 export const nodeIdText = Type.String({ pattern: "^[1-9][0-9]{0,4}$", description: NODE_ID_EXPECTED, examples: ["4"] });
 export const PEER_ADDRESS_EXPECTED = "host:port of the node's peer listener, an IPv6 host in brackets";
-/** How large the port is, is checked apart. */
+/** The handler checks the port's range. */
 export const peerAddressField = Type.String({
   maxLength: 262,
   pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[A-Za-z0-9._-]+):[1-9][0-9]{0,4}$",
@@ -176,7 +176,7 @@ export const peerAddressField = Type.String({
 
 export type FieldSchema = TSchema & { readonly description?: string };
 
-/** A setting of a definition as the domain describes it. */
+/** Builds the schema of a setting from the domain's description of it. */
 function settingField(rule: (typeof DEFINITION_SETTINGS)[SettingName]): FieldSchema {
   switch (rule.kind) {
     case "integer":
@@ -194,7 +194,7 @@ function settingField(rule: (typeof DEFINITION_SETTINGS)[SettingName]): FieldSch
 
 const { maximum, fiscalYearStart } = DEFINITION_SETTINGS;
 
-/** Settings of a definition; the domain judges how they fit together. */
+/** The settings of a definition. The domain checks how they fit together. */
 export const settingFields = {
   ...(Object.fromEntries(SETTING_NAMES.map((name) => [name, settingField(DEFINITION_SETTINGS[name])])) as Record<
     SettingName,

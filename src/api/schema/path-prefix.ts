@@ -5,10 +5,13 @@ import { noExtraProperties } from "./requests.js";
 
 export const prefixParams = Type.Object({ prefix: prefixField }, noExtraProperties);
 
-/** For requests whose path names the prefix: one who fills in the same body for every route may name it again. */
+/**
+ * A request whose path has the prefix may repeat it in the body or query, for clients that send the same body to every
+ * route.
+ */
 export const prefixAgain = { prefix: Type.Optional(prefixField) };
 
-/** @throws Problem VALIDATION_ERROR when the two differ: it cannot be both that are meant */
+/** @throws Problem VALIDATION_ERROR if the path and the fields name different prefixes */
 export function prefixOf(params: Static<typeof prefixParams>, fields: { readonly prefix?: string }): string {
   const { prefix } = params;
   if (fields.prefix !== undefined && fields.prefix !== prefix) {

@@ -4,9 +4,8 @@ import type { Refused } from "../../sequence/result.js";
 import type { Authorisation } from "../auth/api-keys.js";
 
 /**
- * Every error that an edge answers, with its HTTP status and its gRPC status (by the names of
- * google.rpc.Code). 409s of the domain are FAILED_PRECONDITION and not RESOURCE_EXHAUSTED, which
- * retry policies repeat by themselves.
+ * Every error code, with its HTTP status and its gRPC status (google.rpc.Code). The domain's 409s are
+ * FAILED_PRECONDITION rather than RESOURCE_EXHAUSTED, which retry policies repeat automatically.
  */
 const PROBLEMS = {
   VALIDATION_ERROR: { status: 400, grpc: "INVALID_ARGUMENT", title: "The request is not valid" },
@@ -42,15 +41,15 @@ const RETRY_AFTER_DEFAULT_MS = 1000;
 
 /** What is wrong with one field of a request. */
 export interface FieldError {
-  /** As the caller wrote it; dots lead into nested fields; "" for the request as a whole. */
+  /** The field as the caller wrote it, with dots for nesting; "" for the request as a whole. */
   readonly field: string;
-  /** What would have been right, in words. */
+  /** What was expected, in words. */
   readonly expected: string;
   /** A sentence that names the field. */
   readonly message: string;
 }
 
-/** What the contract of an older system demands of one error, where that does not follow from its code. */
+/** How an older system's routes must report an error, if that doesn't follow from its code. */
 interface OlderForm {
   readonly code?: string;
   readonly status?: number;
@@ -61,15 +60,15 @@ export interface ProblemDetails {
   /** Ignored by Folio's own formats. */
   readonly older?: OlderForm;
   readonly errors?: readonly FieldError[];
-  /** When a retry may succeed, ms; NOT_EXECUTED has one in any case. */
+  /** When a retry may succeed. NOT_EXECUTED has a default. */
   readonly retryAfterMs?: number | undefined;
-  /** What really happened, for the log only. */
+  /** The underlying error, for the log only. */
   readonly cause?: unknown;
   /** Who was refused, for the log only. */
   readonly principal?: string | undefined;
 }
 
-/** Of callers whose key may make some calls a minute only. */
+/** The error for a key that has exceeded its own rate limit. */
 export function ownBudgetSpent(
   { principal, callsPerMinute }: { readonly principal: string; readonly callsPerMinute?: number },
   retryAfterMs: number,
@@ -78,7 +77,7 @@ export function ownBudgetSpent(
   return new Problem("RATE_LIMIT_EXCEEDED", sentence, { retryAfterMs });
 }
 
-/** An error on its way to the caller. `message` is a sentence for the caller and holds no secret. */
+/** An error for the caller. `message` is a sentence that contains no secrets. */
 export class Problem extends Error {
   override readonly name = "Problem";
   readonly errors: readonly FieldError[];
@@ -129,8 +128,8 @@ export function invalidFields(errors: readonly FieldError[]): Problem {
 }
 
 /**
- * What the domain refused, as a problem.
- * @param wireName translates the command's field name (camelCase) to the edge's
+ * Converts a refusal by the domain to a problem.
+ * @param wireName translates a field of the command to the request's name for it
  */
 export function problemOfRefusal(refused: Refused, wireName: (field: string) => string): Problem {
   const { code, field: domainName, detail } = refused;
@@ -141,13 +140,13 @@ export function problemOfRefusal(refused: Refused, wireName: (field: string) => 
   return new Problem(code, sentence, { errors: [{ field, expected: sentence, message: sentence }] });
 }
 
-/** Why a call is not let in. */
+/** Converts a failed authorization to a problem. */
 export function refusedCall({ refusal }: Authorisation & { readonly ok: false }): Problem {
   const { code, detail, principal } = refusal;
   return new Problem(code, detail, { principal });
 }
 
-/** A read of a sequence that is not there. */
+/** The error for reading a sequence that doesn't exist. */
 export function noSequence(prefix: string, { wasDeleted = false }: Absent): Problem {
   const message = wasDeleted ? `the sequence ${prefix} was deleted` : `the prefix ${prefix} was never used`;
   const errors = [
@@ -156,7 +155,7 @@ export function noSequence(prefix: string, { wasDeleted = false }: Absent): Prob
   return new Problem("NOT_FOUND", message, { errors });
 }
 
-/** Whatever was thrown, as a problem. An unexpected error becomes an INTERNAL_ERROR without details. */
+/** Converts any error to a problem. An unexpected one becomes an INTERNAL_ERROR without details. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
   if (error instanceof OperatingFailure) {
@@ -167,7 +166,7 @@ export function problemOf(error: unknown): Problem {
   });
 }
 
-/** `newValue` as `new_value`. */
+/** Converts `newValue` to `new_value`. */
 export function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }

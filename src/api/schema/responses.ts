@@ -25,7 +25,7 @@ const problemSchema = Type.Object(
 
 const problemContent = { "application/problem+json": { schema: problemSchema } };
 
-/** What every route may answer besides its own. */
+/** The error responses of every route. */
 export const problemResponses = {
   "4xx": { description: "The request was refused; nothing changed.", content: problemContent },
   "5xx": {

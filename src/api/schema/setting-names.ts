@@ -16,7 +16,7 @@ export type GrpcName<Name extends SettingName> = Name extends keyof typeof OTHER
   : Name;
 
 type EdgeNames = {
-  /** In JSON, and in ConfigInfo, which has every setting. */
+  /** The setting's name in JSON, and in ConfigInfo, which has every setting. */
   readonly [Name in SettingName]: { readonly rest: RestName<Name>; readonly grpc: GrpcName<Name> & keyof ConfigInfo };
 };
 
@@ -26,14 +26,14 @@ const names: Readonly<Record<string, unknown>> = Object.fromEntries(
   SETTING_NAMES.map((name) => [name, { rest: calledSetting(name), grpc: inGrpc.get(name) ?? name }]),
 );
 
-/** What callers call the settings of a definition. */
+/** The public names of a definition's settings. */
 export const EDGE_NAMES = names as EdgeNames;
 
 export type ByRestName<Value extends Readonly<Record<SettingName, unknown>>> = {
   [Name in SettingName as RestName<Name>]: Value[Name];
 };
 
-/** A validated body's settings as the domain's change; what is absent stays absent. */
+/** Converts the settings in a validated body to the domain's change. Absent settings stay absent. */
 export function changeOf(body: Readonly<Partial<ByRestName<Required<SettingChange>>>>): SettingChange {
   const given = SETTING_NAMES.map((name) => [name, body[EDGE_NAMES[name].rest]]);
   return Object.fromEntries(given.filter(([, value]) => value !== undefined));

@@ -14,9 +14,9 @@ const ERRORS_MAX = 10;
 const IGNORED_MAX = 1000;
 const TOO_MANY = { field: "", expected: "fewer fields", message: `the request has over ${IGNORED_MAX} unknown fields` };
 
-/** The names that an older service's calls reject. */
+/** The unknown fields that an older service's routes still reject. */
 export interface OlderService {
-  /** Rows of names for one thing, separated by spaces. An object that has one of a row rejects the others. */
+  /** Rows of synonyms, separated by spaces. An object that has one name of a row rejects the others. */
   readonly synonyms?: readonly string[];
   /** By name: the field to send, or a sentence that says what to do. */
   readonly instead?: Readonly<Record<string, string>>;
@@ -24,9 +24,12 @@ export interface OlderService {
 
 interface UnknownFieldRules {
   readonly older?: OlderService | undefined;
-  /** Fields of the record that may come back as they were read. The route compares them with what is stored: `lostChanges`. */
+  /**
+   * Fields of a record that a client may send back unchanged. The route compares them with the stored ones:
+   * `lostChanges`.
+   */
   readonly sentBack?: readonly string[];
-  /** Without these fields the object is no record that was read, and `sentBack` doesn't apply. */
+  /** `sentBack` applies only if the object has these fields, which show that it is a record that was read. */
   readonly readIf?: readonly string[];
 }
 
@@ -40,13 +43,13 @@ export function withUnknownFields<Schema extends TSchema>(schema: Schema, rules:
   return Object.defineProperty(schema, RULES, { value: rules });
 }
 
-/** The query of a call that reads only this body. */
+/** The query schema of a route that takes all its input from this body. */
 export function queryBeside(body: TSchema): TSchema {
   const instead = Object.fromEntries(namesIn(body).map((name) => [name, "send it in the body"]));
   return withUnknownFields(Type.Object({}), { older: (body as SchemaNode)[RULES]?.older && { instead } });
 }
 
-/** At any depth. */
+/** All field names of a schema, at any depth. */
 function namesIn({ properties = {}, items }: SchemaNode): readonly string[] {
   return items ? namesIn(items) : Object.entries(properties).flatMap(([name, node]) => [name, ...namesIn(node)]);
 }
@@ -56,7 +59,7 @@ export function strayCheck(schema: TSchema, pass: (field: string) => void): Fiel
   const ofCall = namesIn(schema);
   return (request) => {
     const errors: FieldError[] = [];
-    // Each item of a long list may have the same ones.
+    // Every item of a long list may have the same unknown fields.
     const passed = new Set<string>();
     for (const stray of straysIn(request, schema, "")) {
       const place = stray.path.replace(/\[\d+\]/g, "[]");
@@ -73,7 +76,7 @@ export function strayCheck(schema: TSchema, pass: (field: string) => void): Fiel
 interface Stray {
   readonly name: string;
   readonly path: string;
-  /** Of the object that it was sent in. */
+  /** The schema of the object that contains the field. */
   readonly node: SchemaNode;
 }
 
@@ -95,7 +98,7 @@ function* strayMembers(value: object, node: SchemaNode, start: string): Generato
   }
 }
 
-/** undefined: it is ignored. */
+/** @returns undefined if the field is ignored */
 function errorOf({ name, path, node }: Stray, ofCall: readonly string[]): FieldError | undefined {
   const { properties = {}, [RULES]: { older, sentBack = [] } = {} } = node;
   const known = Object.keys(properties);
@@ -108,7 +111,10 @@ function errorOf({ name, path, node }: Stray, ofCall: readonly string[]): FieldE
   return older === undefined || isSlip ? unknownAmong(path, known, meant) : undefined;
 }
 
-/** Of a record that was sent back: fields with another value than the stored one, which this call would lose. */
+/**
+ * Finds the read-only fields of a record that was sent back with other values than the stored ones, which the call
+ * would drop.
+ */
 export function lostChanges(
   given: Readonly<Record<string, unknown>>,
   stored: Readonly<Record<string, unknown>>,
@@ -125,7 +131,7 @@ export function lostChanges(
 /** However many names callers make up, memory stays bounded. */
 const NAMES_MAX = 1000;
 
-/** Tells the log of each field of each call once. */
+/** Logs each ignored field of each route once. */
 export function strayLog(logger: Pick<Logger, "info"> | undefined): (call: string) => (field: string) => void {
   const reported = new Set<string>();
   return (call) => (field) => {

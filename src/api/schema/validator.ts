@@ -4,14 +4,14 @@ import { isNearly } from "../../lib/similar-names.js";
 import { type FieldError, invalidFields } from "./problem.js";
 import { noExtraProperties } from "./requests.js";
 
-/** No answer grows with the number of things that are wrong. */
+/** Keeps an error response small, however many fields are wrong. */
 const ERRORS_MAX = 10;
 
 interface SchemaNode {
   readonly description?: string;
   readonly type?: string;
   readonly properties?: Readonly<Record<string, SchemaNode>>;
-  /** What each element of a list is. */
+  /** The schema of an array's elements. */
   readonly items?: SchemaNode;
 }
 
@@ -21,13 +21,12 @@ interface SchemaIssue {
   readonly params: object;
 }
 
-/** Says what is wrong with a value; an empty list when nothing is. */
+/** Returns the errors of a value, or an empty list. */
 export type FieldCheck = (value: unknown) => readonly FieldError[];
 
 /**
- * Compiles a schema once, at the first value: a node that starts has some hundred of them. The check costs nothing beyond it as long as values are right. Values
- * are never changed: no coercion, no defaults, no removal of unknown fields. (What could change them, "typebox/compile"
- * brings along, and a node that starts would load it in a tenth of a second.)
+ * Compiles a schema on first use, since a node has hundreds of them. Values are never changed: no coercion, defaults or
+ * removal of unknown fields. That would need "typebox/compile", which adds 100 ms to the start-up.
  */
 export function fieldCheck(schema: TSchema): FieldCheck {
   let compiled: ReturnType<typeof Compile> | undefined;
@@ -56,7 +55,7 @@ function errorsOf(issues: readonly SchemaIssue[], schema: TSchema, value: unknow
       if (errors.size < ERRORS_MAX && !errors.has(error.field)) errors.set(error.field, error);
     }
   }
-  // typebox stops collecting at a limit of its own; whatever it left, a value that failed has an error.
+  // typebox stops collecting at its own limit. A value that failed must still get an error.
   if (errors.size === 0) return [wrongField([], schema, value)];
   return [...errors.values()];
 }
@@ -76,7 +75,7 @@ function errorsOfIssue(issue: SchemaIssue, schema: TSchema, value: unknown): Fie
   }
 }
 
-/** What belongs in a header, by the names under which it is looked for among the fields. */
+/** Headers that callers send as fields by mistake, by normalized name. */
 const HEADERS: ReadonlyMap<string, string> = new Map([
   ["idempotencykey", "Idempotency-Key, which draws take"],
   ["xapikey", "X-API-Key"],
@@ -105,15 +104,15 @@ export function unknownAmong(path: string, known: readonly string[], likely: str
   return { field, expected: meant ?? expected, message: `${field} is not a field of this request${advice}` };
 }
 
-/** Among shorter names a letter more or less gives another word: age, page. */
+/** In shorter names, one letter more or less makes another word: age, page. */
 const NEAR_LENGTH_MIN = 5;
 
-/** userId, user_id and UserID are one name. */
+/** Normalizes a name, so that userId, user_id and UserID are equal. */
 export function plainName(name: string): string {
   return name.toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
 }
 
-/** The one of them that the name is with a letter too many, too few, changed or swapped. */
+/** Finds the known name that differs by at most one added, missing, changed or swapped letter. */
 export function nearName(name: string, known: readonly string[]): string | undefined {
   const given = plainName(name);
   const same = known.find((one) => plainName(one) === given);
@@ -139,7 +138,7 @@ function wrongField(path: readonly string[], schema: TSchema, value: unknown): F
   return { field, expected, message: `${field} must be ${expected}` };
 }
 
-/** A number or a word as JSON has it, which stands in quotes: of a query, the same would have been read as one. */
+/** A number or boolean that was sent in quotes. In a query, the same text would have been accepted. */
 const QUOTED_LITERAL = /^(-?[0-9]{1,16}|true|false)$/;
 
 /** "At most 200 characters" doesn't help a caller that sent the number 4711. */
@@ -174,7 +173,7 @@ function named(params: object, key: string): string[] {
   return Array.isArray(value) ? value.filter((name) => typeof name === "string") : [];
 }
 
-/** JSON pointer to names (RFC 6901). */
+/** Splits a JSON pointer into names (RFC 6901). */
 function segments(pointer: string): string[] {
   if (pointer === "") return [];
   return pointer
@@ -185,13 +184,12 @@ function segments(pointer: string): string[] {
 
 const NAME_LENGTH_MAX = 100;
 
-/** Names of fields go back to the caller, but not at any length and not with control characters. */
 function shown(path: readonly string[]): string {
   return shownName(path.join("."));
 }
 
-/** As it may go back to the caller. */
+/** Makes a field name safe to echo: limits its length and replaces control characters. */
 export function shownName(name: string): string {
-  // A name without characters would read like the request as a whole.
+  // An empty name would read as the request as a whole.
   return name === "" ? '""' : name.slice(0, NAME_LENGTH_MAX).replace(/\p{C}/gu, "?");
 }

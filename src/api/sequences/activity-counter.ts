@@ -5,14 +5,14 @@ import { localDate } from "../../sequence/definition/time-zone.js";
 const SLOT_MS = 15 * 60_000;
 const SLOTS_PER_HOUR = 4;
 export const TALLIED_HOURS = 24;
-/** The longest day has an hour more; and the slot that has just begun. */
+/** The longest day has 25 hours. One more slot has just begun. */
 const SLOTS = (TALLIED_HOURS + 1) * SLOTS_PER_HOUR + 1;
 
-/** How many numbers each sequence gave in the last day, by quarters of an hour. */
+/** Counts each sequence's numbers over the last day, in slots of 15 minutes. */
 export class DrawTally {
-  /** By sequence, and by quarter: of many sequences, most give numbers in a few quarters only. */
+  /** By prefix and slot. A sparse map, because most sequences are active in only a few slots. */
   readonly #counts = new Map<string, Map<number, number>>();
-  /** The latest quarter that counts, from 1970 on. */
+  /** The latest slot, counted from 1970. */
   #latest = 0;
 
   /** The start of the window that is still counted. */
@@ -20,7 +20,7 @@ export class DrawTally {
     return (this.#latest - SLOTS + 1) * SLOT_MS;
   }
 
-  /** What is drawn up to then counts, and no more what is a day older. */
+  /** Advances the window to `now`, and drops the slots that fall out of it. */
   moveOn(now: number): void {
     const latest = slotOf(now);
     if (latest <= this.#latest) return;
@@ -39,7 +39,7 @@ export class DrawTally {
     counts.set(slotOf(time), (counts.get(slotOf(time)) ?? 0) + count);
   }
 
-  /** By whole hours, the running one last. */
+  /** The counts of each hour, with the current one last. */
   byHour(prefix: string): number[] {
     const hours = Array.from({ length: TALLIED_HOURS }, () => 0);
     const runningHour = Math.floor(this.#latest / SLOTS_PER_HOUR);
@@ -50,7 +50,7 @@ export class DrawTally {
     return hours;
   }
 
-  /** Since midnight in the sequence's time zone. */
+  /** The count since midnight in the sequence's time zone. */
   today(prefix: string, zone: readonly ZoneTransition[]): number {
     const day = (slot: number) => JSON.stringify(localDate(slot * SLOT_MS, zone));
     const today = day(this.#latest);

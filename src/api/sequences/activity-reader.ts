@@ -16,9 +16,9 @@ const DRAWS: AuditFilter = { kinds: ["drawn"] };
 export class DrawActivity {
   readonly #backend: Backend;
   readonly #tally = new DrawTally();
-  /** Calls rather than numbers, under one name for all sequences. */
+  /** Counts draws without a key rather than numbers, for all sequences together. */
   readonly #keyless = new DrawTally();
-  /** Message ids: all between them is counted. */
+  /** Message ids. All records between the two have been counted. */
   #newest: string | undefined;
   #oldest = "";
   #countedSince = Number.POSITIVE_INFINITY;
@@ -54,7 +54,7 @@ export class DrawActivity {
     if (this.#newest === undefined) {
       const end = await this.#events("latest");
       this.#newest = end.next;
-      // The end itself belongs to what lies behind.
+      // Reading backwards must include the last record itself.
       this.#oldest = after(end.next);
       this.#countedSince = now;
     }
@@ -95,7 +95,7 @@ export class DrawActivity {
   }
 }
 
-/** The message id behind that of a cursor, which may have more to it. */
+/** The message id that follows a cursor's. */
 function after(cursor: string): string {
   const [, index, ordinal] = /^(\d+)-(\d+)/.exec(cursor) ?? [];
   return `${index}-${Number(ordinal) + 1}`;

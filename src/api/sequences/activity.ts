@@ -16,7 +16,7 @@ const activityAnswer = Type.Object({
   }),
 });
 
-/** For the same pages as LIST_SEQUENCES. */
+/** Pages in the same way as LIST_SEQUENCES. */
 export const LIST_ACTIVITY = defineEndpoint({
   name: "listActivity",
   route: "GET /sequences/activity",

@@ -14,7 +14,7 @@ import { settingFields } from "../schema/fields.js";
 import { instant } from "../schema/responses.js";
 import { type ByRestName, EDGE_NAMES, type GrpcName } from "../schema/setting-names.js";
 
-/** Definitions as REST has them: what a request may set, what an answer tells, and the way between both and the domain. */
+/** Converts definitions to and from their REST and gRPC forms. */
 
 function byRestName<Value extends Readonly<Record<SettingName, unknown>>>(
   valueFor: (name: SettingName) => unknown,
@@ -22,7 +22,7 @@ function byRestName<Value extends Readonly<Record<SettingName, unknown>>>(
   return Object.fromEntries(SETTING_NAMES.map((name) => [EDGE_NAMES[name].rest, valueFor(name)])) as ByRestName<Value>;
 }
 
-/** Of a request that changes a definition. */
+/** The settings in a request that changes a definition. */
 export const settingProperties = byRestName<{
   readonly [Name in SettingName]: TOptional<TUnsafe<NonNullable<SettingChange[Name]>>>;
 }>((name) => Type.Optional(settingFields[name]));
@@ -60,14 +60,14 @@ export function definitionOf(definition: Definition): Static<typeof definitionAn
   };
 }
 
-/** int32 ends here: what may be more is an int64, and so a bigint. */
+/** Settings that can exceed this are int64, and therefore bigint. */
 const INT32_MAX = 2 ** 31 - 1;
 
 /** Makes a field without a setting a compile error. */
 type Settings = { readonly [Name in SettingName as GrpcName<Name>]: never };
 type Whole<Message> = { readonly [Field in keyof Required<Message>]: Message[Field] };
 
-/** A definition as ConfigInfo says it. */
+/** Converts a definition to a ConfigInfo message. */
 export function configInfoOf(definition: Definition): Whole<ConfigInfo> {
   const settings = SETTING_NAMES.map((name) => [EDGE_NAMES[name].grpc, wireValue(name, definition[name])]);
   return {

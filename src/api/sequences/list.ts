@@ -46,7 +46,7 @@ export const LIST_SEQUENCES = defineEndpoint({
   },
 });
 
-/** Of this node, which has just read the definitions as they are now. */
+/** A local read is enough: this node has just caught up to read the definitions. */
 async function standingOf(backend: Backend, prefix: string) {
   const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.

@@ -14,12 +14,11 @@ export const overlapField = Type.Boolean({
 });
 
 /**
- * Rejects a definition that could produce the same text as another sequence.
- *
- * @param field what the edge calls the template
- * @param options those of the definition's own call
+ * Rejects a definition that could produce the same number as another sequence.
+ * @param field the request's name for the template
+ * @param options the deadline of the change
  * @param caller learns about the other sequence only if it may read it
- * @throws Problem CONFLICT with a number that both would write
+ * @throws Problem CONFLICT with a number that both would produce
  */
 export async function requireOwnNumbers(
   backend: Backend,
@@ -41,8 +40,8 @@ export async function requireOwnNumbers(
 }
 
 /**
- * The same for many definitions, in order. The caller must have brought this node up to date.
- * @returns for each a sentence if another sequence could write its numbers
+ * Checks many definitions for overlaps, in order. This is a local read, so make a linearizable one first.
+ * @returns for each definition, a message if another sequence could produce its numbers
  */
 export async function sharedNumbers(
   backend: Backend,

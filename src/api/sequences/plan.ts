@@ -18,7 +18,7 @@ import { settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { ZoneCache } from "./zone-transitions.js";
 
-/** A file of sequences has as many, and may be as large. */
+/** The same limits as for a sequences file. */
 const SEQUENCES_MAX = 1000;
 const PLAN_BYTES_MAX = 1_048_576;
 
@@ -131,7 +131,7 @@ function differences(before: Definition, after: Definition): Static<typeof plann
     from: before[name] as unknown,
     to: after[name] as unknown,
   }));
-  // Governments change their clocks: the same name may stand for other rules than when it was configured.
+  // Time zone rules change, so the same name may stand for other rules than when it was configured.
   const hasNewRules = JSON.stringify(before.zoneTransitions) !== JSON.stringify(after.zoneTransitions);
   if (hasNewRules && before.timeZone === after.timeZone) {
     changes.push({

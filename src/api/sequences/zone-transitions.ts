@@ -7,7 +7,7 @@ import { invalidField } from "../schema/problem.js";
  * time-zone data differs from node to node.
  */
 export interface ExpandedZone {
-  /** The name as it is written in the database where the given one differs in case only. */
+  /** The given name, with the letter case of the time zone database. */
   readonly timeZone: string;
   /** Ascending, from 1970 to 2100; empty for a zone that always was UTC. */
   readonly zoneTransitions: readonly ZoneTransition[];
@@ -63,7 +63,7 @@ export class ZoneCache {
   }
 }
 
-/** The first whole second in (from, to] at which the offset is no longer that of `from`. */
+/** The first whole second in (from, to] at which the offset differs from that at `from`. */
 function firstChange(offsetAt: (time: number) => number, from: number, to: number): number {
   const before = offsetAt(from);
   let unchanged = from;

@@ -13,11 +13,11 @@ export interface AdmissionOptions {
   readonly access: CallerAccess;
   readonly backend: DrawBackend;
   readonly logger: Logger;
-  /** Ends the process: an invariant did not hold. */
+  /** Ends the process after an invariant was violated. */
   readonly crash: (violation: InvariantViolation) => void;
 }
 
-/** The node's side of draws that its front processes have read: finds out whose they are, and proposes them. */
+/** The node's side of forwarded draws: authorizes each one and proposes it. */
 export class Admission {
   readonly #options: AdmissionOptions;
 
@@ -56,7 +56,7 @@ export class Admission {
   }
 }
 
-/** The draw in the name of its caller. */
+/** Puts the authenticated caller into a draw's provenance. */
 function signed(command: Draw, { earlierPrincipals, ...known }: Omit<Caller, "requestId">): Draw {
   const { requestId, traceparent } = command.provenance;
   const isRemembered = command.idempotencyKey !== "" && earlierPrincipals !== undefined;

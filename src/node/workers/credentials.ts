@@ -3,7 +3,7 @@ import type { Authorisation, CallerAccess } from "../../api/auth/api-keys.js";
 import type { Bearer, KnownTokens } from "../../api/auth/jwt.js";
 import type { Role } from "../../api/auth/roles.js";
 
-/** What a caller sent to be known by. */
+/** The key or token that a caller sent. */
 export interface Credentials {
   readonly kind: "none" | "key" | "token";
   readonly text: string;
@@ -13,15 +13,15 @@ const CIPHER = "aes-256-ctr";
 const COUNTER_BYTES = 16;
 
 /**
- * Access as a front process has it: it knows no keys, and lets every call in. What its caller sent goes in the place of the
- * caller's name until the node is asked (`open`), sealed: names stand in logs, and keys must not.
+ * Authorization in a worker, which knows no keys and accepts every call. The credentials stand in for the caller's name
+ * until the draw is forwarded (`open`). They are encrypted, because names are logged and keys must not be.
  */
 export class CarriedCredentials implements CallerAccess {
   readonly tokens: KnownTokens | undefined;
   readonly #secret = randomBytes(32);
   #sealed = 0n;
 
-  /** @param takesTokens whether the node looks at Authorization at all */
+  /** @param takesTokens whether the node reads Authorization at all */
   constructor(takesTokens: boolean) {
     const bearer = async (token: string): Promise<Bearer> => ({ principal: token, role: "drawer" });
     this.tokens = takesTokens ? { areNeeded: true, bearer } : undefined;
@@ -36,7 +36,7 @@ export class CarriedCredentials implements CallerAccess {
     return undefined;
   }
 
-  /** @param principal as `authorise` gave it */
+  /** @param principal as returned by `authorise` */
   open(principal: string): Credentials {
     const [kind = "none", counter = "", sealed = ""] = principal.split(":");
     if (kind !== "key" && kind !== "token") return { kind: "none", text: "" };

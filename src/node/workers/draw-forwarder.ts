@@ -12,9 +12,9 @@ interface Waiting {
   readonly reject: (problem: Problem) => void;
 }
 
-/** The node, as the edges of a front process see it: draws go there, many in a message, and their answers come back. */
+/** A worker's backend. It forwards draws to the node in batches, and resolves them from the node's responses. */
 export class DrawForwarder implements DrawBackend {
-  /** As of the node's latest answer. */
+  /** Whether the node was the leader at its latest response. */
   isLeader = false;
   readonly #waiting = new Map<number, Waiting>();
   readonly #outbox: Outbox<CarriedDraw | AnsweredCall>;
@@ -43,7 +43,7 @@ export class DrawForwarder implements DrawBackend {
     return new Promise((resolve, reject) => this.#waiting.set(id, { resolve, reject }));
   }
 
-  /** For the node's metrics. */
+  /** Reports a finished request, for the node's metrics. */
   answered(call: AnsweredCall): void {
     this.#outbox.push(call);
   }

@@ -16,7 +16,7 @@ import {
 } from "@grpc/grpc-js";
 
 const MEBIBYTE = 1_048_576;
-/** What a node may answer at most (api/grpc/server-options.ts). */
+/** The largest response that a node sends (api/grpc/server-options.ts). */
 const ANSWER_BYTES_MAX = 64 * MEBIBYTE;
 const REQUEST_ID = "x-request-id";
 
@@ -24,18 +24,18 @@ type Call = ServerUnaryCall<Buffer, Buffer> | ServerWritableStream<Buffer, Buffe
 
 const asItIs = (bytes: Buffer): Buffer => bytes;
 
-/** Passes calls on to the node as they are, and answers as they come. */
+/** Proxies calls to the node without decoding them. */
 export class GrpcRelay {
   readonly #client: Client;
 
-  /** @param path of the socket at which the node answers */
+  /** @param path the node's Unix socket */
   constructor(path: string) {
     this.#client = new Client(`unix:${path}`, credentials.createInsecure(), {
       "grpc.max_receive_message_length": ANSWER_BYTES_MAX,
     });
   }
 
-  /** Adds all methods of a service, but for those that `own` answers. */
+  /** Adds all methods of a service. Those in `own` are served here, and the others are proxied. */
   addService(
     server: Server,
     definition: ServiceDefinition,
@@ -88,7 +88,7 @@ export class GrpcRelay {
       onward.once("metadata", (initial) => nameCall(call, initial));
       onward.once("error", (error: ServiceError) => call.emit("error", statusOf(error)));
       call.once("cancelled", () => onward.cancel());
-      // grpc-js declares its own kind of stream, and makes Node's.
+      // grpc-js declares its own stream type, but the object is a Node stream.
       onward.pipe(call as unknown as Writable);
     };
   }

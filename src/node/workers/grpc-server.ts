@@ -20,11 +20,11 @@ export interface WorkerGrpcOptions
   readonly access: CallerAccess;
   readonly draws: DrawBackend;
   readonly plugins: readonly PluginProtocol[];
-  /** Of the socket at which the node answers all that is no draw. */
+  /** The Unix socket on which the node serves everything except draws. */
   readonly innerPath: string;
 }
 
-/** gRPC as a front process serves it: draws are read and answered here, by the very code of the node; the rest goes there. */
+/** A worker's gRPC server. It serves draws with the same code as the node, and proxies all other calls. */
 export function buildWorkerGrpcServer(options: WorkerGrpcOptions): GrpcServer {
   const server = new Server(serverOptions);
   const requestIds = new RequestIds();

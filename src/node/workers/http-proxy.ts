@@ -8,14 +8,14 @@ import { Problem } from "../../api/schema/problem.js";
 const OF_ONE_CONNECTION: ReadonlySet<string> = new Set([
   ...["connection", "keep-alive", "proxy-connection", "te", "trailer", "upgrade"],
 ]);
-/** Only proxies that are trusted may say how they were called. */
+/** Headers that are passed on only from trusted proxies. */
 const OF_PROXIES: ReadonlySet<string> = new Set(["x-forwarded-host", "x-forwarded-proto", "x-forwarded-port"]);
 /** After these errors, the node certainly hasn't read the request. */
 const UNREACHED: ReadonlySet<string | undefined> = new Set(["ECONNREFUSED", "ENOENT"]);
 
 /**
- * Passes requests on to the node as they are, and answers as they come.
- * @param path of the socket at which the node answers
+ * Proxies requests to the node, and streams its responses back.
+ * @param path the node's Unix socket
  * @param proxies undefined: none is trusted
  */
 export function httpRelay(path: string, proxies: TrustedProxies | undefined) {
@@ -28,10 +28,10 @@ export function httpRelay(path: string, proxies: TrustedProxies | undefined) {
     for (const [name, value] of headersOf(request)) {
       if (isTrusted || !OF_PROXIES.has(name.toLowerCase())) onward.appendHeader(name, value);
     }
-    // HTTP/1.0 needs none; what goes on is HTTP/1.1.
+    // HTTP/1.0 needs no Host header, but the proxied request is HTTP/1.1.
     if (headers.host === undefined) onward.appendHeader("host", "");
     onward.appendHeader("x-forwarded-for", peer);
-    // The node knows how long an answer may take.
+    // The node enforces the timeouts.
     response.setTimeout(0);
     passBack(onward, request, response);
     request.pipe(onward);
@@ -48,7 +48,7 @@ function passBack(onward: ClientRequest, request: IncomingMessage, response: Ser
     answer.once("error", () => response.destroy());
   });
   onward.on("error", (error: NodeJS.ErrnoException) => {
-    // The relay is transparent: if the node broke the connection, so does this.
+    // The proxy is transparent: if the node broke the connection, so does the proxy.
     if (response.headersSent || !UNREACHED.has(error.code)) response.destroy();
     else refuse(request, response);
   });

@@ -1,4 +1,4 @@
-/** What comes up in one turn of the event loop goes in one message: a message costs much more than what it holds. */
+/** Sends all items of one event loop turn in one message, since a message costs much more than an item. */
 export class Outbox<Item> {
   readonly #send: (items: readonly Item[]) => void;
   #items: Item[] = [];

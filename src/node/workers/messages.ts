@@ -5,18 +5,21 @@ import type { CommandResult } from "../../sequence/result.js";
 
 import type { Credentials } from "./credentials.js";
 
-/** What a node and its front processes tell each other. Both are of one version: they begin and end together. */
+/** The messages between a node and its workers. Both run the same version, because they start and stop together. */
 
-/** The variable by which a process knows that it is a front process: others may be workers of a cluster of Node's, too. */
+/**
+ * The environment variable that marks a worker. `cluster.isWorker` isn't enough: a program that embeds Folio may use
+ * node:cluster too.
+ */
 export const WORKER_MARKER = "FOLIO_FRONT";
 
 export interface CarriedDraw {
-  /** Of this draw among those of its process. */
+  /** Unique within the worker. */
   readonly id: number;
-  /** The node puts its caller's name into it. */
+  /** The node fills in the caller's name. */
   readonly command: Draw;
   readonly credentials: Credentials;
-  /** From now on; undefined: the node's own. */
+  /** Relative to now; undefined: the node's default. */
   readonly deadlineMs: number | undefined;
 }
 
@@ -24,7 +27,7 @@ export interface CarriedProblem {
   readonly code: ProblemCode;
   readonly message: string;
   readonly errors: readonly FieldError[];
-  /** The caller that got the answer, as far as the node knows. */
+  /** The caller, as far as the node knows it. */
   readonly principal: string;
   readonly retryAfterMs: number | undefined;
 }
@@ -33,29 +36,29 @@ export type CarriedAnswer =
   | { readonly id: number; readonly result: CommandResult; readonly atLeader: boolean }
   | { readonly id: number; readonly problem: CarriedProblem };
 
-/** Where the node itself answers what is not a draw: paths of sockets. */
+/** The Unix sockets on which the node serves everything except draws. */
 export interface InnerPorts {
   readonly rest: string;
   readonly grpc: string;
 }
 
 export type ToNode =
-  /** The front process is ready for messages. */
+  /** The worker is ready for messages. */
   | { readonly kind: "starts" }
-  /** Callers may connect. */
+  /** The worker is listening. */
   | { readonly kind: "listens" }
-  /** It cannot listen, and ends. */
+  /** The worker can't listen, and exits. */
   | { readonly kind: "fails"; readonly sentence: string }
-  /** Callers go elsewhere from now on. */
+  /** The worker has told its clients to move to other nodes. */
   | { readonly kind: "sentAway" }
-  /** For the node's log: two processes would write into each other's lines. */
+  /** A line for the node's log. Two processes writing to it directly would interleave. */
   | { readonly kind: "line"; readonly line: string }
   | { readonly kind: "calls"; readonly draws: readonly CarriedDraw[]; readonly answered: readonly AnsweredCall[] };
 
 export type ToWorker =
   | { readonly kind: "begin"; readonly nodeId: number; readonly inner: InnerPorts }
   | { readonly kind: "answers"; readonly answers: readonly CarriedAnswer[] }
-  /** Callers are to go elsewhere. */
+  /** Tell clients to move to other nodes. */
   | { readonly kind: "sendAway" }
-  /** Calls under way are answered, and the process ends. */
+  /** Finish the requests in flight, and exit. */
   | { readonly kind: "close" };

@@ -10,12 +10,12 @@ import type { Admission } from "./admission.js";
 import { Outbox } from "./ipc-batcher.js";
 import { type CarriedAnswer, type InnerPorts, type ToNode, type ToWorker, WORKER_MARKER } from "./messages.js";
 
-/** One that ended is started again after that long. */
+/** A worker that exited is restarted after this delay. */
 const RESTART_MS = 500;
-/** Longer than the edges of one give their callers when they close. */
+/** Longer than a worker's servers take to drain. */
 const CLOSE_MS = 8000;
 
-/** What front processes need of the node that has them. */
+/** What workers need from their node. */
 export interface WorkerHost {
   readonly nodeId: number;
   readonly logger: Logger;
@@ -25,13 +25,13 @@ export interface WorkerHost {
 
 interface WorkerPoolOptions extends WorkerHost {
   readonly count: number;
-  /** Where the logger's lines go, for those of the front processes. */
+  /** Writes a worker's log line to the node's log. */
   readonly writeLine: (line: string) => void;
-  /** The folder of the sockets between them and the node, accessible only to this user. */
+  /** The folder of the Unix sockets between the workers and the node, accessible only to this user. */
   readonly folder: string;
 }
 
-/** @returns undefined where this process can have none */
+/** @returns a factory for the pool; undefined if this process can't have workers */
 export function workersFor({
   logger,
   ...options
@@ -43,22 +43,22 @@ export function workersFor({
     process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
     return (desk) => new WorkerPool({ ...options, ...desk, folder });
   } catch (error) {
-    // As in a container that may write nowhere but to its data.
+    // For example, in a container that can write only to its data directory.
     const why = (error as Error).message;
     logger.warn(`this node has no front processes, since there is no folder for temporary files: ${why}`);
     return undefined;
   }
 }
 
-/** How one came to its end. */
+/** How a worker exited. */
 interface Ending {
   readonly code: number | null;
   readonly signal: string | null;
 }
 
 /**
- * Processes that listen at a node's public ports, read calls and write answers, so that the node itself is left with the draws,
- * many in a message. They are this very program again, and end with the node.
+ * Worker processes that listen on the node's public ports, parse requests and write responses, so that the node gets
+ * only batches of draws. They run this same program, and exit with the node.
  */
 export class WorkerPool {
   readonly #options: WorkerPoolOptions;
@@ -70,7 +70,7 @@ export class WorkerPool {
     this.#options = options;
   }
 
-  /** Where the node has to listen before they start. */
+  /** The sockets on which the node must listen before the workers start. */
   get inner(): InnerPorts {
     const { folder } = this.#options;
     return { rest: join(folder, "rest"), grpc: join(folder, "grpc") };
@@ -78,12 +78,12 @@ export class WorkerPool {
 
   /** Resolves once all of them listen. @throws ListenFailure, Interrupted */
   async start(): Promise<void> {
-    // Structured clones: what answers of one message share is sent once.
+    // With structured clones, objects that the responses of one message share are sent once.
     cluster.setupPrimary({ serialization: "advanced" });
     await Promise.all(Array.from({ length: this.#options.count }, () => this.#begin()));
   }
 
-  /** Callers go elsewhere from now on. @returns when those who are in the middle of calls know it */
+  /** Sends clients to other nodes. @returns when busy clients have been told */
   async sendAway(): Promise<void> {
     this.#isClosing = true;
     const sent = [...this.#listening].map(
@@ -97,7 +97,7 @@ export class WorkerPool {
     await Promise.all(sent);
   }
 
-  /** Resolves when they have answered what was under way, and ended. */
+  /** Resolves when all workers have finished their requests and exited. */
   async close(): Promise<void> {
     this.#isClosing = true;
     const all = [...this.#listening, ...this.#starting];
@@ -164,7 +164,7 @@ export class WorkerPool {
     }
   }
 
-  /** As long as it fails, it is tried again. */
+  /** Restarts a worker, and keeps retrying if that fails. */
   #replace(ending: Partial<Ending>, why = "a front process ended"): void {
     if (this.#isClosing) return;
     this.#options.logger.warn(ending, `${why}: another one takes its place`);

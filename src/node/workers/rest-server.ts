@@ -13,7 +13,7 @@ import { httpRelay } from "./http-proxy.js";
 export interface WorkerRestOptions extends ServerOptions {
   readonly access: CallerAccess;
   readonly draws: Pick<Backend, "propose">;
-  /** Of the socket at which the node answers all that is no draw. */
+  /** The Unix socket on which the node serves everything except draws. */
   readonly innerPath: string;
 }
 
@@ -23,7 +23,7 @@ const DRAWS: Readonly<Record<string, RegExp>> = {
   POST: /^\/api\/v1\/(next|batch|batch\/[^/?]+)(\?|$)/,
 };
 
-/** REST as a front process serves it: draws are read and answered here, by the very code of the node; the rest goes there. */
+/** A worker's REST server. It serves draws with the same code as the node, and proxies all other requests. */
 export async function buildWorkerRestServer(options: WorkerRestOptions): Promise<RestApp> {
   const app = openServer(options);
   answerInOrder(app, options);
@@ -48,9 +48,9 @@ function isDraw({ method = "", url = "", headers }: IncomingMessage): boolean {
   return DRAWS[method]?.test(url) === true && !SENT_FOR_PAGES.some((name) => name in headers);
 }
 
-/** @param takes answers some requests itself; the others go to the app */
+/** @param takes returns true if it handles the request itself. Other requests go to fastify. */
 function divert({ server }: RestApp, takes: (request: IncomingMessage, response: ServerResponse) => boolean): void {
-  // The last one is the framework's; those before it watch over the connections.
+  // The last listener is fastify's. Those before it track connections.
   const answer = server.listeners("request").at(-1) as (request: IncomingMessage, response: ServerResponse) => void;
   server.off("request", answer);
   server.on("request", (request, response) => {

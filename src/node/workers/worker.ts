@@ -13,10 +13,10 @@ import { buildWorkerGrpcServer } from "./grpc-server.js";
 import type { ToNode, ToWorker } from "./messages.js";
 import { buildWorkerRestServer } from "./rest-server.js";
 
-/** One of a node's front processes (pool.ts), from its first message until the node closes it. */
+/** Runs a worker process (pool.ts) until the node closes it. */
 export async function runWorker(config: Config): Promise<void> {
   const post = (message: ToNode): void => {
-    // The node may have ended, and this process ends with it.
+    // The node may have exited. This process then exits too.
     if (process.connected) process.send?.(message, undefined, undefined, () => undefined);
   };
   const firstMessage = once(process, "message") as Promise<[ToWorker]>;
@@ -26,7 +26,7 @@ export async function runWorker(config: Config): Promise<void> {
   const { nodeId } = begin;
   const logger = createLogger({ level: config.logLevel, nodeId }, { write: (line) => post({ kind: "line", line }) });
   process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));
-  // Only the node speaks with its peers.
+  // Only the node talks to its peers.
   const security = await openSecurity({ ...config, nodeId, peerTlsDir: "" }, logger);
   const access = new CarriedCredentials(config.tokens !== undefined || config.tokenSecret !== "");
   const draws = new DrawForwarder(access, post);
@@ -42,7 +42,7 @@ export async function runWorker(config: Config): Promise<void> {
     crash: (violation: Error) => {
       logger.fatal({ err: violation }, "this front process can no longer be trusted and ends");
       process.exitCode = 1;
-      // Once the line is on its way.
+      // Disconnect rather than exit, so that the log line is sent first.
       process.disconnect();
     },
   };

@@ -10,8 +10,8 @@ import { addressOf } from "../request-context.js";
 import type { RestApp, RestOptions } from "../types.js";
 
 /**
- * Authorises and limits the routes of this scope that have `config.access`, in that order of
- * hooks: a call's budget is spent before its key may be refused, so that guessing is limited.
+ * Adds rate limits and authorization to all routes of this scope. A request counts against the limit before its key is
+ * checked, so that guessing keys is limited too.
  */
 export async function controlAccess(
   app: RestApp,
@@ -35,7 +35,7 @@ export async function controlAccess(
     return authorisation.ok && problemOfHeld(this, authorisation) === undefined;
   });
   if (tokens !== undefined) {
-    // Before the routes' own hooks, which know nothing of waiting.
+    // Verifying a token is asynchronous, so it runs before the routes' own synchronous hooks.
     app.addHook("onRequest", readToken);
   }
   if (limiter !== undefined) await limitRates(app, { access, limiter, proxies });
@@ -50,18 +50,20 @@ export async function controlAccess(
     if (route.config?.takesClientCredentials === true) before.push(guard);
     else route.onRequest = [...[route.onRequest ?? []].flat(), guard];
     if (route.config?.takesTicket === true) {
-      // First: what it holds is judged as if it had been sent.
+      // Runs first, so that the ticket's credentials are checked as if they had been sent as headers.
       const readTicket = async (request: FastifyRequest) => {
         if (await openTicket(request, tickets)) await readToken(request);
       };
       route.onRequest = [readTicket, ...[route.onRequest ?? []].flat()];
     }
-    // The body may say which sequence is meant.
+    // Runs after parsing, because the body may name the sequence.
     route.preValidation = [...before, refuseHeld];
   });
 }
 
-/** @returns whether there was one @throws Problem UNAUTHENTICATED */
+/**
+ * Turns a ticket into the headers that it stands for. @returns whether there was one @throws Problem UNAUTHENTICATED
+ */
 async function openTicket({ query, headers }: FastifyRequest, tickets: RestOptions["tickets"]): Promise<boolean> {
   const { ticket } = Object(query);
   if (ticket === undefined) return false;
@@ -129,12 +131,12 @@ function roleFor(needed: Role, config: FastifyContextConfig, query: unknown): Ro
 const BASIC = /^Basic +(?<pair>[A-Za-z0-9+/=]{1,2000}) *$/i;
 
 interface ClientCredentials {
-  /** What the client's name may be; empty: it says none. */
+  /** The possible readings of the client's name; empty if it sent none. */
   readonly names: readonly string[];
   readonly secret: string | undefined;
 }
 
-/** In Authorization, else in the body (RFC 6749, 2.3.1). */
+/** Reads client credentials from Authorization, or else from the body (RFC 6749, 2.3.1). */
 export function clientCredentialsOf({ headers, body }: Pick<FastifyRequest, "headers" | "body">): ClientCredentials {
   const pair = BASIC.exec(headers.authorization ?? "")?.groups?.["pair"];
   if (pair === undefined) {
@@ -144,7 +146,7 @@ export function clientCredentialsOf({ headers, body }: Pick<FastifyRequest, "hea
   const text = Buffer.from(pair, "base64").toString();
   const colon = text.indexOf(":");
   const name = text.slice(0, Math.max(0, colon));
-  // The standard has both encoded as in a form, and many a program sends them as they are. Keys hold nothing that this would change.
+  // OAuth requires form encoding for both, but many clients send them raw. Decoding never changes a key.
   return { names: [name, formDecoded(name)].filter(isText), secret: formDecoded(text.slice(colon + 1)) };
 }
 
@@ -180,7 +182,7 @@ async function limitRates(
   });
 }
 
-/** The plugin makes its store itself, so the limiter that gRPC shares reaches it by a closure. */
+/** The plugin instantiates its own store, so a closure gives it the limiter that gRPC shares. */
 function sharedStore(limiter: RateLimiter): FastifyRateLimitStoreCtor {
   return class SharedStore {
     incr(key: string, callback: (error: Error | null, result?: { current: number; ttl: number }) => void): void {

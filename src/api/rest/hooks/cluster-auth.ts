@@ -2,10 +2,10 @@ import { type ApiKeys, type Authorisation, tokenIn } from "../../auth/api-keys.j
 import type { Role } from "../../auth/roles.js";
 import { ownBudgetSpent, Problem, refusedCall } from "../../schema/problem.js";
 
-/** What of a call says who makes it. */
+/** The credentials of a request. */
 interface Credentials {
   readonly authorization: string | undefined;
-  /** undefined: there is none, or none counts. */
+  /** undefined: no key was sent, or keys don't apply. */
   readonly key: string | undefined;
 }
 
@@ -18,7 +18,7 @@ export class ClusterCallers {
   }
 
   /**
-   * @returns undefined: it comes with neither of them
+   * @returns undefined if the request has neither a token nor a cluster key
    * @throws Problem UNAUTHENTICATED, FORBIDDEN or RATE_LIMIT_EXCEEDED
    */
   async find(

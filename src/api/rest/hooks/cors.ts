@@ -5,13 +5,13 @@ import type { RestApp, RestOptions } from "../types.js";
 import { isChanging } from "../validator.js";
 import { isOriginOfMember, schemeOf } from "./member-origins.js";
 
-/** Any page may read and change. */
+/** Allows every origin to read and change. */
 const ANY = "*";
 
-/** Which origins' pages may call, besides this node's own. */
+/** Whether web pages of an origin may call this node. */
 export type AllowedPages = (origin: string) => boolean;
 
-/** Those of the configuration, and the console of every other member: it goes on to this node when its own is gone. */
+/** Allows the configured origins, and those of the other members, whose consoles fail over to this node. */
 export function allowedPages({
   allowedOrigins = [],
   backend,
@@ -22,23 +22,23 @@ export function allowedPages({
   return (origin) => isNamed(origin) || isOriginOfMember(origin, backend.cluster(), scheme);
 }
 
-/** @param allowedOrigins of the configuration */
+/** Allows only the configured origins. */
 export function namedPages(allowedOrigins: readonly string[]): AllowedPages {
   return (origin) => allowedOrigins.includes(ANY) || allowedOrigins.includes(origin);
 }
 
-/** What a page may see of an answer besides its body. */
+/** The response headers that a page may read. */
 const EXPOSED = ["ETag", "Idempotency-Replayed", "X-Request-ID", "Retry-After", "Allow"];
 const EXPOSED_LIMITS = ["RateLimit-Limit", "RateLimit-Remaining", "RateLimit-Reset"];
 const PREFLIGHT_SECONDS = 600;
 
 /**
- * Lets pages of these origins call, by the CORS protocol. Before all other hooks, so that they may read refusals, too, and
- * before methods are collected: the plugin has a route of its own for OPTIONS.
+ * Adds CORS for the allowed origins. Call it before all other hooks, so that pages can read errors too, and before
+ * methods are collected, because the plugin adds its own OPTIONS route.
  */
 export async function answerAllowedPages(app: RestApp, isAllowed: AllowedPages): Promise<void> {
   await app.register(cors, {
-    // Other origins are answered as if there were no CORS.
+    // Other origins get no CORS headers.
     origin: (origin, done) => done(null, origin !== undefined && isAllowed(origin)),
     methods: ["GET", "HEAD", "POST", "PUT", "DELETE"],
     exposedHeaders: [...EXPOSED, ...EXPOSED_LIMITS],
@@ -47,13 +47,12 @@ export async function answerAllowedPages(app: RestApp, isAllowed: AllowedPages):
   });
 }
 
-/** Browsers send at least one of these with what a page asks for; what comes without them is no page's. */
+/** Browsers send at least one of these headers with a page's requests. Programs send none. */
 export const SENT_FOR_PAGES = ["origin", "referer", "sec-fetch-site"] as const;
 
 /**
- * Refuses what changes something and was sent by a page of another origin, which needs no more than an image for a GET that
- * draws. Browsers ask for leave (CORS) only before calls that such a page could not have made by a link or a form.
- * Call it before the routes are added.
+ * Rejects changes that a page of another origin sends. CORS isn't enough: browsers send no preflight for a link, a form
+ * or an image, and a GET can draw. Call it before the routes are added.
  */
 export function refuseForeignPages(app: RestApp, isAllowed: AllowedPages): void {
   const refuse = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
@@ -66,15 +65,15 @@ export function refuseForeignPages(app: RestApp, isAllowed: AllowedPages): void 
 }
 
 function refusal(page: string): Problem {
-  // Pages from files and in sandboxes call themselves "null".
+  // Pages from files and in sandboxes have the origin "null".
   const from = page === "" || page === "null" ? "a page of another origin" : `a page of ${page}`;
   return new Problem("FORBIDDEN", `${from} may not do that here: ALLOWED_ORIGINS names the origins that may`);
 }
 
 /**
- * The origin of the page that sent the request, "" where the browser keeps it to itself; undefined: a page of this very
- * node's, the address bar, or no browser at all. Browsers tell the relation in Sec-Fetch-Site, but to HTTPS and loopback
- * only (Fetch Metadata §2); elsewhere the origins are compared.
+ * The origin of the foreign page that sent the request, or "" if the browser withholds it. undefined: the request comes
+ * from this node's own page, the address bar or a program. Browsers send Sec-Fetch-Site only to HTTPS and loopback
+ * (Fetch Metadata §2), so elsewhere the origins are compared.
  */
 function foreignPage(request: FastifyRequest): string | undefined {
   const { origin, referer, "sec-fetch-site": relation } = request.headers;
@@ -91,7 +90,7 @@ function isOwn(page: string, { host, headers }: FastifyRequest): boolean {
   return headers["x-api-key"] !== undefined && URL.canParse(page) && new URL(page).hostname === own;
 }
 
-/** An image or a link has no Origin, but most often a Referer. */
+/** An image or a link sends no Origin, but usually a Referer. */
 function originOf(referer: string | undefined): string | undefined {
   return referer !== undefined && URL.canParse(referer) ? new URL(referer).origin : undefined;
 }

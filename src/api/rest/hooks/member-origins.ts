@@ -5,17 +5,17 @@ const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]"]);
 
 export type Scheme = "http" | "https";
 
-/** Members speak TLS if this one does. */
+/** All members use TLS if this one does. */
 export function schemeOf({ tls }: Pick<RestOptions, "tls">): Scheme {
   return tls === undefined ? "http" : "https";
 }
 
-/** Where the members serve REST, as a browser's address bar would have it: http://10.0.0.2:8080 */
+/** The origins of the members' REST ports, such as http://10.0.0.2:8080 */
 export function memberOrigins({ nodes }: ClusterView, scheme: Scheme): readonly string[] {
   return nodes.map(({ restAddress }) => `${scheme}://${restAddress}`).filter((url) => URL.canParse(url));
 }
 
-/** A member on this machine goes by several names. */
+/** Whether the origin is a member's. All loopback names count as the same host. */
 export function isOriginOfMember(origin: string, view: ClusterView, scheme: Scheme): boolean {
   if (!URL.canParse(origin)) return false;
   const { host, hostname, port, protocol } = new URL(origin);

@@ -4,13 +4,13 @@ import { Problem } from "../../schema/problem.js";
 import type { RestApp } from "../types.js";
 import { type Calls, suggestRoute } from "./route-suggestion.js";
 
-/** Files of the documentation's pages: their plugin registers them by rules of its own. */
+/** The Swagger UI plugin registers its files by its own rules. */
 const PAGES = "/swagger";
 /** Long enough that an overlong prefix reaches validation and gets a clear error. */
 export const PARAMETER_LENGTH_MAX = 2000;
 const SHOWN_PATH_LENGTH_MAX = 200;
 
-/** Methods by URL pattern, of all routes added from now on except pages. */
+/** Collects the methods of each URL pattern, for all routes that are added afterwards except Swagger UI's. */
 export function collectMethods(app: RestApp): Calls {
   const methodsByUrl = new Map<string, Set<string>>();
   app.addHook("onRoute", ({ url, method }) => {
@@ -23,13 +23,13 @@ export function collectMethods(app: RestApp): Calls {
 }
 
 /**
- * Answers what is no call, before any body is read: 405 with Allow where a URL exists and the method does not, else 404.
- * Both name the call that was most likely meant. Call it after all routes are there.
+ * Rejects requests without a route before their body is read: 405 with Allow if only the method is wrong, otherwise
+ * 404. Both suggest the most likely route. Call it after all routes are added.
  */
 export function refuseOtherCalls(app: RestApp, calls: Calls): void {
   const allowedAt = allowedMethods(calls);
   app.addHook("onRequest", (request, reply, done) => {
-    // OPTIONS has a route that takes every URL, for pages that may call: those have their answer by now.
+    // The CORS plugin's OPTIONS route matches every URL. Allowed origins already have their response by now.
     if (!request.is404 && request.method !== "OPTIONS") return done();
     const path = shownPath(request);
     const call = suggestRoute(request.method, path, calls);
@@ -48,8 +48,8 @@ export function refuseOtherCalls(app: RestApp, calls: Calls): void {
 type Allowed = ReadonlySet<string>;
 
 /**
- * Finds a URL's methods by the rules that calls are found by. Made at the first wrong call: as routes of their own, all wrong methods of all
- * URLs took a tenth of every start.
+ * Finds the methods of a URL with the same router as fastify's, built on first use. Registering a route for every wrong
+ * method took a tenth of the start-up time.
  */
 function allowedMethods(calls: Calls): (url: string) => Allowed | undefined {
   let router: ReturnType<typeof findMyWay> | undefined;

@@ -2,9 +2,9 @@
 export type Calls = ReadonlyMap<string, ReadonlySet<string>>;
 
 /**
- * The call that a request to a wrong place or by a wrong method was most likely meant to be, in words that tell how to send
- * it. Slashes, letter case and the version's path are overlooked, and a name may stand in the path instead of the body.
- * @returns undefined: nothing is near
+ * Suggests the route that a request with a wrong path or method most likely meant, in words. It ignores slashes, letter
+ * case and /api/v1, and allows for a field in the path instead of the body or vice versa.
+ * @returns undefined if no route is close
  */
 export function suggestRoute(method: string, path: string, calls: Calls): string | undefined {
   const given = partsOf(path);
@@ -24,7 +24,7 @@ export function suggestRoute(method: string, path: string, calls: Calls): string
   return inPath === undefined ? undefined : `${method} ${inPath}`;
 }
 
-/** /next/:prefix as /next and prefix; undefined where no name ends the pattern. */
+/** Splits /next/:prefix into /next and prefix; undefined if the pattern doesn't end in a parameter. */
 function withoutName(pattern: string): { readonly url: string; readonly name: string } | undefined {
   const { url, name } = /^(?<url>.+)\/:(?<name>\w+)$/.exec(pattern)?.groups ?? {};
   return url === undefined || name === undefined ? undefined : { url, name };
@@ -32,7 +32,7 @@ function withoutName(pattern: string): { readonly url: string; readonly name: st
 
 const VERSION = /^(api|v[0-9]+)$/i;
 
-/** What stands between slashes, but for the version's path before it. */
+/** The segments of a path, without a leading /api/v1. */
 function partsOf(path: string): readonly string[] {
   const parts = path.split("/").filter((part) => part !== "");
   const first = parts.findIndex((part) => !VERSION.test(part));
@@ -44,7 +44,7 @@ function fits(wanted: readonly string[], given: readonly string[]): boolean {
   return wanted.length === given.length && wanted.every(isSame);
 }
 
-/** The pattern with the names that were given. */
+/** Fills a pattern's parameters with the request's segments. */
 function filled(pattern: string, given: readonly string[]): string {
   const parts = pattern.split("/");
   const before = parts.length - given.length;
