@@ -78,7 +78,9 @@ t.test(
   { skip: skipWithout(CRASHING) },
   async (t) => {
     let command = commandOfVersion(CRASHING);
-    const { cluster } = await realClusterIn(t, { command: () => command, run });
+    const ended: number[] = [];
+    const onUnexpectedExit = ({ id }: { readonly id: number }) => ended.push(id);
+    const { cluster } = await realClusterIn(t, { command: () => command, run, onUnexpectedExit });
     const draw = (document_ref: string, document_date: string, key?: string) =>
       post(cluster, "next", { prefix: "A", document_ref, document_date }, key);
     const year = new Date().getUTCFullYear();
@@ -91,7 +93,7 @@ t.test(
     for (const number of [`A${year - 1}-2`, `A${year}-1`])
       await post(cluster, "void", { prefix: "A", full_number: number, reason: "test" });
     const fatal = draw("x", january, "k").catch(() => undefined);
-    await until(() => cluster.ids.filter((id) => cluster.pid(id) === undefined).length >= 2);
+    await until(() => ended.length >= 2);
     t.pass("this request ends a majority of the old nodes");
 
     for (const id of cluster.ids) if (cluster.pid(id) !== undefined) await cluster.kill(id);
