@@ -5,7 +5,7 @@ import { takesKey } from "../../cli/base/key-option.js";
 
 export interface StockConnection {
   /** Base address of a node's port for stock. */
-  readonly server: string;
+  readonly server?: string;
   readonly apiKey: string;
 }
 
@@ -17,6 +17,7 @@ const CODES: Readonly<Record<number, ExitCode>> = {
   429: exitCode.notExecuted,
   503: exitCode.notExecuted,
 };
+const DEFAULT_SERVER = "http://127.0.0.1:8081";
 const PATIENCE_MS = 30_000;
 export const ITS_PORT =
   "name it with --server. A node has one where INVENTORY_PORT is set, such as 8090 after: INVENTORY_PORT=8090 npm start";
@@ -25,16 +26,17 @@ export const ITS_PORT =
 export function talksToStock(command: Command, preset: string, examples: readonly string[]): Command {
   return takesKey(command, preset)
     .addOption(
-      new Option("--server <address>", "a node's port for stock (INVENTORY_PORT)")
-        .env("FOLIO_STOCK_SERVER")
-        .default("http://127.0.0.1:8081"),
+      new Option(
+        "--server <address>",
+        `a node's port for stock (INVENTORY_PORT); default: FOLIO_SERVER, or ${DEFAULT_SERVER}`,
+      ).env("FOLIO_STOCK_SERVER"),
     )
     .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`);
 }
 
 /** @param method of a call with a body @returns the answer's JSON @throws CommandFailure */
 export async function callStock<Answer>(
-  { server, apiKey }: StockConnection,
+  { server = process.env["FOLIO_SERVER"]?.split(",")[0] || DEFAULT_SERVER, apiKey }: StockConnection,
   path: string,
   body?: object,
   method: "POST" | "PUT" = "POST",

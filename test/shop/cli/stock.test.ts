@@ -66,4 +66,9 @@ t.test("stock is set aside for a store", async (t) => {
   t.match(await folio(`stock allot s1 NONE 4 ${at}`), { code: 3, stderr: /NONE/ });
   t.match(await folio(`stock allot s1 SKU-001 -- -4 ${at}`), { code: 2 });
   t.match(await folio(`stock allot s1 SKU-001 5 --server ${server}`), { code: 5 });
+  t.match(
+    await folio("stock allot s1 SKU-001 6 --api-key admin-demo", { FOLIO_SERVER: server }),
+    { code: 0 },
+    "at FOLIO_SERVER",
+  );
 });
