@@ -2,7 +2,7 @@ import type { FastifyReply, FastifyRequest, FastifySchemaCompiler, RouteOptions 
 import { type TSchema, Type } from "typebox";
 import { type FieldError, invalidField, invalidFields, type Problem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
-import { queryBeside, strayCheck, type strayLog } from "../schema/unknown-fields.js";
+import { type OlderService, queryBeside, strayCheck, type strayLog } from "../schema/unknown-fields.js";
 import { type FieldCheck, fieldCheck } from "../schema/validator.js";
 import type { RestApp } from "./types.js";
 
@@ -83,12 +83,13 @@ const straysFirst: Rejection = (invalid, strays) => invalidFields(strays.length 
 export function strayValidator(
   passedOver: ReturnType<typeof strayLog>,
   reject = straysFirst,
+  fallback: OlderService = {},
 ): FastifySchemaCompiler<TSchema> {
   return (part) => {
     const { schema, method, url, httpPart } = part;
     const validate = requestValidator(part) as (value: unknown) => Verdict;
     const hasStrays = httpPart === "body" || httpPart === "querystring";
-    const straysIn = hasStrays ? strayCheck(schema, passedOver(`${method} ${url}`)) : () => [];
+    const straysIn = hasStrays ? strayCheck(schema, passedOver(`${method} ${url}`), fallback) : () => [];
     return (value: unknown) => {
       const result = validate(value);
       const strays = straysIn(value);

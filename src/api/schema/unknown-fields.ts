@@ -4,8 +4,8 @@ import type { FieldError } from "./problem.js";
 import { type FieldCheck, nearName, plainName, shownName, unknownAmong } from "./validator.js";
 
 /**
- * An object rejects every field that it doesn't read, unless it belongs to an older service, whose callers send more. There an unknown
- * field passes and is logged once, except if it is nearly a field of the call or its record, or is in the service's table.
+ * For the shop's and the older services' calls, whose callers send more than is read. An unknown field is ignored and logged once,
+ * unless it is nearly a field of the call or its record, or is in the service's table.
  */
 
 const RULES = Symbol("stray fields");
@@ -20,6 +20,8 @@ export interface OlderService {
   readonly synonyms?: readonly string[];
   /** By name: the field to send, or a sentence that says what to do. */
   readonly instead?: Readonly<Record<string, string>>;
+  /** Whether ignoring a field of this name would be costly. */
+  readonly rejects?: (name: string, known: readonly string[]) => boolean;
 }
 
 interface UnknownFieldRules {
@@ -31,6 +33,10 @@ interface UnknownFieldRules {
   readonly sentBack?: readonly string[];
   /** `sentBack` applies only if the object has these fields, which show that it is a record that was read. */
   readonly readIf?: readonly string[];
+  /** Ignored, though they resemble a field of the call. */
+  readonly harmless?: readonly string[];
+  /** In a query: the fields of the body. */
+  readonly misplaced?: readonly string[];
 }
 
 interface SchemaNode {
@@ -45,8 +51,10 @@ export function withUnknownFields<Schema extends TSchema>(schema: Schema, rules:
 
 /** The query schema of a route that takes all its input from this body. */
 export function queryBeside(body: TSchema): TSchema {
-  const instead = Object.fromEntries(namesIn(body).map((name) => [name, "send it in the body"]));
-  return withUnknownFields(Type.Object({}), { older: (body as SchemaNode)[RULES]?.older && { instead } });
+  return withUnknownFields(Type.Object({}), {
+    older: (body as SchemaNode)[RULES]?.older && {},
+    misplaced: namesIn(body),
+  });
 }
 
 /** All field names of a schema, at any depth. */
@@ -54,8 +62,11 @@ function namesIn({ properties = {}, items }: SchemaNode): readonly string[] {
   return items ? namesIn(items) : Object.entries(properties).flatMap(([name, node]) => [name, ...namesIn(node)]);
 }
 
-/** @param pass called with each field that is ignored */
-export function strayCheck(schema: TSchema, pass: (field: string) => void): FieldCheck {
+/**
+ * @param pass called with each field that is ignored
+ * @param fallback the table for objects that have none
+ */
+export function strayCheck(schema: TSchema, pass: (field: string) => void, fallback: OlderService = {}): FieldCheck {
   const ofCall = namesIn(schema);
   return (request) => {
     const errors: FieldError[] = [];
@@ -63,7 +74,7 @@ export function strayCheck(schema: TSchema, pass: (field: string) => void): Fiel
     const passed = new Set<string>();
     for (const stray of straysIn(request, schema, "")) {
       const place = stray.path.replace(/\[\d+\]/g, "[]");
-      const error = passed.has(place) ? undefined : errorOf(stray, ofCall);
+      const error = passed.has(place) ? undefined : errorOf(stray, ofCall, fallback);
       if (error === undefined) passed.add(place);
       else if (errors.push(error) === ERRORS_MAX) break;
       if (passed.size > IGNORED_MAX) return [TOO_MANY];
@@ -99,16 +110,22 @@ function* strayMembers(value: object, node: SchemaNode, start: string): Generato
 }
 
 /** @returns undefined if the field is ignored */
-function errorOf({ name, path, node }: Stray, ofCall: readonly string[]): FieldError | undefined {
-  const { properties = {}, [RULES]: { older, sentBack = [] } = {} } = node;
+function errorOf(
+  { name, path, node }: Stray,
+  ofCall: readonly string[],
+  fallback: OlderService,
+): FieldError | undefined {
+  const { properties = {}, [RULES]: { older = fallback, sentBack = [], harmless = [], misplaced = [] } = {} } = node;
+  if (harmless.includes(name)) return undefined;
   const known = Object.keys(properties);
   const given = plainName(name);
   const isGiven = (one: string) => plainName(one) === given;
-  const synonyms = older?.synonyms?.map((row) => row.split(" ")).find((row) => row.some(isGiven)) ?? [];
-  const [, advice] = Object.entries(older?.instead ?? {}).find(([one]) => isGiven(one)) ?? [];
+  const synonyms = older.synonyms?.map((row) => row.split(" ")).find((row) => row.some(isGiven)) ?? [];
+  const [, advice = misplaced.some(isGiven) ? "send it in the body" : undefined] =
+    Object.entries(older.instead ?? {}).find(([one]) => isGiven(one)) ?? [];
   const meant = known.find(isGiven) ?? advice ?? synonyms.find((one) => known.includes(one)) ?? nearName(name, known);
   const isSlip = (meant ?? nearName(name, [...ofCall, ...sentBack])) !== undefined;
-  return older === undefined || isSlip ? unknownAmong(path, known, meant) : undefined;
+  return isSlip || older.rejects?.(name, known) === true ? unknownAmong(path, known, meant) : undefined;
 }
 
 /**

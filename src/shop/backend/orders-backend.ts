@@ -19,7 +19,7 @@ import { ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 import { decimalOf, totalsOf } from "../domain/orders/money.js";
 import { CANCELLED, hasLeft, INVOICES_LEVEL, type OrderStatus, takesNumber } from "../domain/orders/orders.js";
-import { type Outcome, outdated, refuses } from "../domain/orders/outcome.js";
+import { acts, type Outcome, outdated, refuses } from "../domain/orders/outcome.js";
 import type { Page, Window } from "../domain/orders/pages.js";
 import type { Order, User } from "../domain/orders/state.js";
 import { OrderParts, type OrderPartsOptions, orderPart } from "./order-parts.js";
@@ -187,6 +187,7 @@ export class OrdersBackend implements OrdersPort {
       const { revision } = seen;
       if (wanted.seen !== undefined && wanted.seen !== revision) return outdated(`order ${id}`, revision).outcome;
       const status = wanted.status(seen) ?? seen.status;
+      if (wanted.seen === undefined && isLateRepeat(seen, status)) return acts({ order: seen }).outcome;
       const parts = await this.#partsWith(seen, status, { author, reason });
       if ("refusal" in parts) return parts;
       const { productId = seen.productId, cart, cancellation } = parts;
@@ -334,6 +335,11 @@ export class OrdersBackend implements OrdersPort {
     const { replica, requestDeadlineMs } = this.#options;
     return caughtUp(replica, requestDeadlineMs);
   }
+}
+
+/** Payment providers repeat their messages, even after the order has shipped. Orders without lines may take any status. */
+function isLateRepeat({ cart, status }: Order, next: string): boolean {
+  return cart !== undefined && status === "shipped" && (next === "confirmed" || next === "pending");
 }
 
 /** What it takes from stock. */

@@ -85,12 +85,16 @@ export class StockBackend implements StockPort {
     return (results as JointResults).get(INVENTORY_MACHINE_ID) as readonly Outcome[];
   }
 
-  async count(productId: string, commandWith: Parameters<StockPort["count"]>[1]): Promise<readonly Outcome[]> {
+  async count(
+    productId: string,
+    commandWith: Parameters<StockPort["count"]>[1],
+    withSold?: boolean,
+  ): Promise<readonly Outcome[]> {
     const { orders, replica, requestDeadlineMs } = this.#options;
+    if (replica.level < SHELF_LEVEL && withSold !== true) return this.change(commandWith());
     for (let attempt = 1; ; attempt++) {
       const { version = 0 } = (await this.product(productId)) ?? {};
-      const pieces = await orders.unshipped(productId);
-      if (pieces === 0 && replica.level < SHELF_LEVEL) return this.change(commandWith());
+      const pieces = await orders.unshipped(productId, withSold);
       const part = partOf(commandWith({ pieces, version }));
       const outcomes = (await this.#propose(part, requestDeadlineMs, SHELF_LEVEL)) as readonly Outcome[];
       if (outcomes[0]?.refusal !== STALE_COUNT || attempt === COUNT_ATTEMPTS_MAX) return outcomes;

@@ -18,7 +18,12 @@ export function stockChangeCommands(): readonly Command[] {
   const add = changing("add", "top up a product: pieces have come").argument("<pieces>", "how many", count);
   const take = changing("take", "take pieces out, such as broken ones").argument("<pieces>", "how many", count);
   const counted = changing("count", "say how many are on the shelf, including those held for orders") //
-    .argument("<pieces>", "how many there are", counter);
+    .argument("<pieces>", "how many there are", counter)
+    .option(
+      "--subtract-unshipped",
+      "sold pieces that haven't shipped are on the shelf; the default once an order has shipped",
+    )
+    .option("--no-subtract-unshipped", "sold pieces have left the shelf");
   const move = changing("move", "move pieces from store to store") //
     .argument("<pieces>", "how many", count)
     .option("--from <store>", "the store that they come from; default: what is available to all")
@@ -32,7 +37,7 @@ export function stockChangeCommands(): readonly Command[] {
       change({ product_id: id, pieces: -pieces }, options),
     ),
     asksForStock(counted, ["folio stock count SKU-001 17 --reason 'yearly count'"]).action((id, pieces, options) =>
-      change({ product_id: id, counted: pieces }, options),
+      change({ product_id: id, counted: pieces, subtract_unshipped: options.subtractUnshipped }, options),
     ),
     asksForStock(move, ["folio stock move SKU-001 5 --from s1 --to s2 --force"]).action((id, pieces, options) =>
       change({ product_id: id, pieces, from_store: options.from ?? "", to_store: options.to ?? "" }, options),

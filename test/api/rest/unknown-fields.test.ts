@@ -42,10 +42,12 @@ t.test("any other field passes, and so does what comes back as it was read", asy
   t.same(refusals("text"), { messages: [], passed: [] });
 });
 
-t.test("unknown fields have a limit, and an object of no older service takes none", async (t) => {
+t.test("unknown fields have a limit, and so have the errors about them", async (t) => {
   const many = Object.fromEntries(Array.from({ length: 5000 }, (_, place) => [`field${place}`, 1]));
   t.same(refusals(many).messages, ["the request has over 1000 unknown fields"]);
-  const errors = strayCheck(Type.Object({ age: Type.Integer() }), (field) => t.fail(field))(many);
+  const errors = strayCheck(Type.Object({ age: Type.Integer() }), (field) => t.fail(field), { rejects: () => true })(
+    many,
+  );
   t.match([errors.length, errors[0]], [10, { field: "field0", expected: "one of age" }]);
 });
 

@@ -23,7 +23,7 @@ const OLDER_PRODUCT = { productId: "LAMP", name: "Mug", available: 3, price: 4, 
 const UPDATE = { productId: "LAMP", delta: -1, version: 3, idempotencyKey: "k" };
 
 /** Valid requests: the query of a GET, otherwise the body. Where one filter would hide the loss of another, each is sent alone. */
-const STRICT: Readonly<Record<string, readonly Fields[]>> = {
+const OWN: Readonly<Record<string, readonly Fields[]>> = {
   "GET /api/v1/users": [PAGE, { search: "eve" }, { active: false }, { cursor: "before-1" }],
   "GET /api/v1/orders": [
     PAGE,
@@ -61,12 +61,12 @@ const STRICT: Readonly<Record<string, readonly Fields[]>> = {
   "GET /api/v1/stock/changes": alone({ ...TIMES, product_id: "X", page_size: 1, cursor: 1, after: 0 }),
   "POST /api/v1/stock/changes": [
     { ...CAUSE, pieces: 1, from_store: "s1", to_store: "s2", force: true },
-    { ...CAUSE, counted: 5 },
+    { ...CAUSE, counted: 5, subtract_unshipped: true },
   ],
   "GET /v1/admin/allotments": [{ storeId: "s2" }],
   "PUT /v1/admin/allotments/set": [{ allotments: [{ storeId: "s1", productId: "LAMP", quantity: 2, force: true }] }],
 };
-const OLDER: typeof STRICT = {
+const OLDER: typeof OWN = {
   "POST /api/v1/users": [{ email: "eve@example.com", name: "Eve", age: 40 }],
   "PUT /api/v1/users/{id}": [{ name: "Eve", age: 40, active: false }],
   "POST /api/v1/orders": [{ ...SINGLE, idempotency_key: "k" }],
@@ -101,23 +101,23 @@ const NAMESAKES = [
   "offset page cursor after",
   "wait wait_seconds",
 ].map((row) => row.split(" "));
-/** Strict calls reject any name, also those of their answers. */
-const OTHER_NAMES = ["colour", "name", "amount", "version", "set_aside", "held_until", "cancellation"];
-/** What programs written for the older services may send along. */
+/** The shop's own calls reject these names, wherever they stand. */
+const OTHER_NAMES = ["amount", "vat", "Taxes", "coupon_code", "shippingCost"];
+/** What programs may send along. */
 const BALLAST = { colour: "red", note: "by truck", timestamp: 17, metadata: "{}", snapshot: true, _: 1 };
 
 function alone(fields: Fields): Fields[] {
   return Object.entries(fields).map((field) => Object.fromEntries([field]));
 }
 
-function otherNames(name: string, isStrict: boolean): readonly string[] {
+function otherNames(name: string, isOwn: boolean): readonly string[] {
   const places = [...name].map((_, place) => place);
   const swapped = places.map((at) => name.slice(0, at) + name.charAt(at + 1) + name.charAt(at) + name.slice(at + 2));
   // In a short name, a letter less gives another word.
-  const cut = isStrict || name.length > 4 ? [name.slice(1), name.slice(0, -1), `${name}s`] : [];
+  const cut = name.length > 4 ? [name.slice(1), name.slice(0, -1), `${name}s`] : [];
   const recased = [name.toUpperCase(), name.replace("_", ""), name.replace(/[A-Z]/, "_$&").toLowerCase()];
   const namesakes = NAMESAKES.find(([first]) => first === name) ?? NAMESAKES.find((row) => row.includes(name)) ?? [];
-  return [...new Set([...swapped, ...cut, ...recased, ...namesakes, ...(isStrict ? OTHER_NAMES : [])])];
+  return [...new Set([...swapped, ...cut, ...recased, ...namesakes, ...(isOwn ? OTHER_NAMES : [])])];
 }
 
 /** The list of objects in a body, by its name, and its only item. */
@@ -127,17 +127,17 @@ function listIn(fields: Fields): readonly [string, Fields] | undefined {
 }
 
 /** @param valid names that the call reads: renamed to one of them, a field makes another request, and no slip */
-function* slipsOf(fields: Fields, isStrict: boolean, valid: readonly string[]): Generator<Required<Request>> {
+function* slipsOf(fields: Fields, isOwn: boolean, valid: readonly string[]): Generator<Required<Request>> {
   const [list = "", item = {}] = listIn(fields) ?? [];
   for (const name of Object.keys(fields)) {
     const { [name]: value, ...rest } = fields;
-    const others = otherNames(name, isStrict).filter((other) => !valid.includes(other));
+    const others = otherNames(name, isOwn).filter((other) => !valid.includes(other));
     for (const other of others) yield { body: { ...rest, [other]: value }, query: {} };
     yield { body: rest, query: { [name]: value } };
     if (list !== "" && list !== name) yield { body: { ...rest, [list]: [{ ...item, [name]: value }] }, query: {} };
   }
   if (list === "") return;
-  for (const { body, query } of slipsOf(item, isStrict, Object.keys(item))) {
+  for (const { body, query } of slipsOf(item, isOwn, Object.keys(item))) {
     yield { body: { ...fields, [list]: [body] }, query };
     if (Object.keys(query).length > 0) yield { body: { ...fields, ...query, [list]: [body] }, query: {} };
   }
@@ -195,10 +195,10 @@ t.test("every call of stock and orders", async (t) => {
     if (sent !== "" || answer?.statusCode === 200) return `done: ${sent} ${answer?.body}`;
     return `${answer?.statusCode}`;
   };
-  t.strictSame([...routes.keys()].sort(), Object.keys({ ...STRICT, ...OLDER }).sort(), "is tried here");
+  t.strictSame([...routes.keys()].sort(), Object.keys({ ...OWN, ...OLDER }).sort(), "is tried here");
 
-  for (const [route, samples] of [...Object.entries(STRICT), ...Object.entries(OLDER)]) {
-    const isStrict = STRICT[route] === samples;
+  for (const [route, samples] of [...Object.entries(OWN), ...Object.entries(OLDER)]) {
+    const isOwn = OWN[route] === samples;
     const valid = [...samples.flatMap(Object.keys), ...(route.startsWith("GET /api") ? ["cursor"] : [])];
     const wrong: object[] = [];
     for (const body of samples) {
@@ -206,8 +206,8 @@ t.test("every call of stock and orders", async (t) => {
       const [list, item] = listIn(body) ?? [];
       const loaded = { ...body, ...BALLAST, ...(list && { [list]: [{ ...item, ...BALLAST }] }) };
       const withBallast = await effectOf(route, { body: loaded, query: { _: 1 } });
-      if (!meant.startsWith("done") || withBallast !== (isStrict ? "400" : meant)) wrong.push({ meant, withBallast });
-      for (const slip of slipsOf(body, isStrict, valid)) {
+      if (!meant.startsWith("done") || withBallast !== meant) wrong.push({ meant, withBallast });
+      for (const slip of slipsOf(body, isOwn, valid)) {
         if (![meant, "400"].includes(await effectOf(route, slip))) wrong.push(slip);
       }
     }
@@ -217,4 +217,12 @@ t.test("every call of stock and orders", async (t) => {
       `${route}: one field misspelt, renamed or moved has the same effect, or is rejected`,
     );
   }
+});
+
+t.test("an order may name its lines, and have null for them", async (t) => {
+  const { orders } = await openShop(t);
+  const statusOf = async (body: object) => (await orders("POST", "/api/v1/orders", body)).status;
+  t.equal(await statusOf({ ...CART, shipping_address: "x", lines: [{ ...LINE, line: 1, name: "A lamp" }] }), 201);
+  t.equal(await statusOf({ ...SINGLE, lines: null }), 201);
+  t.equal(await statusOf({ ...CART, product_id: null, quantity: null, hold_seconds: null }), 201);
 });

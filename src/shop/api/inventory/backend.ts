@@ -46,8 +46,8 @@ export interface StockPort {
    * @returns what each item came to, in their order
    */
   change(command: StockCommand, numberFrom?: string, deadlineMs?: number, keyId?: string): Promise<readonly Outcome[]>;
-  /** A change that counts the shelf, where some pieces may belong to orders. */
-  count(productId: string, commandWith: (held?: Held) => StockCommand): Promise<readonly Outcome[]>;
+  /** A change that counts the shelf, where some pieces may belong to orders. @param withSold see `OrderList.unshipped` */
+  count(productId: string, commandWith: (held?: Held) => StockCommand, withSold?: boolean): Promise<readonly Outcome[]>;
   product(productId: string): Promise<Product | undefined>;
   /** In the order of their ids. @param page behind: only those whose ids come after this one */
   products(page: {

@@ -7,6 +7,7 @@ import type { RestApp } from "../../../api/rest/types.js";
 import { refuseStrayQueries, strayValidator } from "../../../api/rest/validator.js";
 import { invalidFields } from "../../../api/schema/problem.js";
 import { strayLog } from "../../../api/schema/unknown-fields.js";
+import { COSTLY_NAMES } from "../wire/costly-names.js";
 import { JSON_TYPE } from "./replies.js";
 
 /** What the ports of the centre and of stores have in common, as callers of the old system know them. */
@@ -24,7 +25,7 @@ export function plainApp(logger?: Pick<Logger, "info">): RestApp {
     genReqId: () => randomUUID(),
   });
   app.setValidatorCompiler(
-    strayValidator(strayLog(logger), (invalid, strays) => invalidFields([...invalid, ...strays])),
+    strayValidator(strayLog(logger), (invalid, strays) => invalidFields([...invalid, ...strays]), COSTLY_NAMES),
   );
   refuseStrayQueries(app);
   acceptAnyJson(app);

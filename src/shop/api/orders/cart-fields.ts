@@ -19,8 +19,8 @@ const line = withUnknownFields(
     discount: Type.Optional(amount()),
     tax_rate: Type.Optional(described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100")),
   }),
-  // What lines are answered with is computed.
-  { sentBack: ["line", "name", "amount"], readIf: ["line", "unit_price", "discount", "tax_rate"] },
+  // A line may come back as it was read. Otherwise `amount` would be a price that is ignored.
+  { harmless: ["line", "name"], sentBack: ["amount"], readIf: ["line", "unit_price", "discount", "tax_rate"] },
 );
 
 /** An order of several products at prices that are checked. Its first field tells it from the older one (envelope.ts). */

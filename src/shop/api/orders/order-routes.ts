@@ -63,7 +63,7 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
     const { body } = request;
     const { user_id: userId } = body;
     // As an order with lines is answered.
-    const { product_id, quantity } = "lines" in body ? (body.lines[0] ?? {}) : body;
+    const { product_id, quantity } = hasLines(body) ? (body.lines[0] ?? {}) : body;
     const chosen = { id: undefined, invoice_number: undefined, held_until: undefined };
     requireStart(body, { ...chosen, product_id, quantity, ...dialect.starts.order });
     const reference = keyOf(request) ?? `order ${randomUUID()}`;
@@ -73,10 +73,9 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
     const uncheckedUser = user?.kind === "unreachable";
     const customer = user?.kind === "known" ? user.user : undefined;
     const ordering = { userId, reference, foreignUser, uncheckedUser, customer };
-    const placed =
-      "lines" in body
-        ? { ...ordering, cart: askedCart(body), holdMs: body.hold_seconds && body.hold_seconds * 1000 }
-        : { ...ordering, productId: body.product_id, quantity: body.quantity, totalPrice: body.total_price };
+    const placed = hasLines(body)
+      ? { ...ordering, cart: askedCart(body), holdMs: body.hold_seconds && body.hold_seconds * 1000 }
+      : { ...ordering, productId: body.product_id, quantity: body.quantity, totalPrice: body.total_price };
     const { order } = accepted(await orders.place(placed, authorOf(request)));
     return sendOrder(reply, 201, { order, dialect, found: user ?? (await userOf(userId)) });
   });
@@ -114,6 +113,11 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
   });
   orderChangeRoutes(app, parts);
   invoiceRoutes(app, { orders, userOf });
+}
+
+/** Generated clients send `"lines": null` with an order of one product. */
+function hasLines<Body extends object>(body: Body): body is Extract<Body, { lines: unknown }> {
+  return "lines" in body && body.lines !== null;
 }
 
 function read(text: string | undefined, of: (text: string) => number): number | undefined {

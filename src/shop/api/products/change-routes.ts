@@ -37,6 +37,12 @@ const changeBody = Type.Object(
     counted: Type.Optional(
       described(Type.Integer({ ...whole, minimum: 0 }), "a whole number from 0 on: how many are on the shelf"),
     ),
+    subtract_unshipped: Type.Optional(
+      described(
+        Type.Boolean(),
+        "with counted: whether sold pieces that haven't shipped are on the shelf; by default true once an order has shipped",
+      ),
+    ),
     from_store: storeId("the store that the pieces come from; with to_store alone they were available to all"),
     to_store: storeId("the store that gets the pieces; with from_store alone they become available to all"),
     force: Type.Optional(described(Type.Boolean(), "true: move them even if from_store may have sold them offline")),
@@ -129,19 +135,28 @@ async function changesAfter(
   return changes.filter(({ product }) => id === undefined || product.productId === id).map(shownChange);
 }
 
-/** @throws Problem */
-async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: ChangeBody }>): Promise<Outcome> {
-  const { body } = request;
-  const { pieces = 0, counted, from_store: fromStore, to_store: toStore, version, force } = body;
-  const isTransfer = (fromStore ?? toStore) !== undefined;
-  if ((body.pieces === undefined) === (counted === undefined) || (isTransfer && pieces < 1)) {
+/** @throws Problem if the fields belong to different kinds of change */
+function requireOneKind({ pieces, counted, from_store: from, to_store: to, ...body }: ChangeBody): void {
+  const isTransfer = (from ?? to) !== undefined;
+  if ((pieces === undefined) === (counted === undefined) || (isTransfer && (pieces ?? 0) < 1)) {
     const expected = isTransfer ? "pieces, from 1 on, to be moved between stores" : "either pieces or counted";
     throw new Problem("VALIDATION_ERROR", `expected ${expected}`);
   }
-  if (isTransfer && (fromStore ?? "") === (toStore ?? "")) {
+  if (isTransfer && (from ?? "") === (to ?? "")) {
     throw new Problem("VALIDATION_ERROR", "to_store: expected another store than from_store");
   }
-  if (force === true && !isTransfer) throw invalidField("force", "absent, unless pieces move between stores");
+  if (body.force === true && !isTransfer) throw invalidField("force", "absent, unless pieces move between stores");
+  if (body.subtract_unshipped !== undefined && counted === undefined) {
+    throw invalidField("subtract_unshipped", "absent, unless counted is sent");
+  }
+}
+
+/** @throws Problem */
+async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: ChangeBody }>): Promise<Outcome> {
+  const { body } = request;
+  requireOneKind(body);
+  const { pieces = 0, counted, from_store: fromStore, to_store: toStore, version, force } = body;
+  const isTransfer = (fromStore ?? toStore) !== undefined;
   const change = {
     ...{ productId: body.product_id, delta: pieces, version: version ?? 0, anyVersion: version === undefined, counted },
     ...(isTransfer ? { transfer: { fromStore: fromStore ?? "", toStore: toStore ?? "", force } } : {}),
@@ -152,7 +167,9 @@ async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: Cha
     ...{ author: stockAuthorOf(request, store), reason, reference, generatedBy },
     body: { $case: "update", value: { changes: [{ ...change, held }], keyRetentionMs: CHANGE_KNOWN_MS } },
   });
-  const [outcome] = await (counted === undefined ? stock.change(command()) : stock.count(body.product_id, command));
+  const [outcome] = await (counted === undefined
+    ? stock.change(command())
+    : stock.count(body.product_id, command, body.subtract_unshipped));
   return accepted(outcome);
 }
 

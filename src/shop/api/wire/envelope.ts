@@ -4,13 +4,14 @@ import type { RestApp } from "../../../api/rest/types.js";
 import { refuseStrayQueries, strayValidator } from "../../../api/rest/validator.js";
 import { type FieldError, Problem } from "../../../api/schema/problem.js";
 import { strayLog } from "../../../api/schema/unknown-fields.js";
+import { COSTLY_NAMES } from "./costly-names.js";
 import { answerErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
 
 /** The routes of this scope check, answer and refuse as the older services for users and orders did. */
 export function speakEnvelopes(app: RestApp, reporting: Reporting): void {
   refuseStrayQueries(app);
-  const compile = strayValidator(strayLog(reporting.logger), inOneSentence);
+  const compile = strayValidator(strayLog(reporting.logger), inOneSentence, COSTLY_NAMES);
   app.setValidatorCompiler<TSchema>((route) => {
     const kinds = kindsOf(route.schema);
     if (kinds === undefined) return compile(route);

@@ -25,7 +25,7 @@ t.test("a count notices an order that overtakes it on the way to the log", async
   const propose = replica.propose.bind(replica);
   replica.propose = (...count) => {
     replica.propose = propose;
-    void place().then(() => propose(...count));
+    void place({ ...CART, hold_seconds: 60 }).then(() => propose(...count));
   };
   t.match((await change({ counted: 10 })).body, { data: { available: 8, held: 2 } });
 });
@@ -52,9 +52,9 @@ t.test("below level 6 moves work as before, and a count that would be wrong has 
   t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });
   t.match(await change({ pieces: 4, from_store: "new" }), { status: 200 });
   t.match(await history(), [{ kind: "transferred", moved: undefined }]);
-  t.match(await change({ counted: 9 }), { status: 200 });
-  await place();
-  t.match(await change({ counted: 9 }), { status: 503 });
+  await place({ ...CART, hold_seconds: 60 });
+  t.match((await change({ counted: 7 })).body, { data: { available: 7 } });
+  t.match(await change({ counted: 7, subtract_unshipped: true }), { status: 503 });
 });
 
 t.test("from level 6 on, orders leave no idempotency keys in stock", async (t) => {
@@ -67,4 +67,28 @@ t.test("from level 6 on, orders leave no idempotency keys in stock", async (t) =
     return StoredCounts.decode(replica.state.get(COUNTS_KEY) ?? new Uint8Array()).nextKey;
   };
   t.strictSame([await keysAt(5), await keysAt(6)], [3, 0]);
+});
+
+t.test("sold pieces are on the shelf only in a shop that ships, or on request", async (t) => {
+  const { place, setStatus, change } = await openShop(t);
+  const count = async (more = {}) => Object((await change({ counted: 6, ...more })).body["data"]).available;
+  for (const order of [CART, CART, SINGLE]) await place(order);
+  for (const id of [1, 2]) await setStatus(id, "confirmed");
+  await setStatus(3, "shipped");
+  t.same([await count(), await count({ subtract_unshipped: true })], [6, 2]);
+  await setStatus(1, "shipped");
+  t.same([await count(), await count({ subtract_unshipped: false })], [4, 6]);
+  t.match(await change({ pieces: 1, subtract_unshipped: true }), refused(400, /^subtract_unshipped/));
+});
+
+t.test("a late confirmation leaves a shipped order shipped, unless it names the version", async (t) => {
+  const { place, setStatus, orders } = await openShop(t);
+  for (const order of [CART, SINGLE]) await place(order);
+  const { headers } = await setStatus(1, "shipped");
+  for (const late of ["confirmed", "pending"])
+    t.match((await setStatus(1, late)).body, { data: { status: "shipped" } });
+  const back = await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }, { "if-match": `${headers["etag"]}` });
+  t.match(back.body, { data: { status: "confirmed" } });
+  await setStatus(2, "shipped");
+  t.match((await setStatus(2, "confirmed")).body, { data: { status: "confirmed" } }, "as the older service allows");
 });

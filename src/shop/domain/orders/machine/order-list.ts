@@ -28,6 +28,10 @@ export class OrderList {
   readonly #creditNotes = new Map<number, readonly number[]>();
   /** Pieces that have left stock but not the shelf, by product and order. */
   readonly #unshipped = new Map<string, Map<number, number>>();
+  /** Orders that hold their pieces until they are paid. */
+  readonly #held = new Set<number>();
+  /** How many orders with lines are shipped or delivered. */
+  #shipped = 0;
   /** Orders whose user is still to be asked for. */
   readonly #unchecked = new Set<number>();
   #newest = 0;
@@ -48,6 +52,10 @@ export class OrderList {
         others.map((line) => this.#placeOf(line.productId)),
       );
     this.#newest = Math.max(this.#newest, id);
+    if (order.hold === undefined) this.#held.delete(id);
+    else this.#held.add(id);
+    const before = ALL_STATUSES[((this.#statuses.values[id] ?? UNKNOWN) % DELETED) - 1] ?? "";
+    if (order.cart !== undefined) this.#shipped += Number(hasLeft(order)) - Number(hasLeft({ status: before }));
     this.#statuses.set(id, statusPlace(status) + (deleted ? DELETED : 0));
     this.#users.set(id, userId);
     this.#products.set(id, this.#placeOf(productId));
@@ -72,8 +80,14 @@ export class OrderList {
     }
   }
 
-  unshipped(productId: string): number {
-    return [...(this.#unshipped.get(productId)?.values() ?? [])].reduce((sum, pieces) => sum + pieces, 0);
+  /**
+   * Pieces on the shelf that belong to orders.
+   * @param withSold whether sold pieces count beside those of unpaid carts. By default only in a shop that marks orders as shipped:
+   * in any other they have long gone.
+   */
+  unshipped(productId: string, withSold = this.#shipped > 0): number {
+    const orders = [...(this.#unshipped.get(productId) ?? [])];
+    return orders.reduce((sum, [id, pieces]) => (withSold || this.#held.has(id) ? sum + pieces : sum), 0);
   }
 
   #placeOf(productId: string): number {

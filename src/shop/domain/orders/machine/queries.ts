@@ -74,8 +74,8 @@ export class OrdersQueries {
   }
 
   /** How many pieces are held for carts, or sold and not shipped. @throws StorageFailure */
-  async unshipped(productId: string): Promise<number> {
-    return (await this.#readLists()).orders.unshipped(productId);
+  async unshipped(productId: string, withSold?: boolean): Promise<number> {
+    return (await this.#readLists()).orders.unshipped(productId, withSold);
   }
 
   /** Orders whose user is still to be asked for. @throws StorageFailure */
