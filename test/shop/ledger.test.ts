@@ -1,0 +1,275 @@
+import { deepStrictEqual as deepEqual, equal, ok } from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import fc from "fast-check";
+import t from "tap";
+import { EMPTY_SCOPE } from "../../src/sequence/definition/template/template.js";
+import { stockOf } from "./api/inventory/stock-edge.js";
+import { openShop } from "./api/whole-shop.js";
+import { invoiceTotal, type LedgerOrder, ShopLedger } from "./ledger.js";
+
+type Shop = Awaited<ReturnType<typeof openShop>>;
+interface Life {
+  readonly shop: Shop;
+  readonly ledger: ShopLedger;
+}
+interface Step {
+  /** Sends the request, and books what the shop accepted. */
+  run(life: Life): Promise<void>;
+}
+
+const AUTHOR = { principal: "", requestId: "r", storeId: "" };
+const PRODUCTS = ["LAMP", "TEAPOT"];
+const STORES = ["s1", "s2"];
+const cents = (amount: number) => Math.round(amount * 100);
+
+/** Returns the response's data, or undefined if the request was refused. */
+async function send({ shop }: Life, request: string, body?: object, key?: string) {
+  const [method, path] = request.split(" ") as ["GET" | "POST" | "PUT" | "DELETE", string];
+  const call = path.startsWith("/users") ? shop.users : shop.orders;
+  const response = await call(method, `/api/v1${path}`, body, key === undefined ? {} : { "idempotency-key": key });
+  ok(response.status !== 500, `${request} failed: ${response.text}`);
+  return response.status < 300 ? Object(response.body.data) : undefined;
+}
+
+async function changeStock({ shop }: Life, body: object): Promise<boolean> {
+  const { status } = await shop.change(body);
+  ok(status !== 500, `${JSON.stringify(body)} failed`);
+  return status === 200;
+}
+
+/** Runs a command that only administrators or stores send. */
+async function command({ shop }: Life, body: Parameters<ReturnType<typeof stockOf>["change"]>[0]["body"]) {
+  const outcomes = await stockOf(shop.replica)
+    .change({ author: AUTHOR, body })
+    .catch((error: { code: string }) => equal(error.code, "NOT_EXECUTED"));
+  return outcomes?.[0]?.refusal === "";
+}
+
+function step<Fields>(
+  name: string,
+  fields: { readonly [Name in keyof Fields]: fc.Arbitrary<Fields[Name]> },
+  run: (life: Life, fields: Fields) => Promise<unknown>,
+): fc.Arbitrary<Step> {
+  return fc.record<Fields>(fields).map((values) => ({
+    run: async (life) => void (await run(life, values as Fields)),
+    toString: () => `${name} ${JSON.stringify(values)}`,
+  }));
+}
+
+const maybe = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined, freq: 2 });
+const product = fc.constantFrom(...PRODUCTS);
+const store = fc.constantFrom(...STORES);
+const few = fc.integer({ min: 1, max: 3 });
+const key = fc.integer({ min: 1, max: 9 });
+const line = fc.record({
+  product,
+  quantity: few,
+  unitPrice: maybe(fc.constantFrom(3, 333, 1999)),
+  discount: fc.constantFrom(0, 1, 2),
+  taxPercent: fc.constantFrom(0, 7, 19),
+});
+
+const sell = step(
+  "sell",
+  { lines: fc.array(line, { minLength: 1, maxLength: 3 }), isHeld: fc.boolean(), taxesIncluded: fc.boolean(), key },
+  async (life, { lines, isHeld, taxesIncluded, key }) => {
+    const sent = lines.map(({ product, quantity, unitPrice, discount, taxPercent }) => {
+      const prices = { unit_price: unitPrice && unitPrice / 100, discount: discount / 100, tax_rate: taxPercent };
+      return { product_id: product, quantity, ...prices };
+    });
+    const cart = { user_id: 1, currency: "EUR", taxes_included: taxesIncluded, lines: sent };
+    const placed = await send(life, "POST /orders", { ...cart, ...(isHeld && { hold_seconds: 60 }) }, `cart ${key}`);
+    if (placed === undefined || life.ledger.orders.has(placed.id)) return;
+    const { prices } = life.ledger;
+    const priced = lines.map((one) => ({
+      ...one,
+      unitPrice: one.unitPrice ?? prices.get(one.product) ?? 0,
+      credited: 0,
+    }));
+    const order = { lines: priced, cart: { taxesIncluded }, status: "pending", isHeld, isDeleted: false };
+    life.ledger.sell(placed.id, { ...order, notes: new Map() });
+  },
+);
+
+const sellOne = step("sell one product", { product, quantity: few, key }, async (life, { product, quantity, key }) => {
+  const body = { user_id: 1, product_id: product, quantity, total_price: quantity };
+  const placed = await send(life, "POST /orders", body, `one ${key}`);
+  if (placed === undefined || life.ledger.orders.has(placed.id)) return;
+  const lines = [{ product, quantity, unitPrice: 100, discount: 0, taxPercent: 0, credited: 0 }];
+  const order = { lines, cart: undefined, status: "pending", isHeld: false, isDeleted: false };
+  life.ledger.sell(placed.id, { ...order, notes: new Map() });
+});
+
+const status = fc.constantFrom("pending", "confirmed", "shipped", "delivered", "cancelled");
+const setStatus = step("set status", { id: few, status }, async (life, { id, status }) => {
+  const order = life.ledger.orders.get(id);
+  if ((await send(life, `PUT /orders/${id}`, { status })) === undefined) return;
+  ok(order !== undefined);
+  const isLate = order.cart !== undefined && order.status === "shipped" && ["pending", "confirmed"].includes(status);
+  if (!isLate) life.ledger.setStatus(order, status);
+});
+
+const credit = step(
+  "credit",
+  { id: few, part: maybe(fc.record({ line: few, quantity: few })), restock: fc.boolean(), key },
+  async (life, { id, part, restock, key }) => {
+    const note = await send(life, `POST /orders/${id}/credit-notes`, { lines: part && [part], restock }, `note ${key}`);
+    const order = life.ledger.orders.get(id);
+    if (note === undefined || order?.notes.has(note.number) !== false) return;
+    order.notes.set(note.number, cents(note.total_price));
+    life.ledger.credit(order, part, restock);
+  },
+);
+
+const others = [
+  step("delete order", { id: few }, async (life, { id }) => {
+    if (await send(life, `DELETE /orders/${id}`)) Object.assign(life.ledger.orders.get(id) ?? {}, { isDeleted: true });
+  }),
+  step("wait", {}, async ({ shop, ledger }) => {
+    shop.replica.time += 60_000;
+    shop.replica.failure = undefined;
+    // Every node does this by itself.
+    await Promise.all([shop.backend.releaseHeld(AUTHOR), shop.backend.releaseHeld(AUTHOR)]);
+    for (const order of ledger.orders.values()) if (order.isHeld) ledger.setStatus(order, "cancelled");
+  }),
+  step("top up", { product, pieces: fc.constantFrom(-30, -2, 5) }, async (life, { product, pieces }) => {
+    if (await changeStock(life, { product_id: product, pieces })) life.ledger.add(product, pieces);
+  }),
+  step("count", { product, counted: fc.nat(20), all: maybe(fc.boolean()) }, async (life, { product, counted, all }) => {
+    const body = { product_id: product, counted, subtract_unshipped: all };
+    if (await changeStock(life, body)) life.ledger.count(product, counted, all);
+  }),
+  step("move", { product, pieces: few, from: maybe(store), to: store }, async (life, { product, pieces, from, to }) => {
+    const body = { product_id: product, pieces, from_store: from, to_store: to, force: true };
+    if (await changeStock(life, body)) life.ledger.move(product, pieces, from ?? "", to);
+  }),
+  step("allot", { productId: product, storeId: store, quantity: fc.nat(4) }, async (life, share) => {
+    if (!(await command(life, { $case: "allot", value: { allotments: [{ ...share, force: true }] } }))) return;
+    const { productId, storeId, quantity } = share;
+    life.ledger.move(productId, quantity - life.ledger.at(productId, storeId), "", storeId);
+  }),
+  step(
+    "report an offline sale",
+    { product, storeId: store, quantity: few },
+    async (life, { product, storeId, quantity }) => {
+      const journal = `journal of ${storeId}`;
+      await command(life, { $case: "openStore", value: { storeId, journal, closes: false } });
+      if (life.ledger.at(product, storeId) < quantity) return;
+      const number = life.shop.replica.appliedIndex;
+      const sales = [{ number, productId: product, quantity, idempotencyKey: `sale ${number}`, version: 0, time: 0 }];
+      const settle = { $case: "settle" as const, value: { storeId, journal, sales, keyRetentionMs: 1 } };
+      if (!(await command(life, settle))) return;
+      life.ledger.add(product, -quantity, storeId);
+      await command(life, settle);
+    },
+  ),
+  step("set price", { productId: product, price: fc.constantFrom(0.07, 12.5) }, async (life, change) => {
+    if (await command(life, { $case: "set", value: { products: [change] } })) {
+      life.ledger.prices.set(change.productId, cents(change.price));
+    }
+  }),
+  step("replace product", { product, isBack: fc.boolean() }, async (life, { product, isBack }) => {
+    if (await command(life, { $case: "delete", value: { productIds: [product] } })) life.ledger.pieces.delete(product);
+    if (isBack) await create(life, product);
+  }),
+  step("replace customer", { active: fc.boolean() }, async (life, { active }) => {
+    await send(life, "PUT /users/1", { active });
+    await send(life, "DELETE /users/1");
+    await send(life, "POST /users/1/restore");
+    await send(life, "PUT /users/1", { active: true });
+    await send(life, "POST /users", { email: "eve@example.com", name: "Eve", age: 40 });
+  }),
+];
+
+async function create(life: Life, productId: string): Promise<void> {
+  const products = [{ productId, name: productId, available: 10, price: 1, version: 0 }];
+  if (!(await command(life, { $case: "create", value: { products } }))) return;
+  life.ledger.pieces.set(productId, new Map([["", 10]]));
+  life.ledger.prices.set(productId, 100);
+}
+
+function checkPieces({ shop, ledger }: Life): void {
+  const { tables } = shop.replica.inventory;
+  for (const id of PRODUCTS) {
+    const shares = STORES.map((storeId) => ledger.at(id, storeId));
+    const { available, setAside } = tables.product(id) ?? {};
+    const expected = ledger.pieces.has(id) ? [ledger.at(id), shares.reduce((one, other) => one + other)] : [];
+    deepEqual([available, setAside].filter(Number.isInteger), expected, `available and set aside of ${id}`);
+    deepEqual(
+      STORES.map((storeId) => tables.share(storeId, id)),
+      shares,
+      `shares of ${id}`,
+    );
+  }
+}
+
+/** Returns the numbers that the order's documents use. */
+async function checkMoney(life: Life, id: number, order: LedgerOrder): Promise<readonly string[]> {
+  const invoice = await send(life, `GET /orders/${id}/invoice`);
+  if (invoice === undefined) {
+    ok(order.isHeld || order.status === "cancelled", `order ${id} has no invoice`);
+    return [];
+  }
+  const total = invoiceTotal(order);
+  equal(cents(invoice.total_price), total, `the total of order ${id}`);
+  equal(invoice.void, order.status === "cancelled");
+  const refunded = [...order.notes.values()].reduce((sum, one) => sum + one, 0);
+  ok(refunded <= total, `order ${id} refunds more than it charged`);
+  if (order.lines.every(({ credited, quantity }) => credited === quantity)) equal(refunded, total);
+  return [...(invoice.void ? [] : [invoice.number]), ...order.notes.keys()];
+}
+
+/** Every number that was drawn and isn't void. A void one must have a reason. */
+async function numbersInUse({ numbers }: Shop): Promise<readonly string[]> {
+  const inUse: string[] = [];
+  for (let counter = 1; ; counter++) {
+    const answer = await numbers.run({ kind: "counter", prefix: "INV", counter, period: "", scope: EMPTY_SCOPE }, 0);
+    const [found] = answer.kind === "number" ? answer.numbers : [];
+    if (found === undefined) return inUse;
+    if (found.state !== "void") inUse.push(found.fullNumber);
+    else ok(found.changes.at(-1)?.reason, `${found.fullNumber} is a gap without a reason`);
+  }
+}
+
+/** The kinds of command that a machine's log format has. */
+function commandsOf(machine: string, label: string): readonly string[] {
+  const proto = readFileSync(new URL(`../../../proto/folio/${machine}/v1/${machine}.proto`, import.meta.url), "utf8");
+  const names = [...(/oneof body \{([^}]*)/.exec(proto)?.[1] ?? "").matchAll(/ (\w+) = \d+;/g)];
+  return names.map(([, name = ""]) => `${label} ${name.replace(/_(.)/g, (_, letter) => letter.toUpperCase())}`);
+}
+
+t.test("whatever is sent, repeated or lost, pieces and money add up and every number is accounted for", async (t) => {
+  const weighted = (weight: number, arbitrary: fc.Arbitrary<Step>) => ({ weight, arbitrary });
+  const anyStep = fc.oneof(weighted(5, sell), sellOne, weighted(5, setStatus), weighted(4, credit), ...others);
+  // A node may fail before anything happens, and a caller may retry after a lost response.
+  const steps = fc.array(fc.tuple(anyStep, fc.constantFrom("once", "once", "fails", "twice")), { minLength: 40 });
+  const applied = new Set<string | undefined>();
+  const property = fc.asyncProperty(steps, async (list) => {
+    const life = { shop: await openShop(t), ledger: new ShopLedger() };
+    const { replica } = life.shop;
+    const propose = replica.propose.bind(replica);
+    replica.propose = (proposed, ...rest) => {
+      for (const { machine, payload } of [proposed, ...(proposed.joined ?? [])]) {
+        for (const one of [replica.inventory, replica.orders])
+          if (one.id === machine) applied.add(one.describe(payload));
+      }
+      propose(proposed, ...rest);
+    };
+    life.ledger.pieces.set("LAMP", new Map([["", 10]]));
+    life.ledger.prices.set("LAMP", 100);
+    await create(life, "TEAPOT");
+    for (const [next, how] of list) {
+      if (how === "fails") replica.failure = ["NOT_EXECUTED", "no leader", undefined];
+      await next.run(life);
+      replica.failure = undefined;
+      if (how === "twice") await next.run(life);
+      checkPieces(life);
+    }
+    const documents: string[] = [];
+    for (const [id, order] of life.ledger.orders) documents.push(...(await checkMoney(life, id, order)));
+    deepEqual(await numbersInUse(life.shop), documents.sort());
+  });
+  await fc.assert(property, { seed: 33, numRuns: Number(process.env["FOLIO_SHOP_LIVES"] ?? 15) });
+  const commands = [...commandsOf("inventory", "stock"), ...commandsOf("orders", "orders")];
+  t.strictSame([...applied].sort(), commands.sort(), "every command took part");
+});

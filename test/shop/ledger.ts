@@ -1,0 +1,90 @@
+import { ok } from "node:assert/strict";
+
+/** A deliberately dumb ledger of the shop, written from docs/shop. It shares no code with src. Amounts are in cents. */
+
+export interface LedgerLine {
+  readonly product: string;
+  readonly quantity: number;
+  readonly unitPrice: number;
+  readonly discount: number;
+  readonly taxPercent: number;
+  credited: number;
+}
+
+export interface LedgerOrder {
+  readonly lines: readonly LedgerLine[];
+  /** undefined: an order of the older services, without lines. */
+  readonly cart: { readonly taxesIncluded: boolean } | undefined;
+  status: string;
+  isHeld: boolean;
+  isDeleted: boolean;
+  /** The totals of its credit notes, by their numbers. */
+  readonly notes: Map<string, number>;
+}
+
+export class ShopLedger {
+  /** Pieces by product and place. The place "" is available to all; any other is a store. */
+  readonly pieces = new Map<string, Map<string, number>>();
+  readonly prices = new Map<string, number>();
+  readonly orders = new Map<number, LedgerOrder>();
+
+  at(product: string, place = ""): number {
+    return this.pieces.get(product)?.get(place) ?? 0;
+  }
+
+  /** Pieces that return to a deleted product are written off. */
+  add(product: string, count: number, place = ""): void {
+    const left = this.at(product, place) + count;
+    ok(left >= 0, `${product} at "${place}" fell to ${left}`);
+    this.pieces.get(product)?.set(place, left);
+  }
+
+  move(product: string, count: number, from: string, to: string): void {
+    this.add(product, -count, from);
+    this.add(product, count, to);
+  }
+
+  sell(id: number, order: LedgerOrder): void {
+    this.orders.set(id, order);
+    for (const { product, quantity } of order.lines) this.add(product, -quantity);
+  }
+
+  setStatus(order: LedgerOrder, status: string): void {
+    const sign = Number(status === "cancelled") - Number(order.status === "cancelled");
+    for (const { product, quantity } of order.lines) this.add(product, sign * quantity);
+    order.status = status;
+    order.isHeld &&= status === "pending";
+  }
+
+  credit(order: LedgerOrder, part: { line: number; quantity: number } | undefined, restocks: boolean): void {
+    for (const [place, line] of order.lines.entries()) {
+      const count =
+        part === undefined ? line.quantity - line.credited : part.quantity * Number(part.line === place + 1);
+      line.credited += count;
+      ok(line.credited <= line.quantity, "no more is credited than was invoiced");
+      if (restocks) this.add(line.product, count);
+    }
+  }
+
+  count(product: string, counted: number, subtractsUnshipped: boolean | undefined): void {
+    const carts = [...this.orders.values()].filter(({ cart }) => cart !== undefined);
+    const hasShipped = ({ status }: LedgerOrder) => status === "shipped" || status === "delivered";
+    const withSold = subtractsUnshipped ?? carts.some(hasShipped);
+    const held = carts
+      .filter((order) => !order.isDeleted && order.status !== "cancelled" && !hasShipped(order))
+      .flatMap((order) => (withSold || order.isHeld ? order.lines : []))
+      .reduce((sum, line) => sum + (line.product === product ? line.quantity - line.credited : 0), 0);
+    this.add(product, counted - held - this.at(product));
+  }
+}
+
+/** Tax is computed once for each rate, and half a cent rounds up. */
+export function invoiceTotal({ lines, cart }: LedgerOrder): number {
+  let total = 0;
+  for (const percent of new Set(lines.map(({ taxPercent }) => taxPercent))) {
+    const ofRate = lines.filter(({ taxPercent }) => taxPercent === percent);
+    const sum = ofRate.reduce((all, line) => all + line.quantity * line.unitPrice - line.discount, 0);
+    total += cart?.taxesIncluded === true ? sum : sum + Math.floor((sum * percent + 50) / 100);
+  }
+  return total;
+}
