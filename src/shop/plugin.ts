@@ -12,7 +12,7 @@ import { inventoryPorts, openStore } from "./node/stock-ports.js";
 import type { ShopConfig } from "./settings/settings.js";
 import { shopMachines } from "./state-machines.js";
 
-/** Stock, users and orders. */
+/** The plugin for stock, users and orders. */
 export const shop: Plugin = {
   protocols: [stockProtocol],
   risks,

@@ -10,7 +10,7 @@ import { userRoutes } from "./users/routes.js";
 import { speakEnvelopes } from "./wire/envelope.js";
 import type { Reporting } from "./wire/errors.js";
 
-/** The calls of the ports for users and orders once more, for callers who have a key of the node's; stock is beside them. */
+/** The routes for users, orders and stock on the node's own REST port, which uses the node's keys. */
 export function shopRoutes(parts: OrdersAtRest): PluginRoutes {
   return {
     tags: [
@@ -29,7 +29,7 @@ function register(app: RestApp, options: OrdersAtRest & Reporting): void {
   releaseHeld(app, options);
   app.addHook("preHandler", async ({ isRestricted, method, routeOptions, principal, body }) => {
     const { hold_seconds: holdSeconds } = Object(body);
-    // Whether it may draw the order's invoice is judged with the order, unless that only holds pieces.
+    // Apply checks whether a restricted key may draw the invoice number, but a held order draws none yet.
     const isJudged = method === "POST" && routeOptions.url?.endsWith("/orders") === true && holdSeconds === undefined;
     if (!isRestricted || method === "GET" || isJudged) return;
     const why = `the key of ${principal} is held to sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;

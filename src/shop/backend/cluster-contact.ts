@@ -11,16 +11,16 @@ interface ContactOptions {
   /** Resolves when this node has everything that was committed before the call. @throws when no leader answers in time */
   readonly catchUp: (deadlineMs: number) => Promise<void>;
   readonly clock: Clock;
-  /** Called after each answer, and waited for. Must not throw. */
+  /** Awaited after each response from the cluster. Must not throw. */
   readonly heard: () => Promise<void>;
 }
 
-/** Whether a node hears from its cluster, and how old its state is at most. */
+/** Tracks whether a store's node reaches its cluster, and how stale its state may be. */
 export class ClusterContact {
   readonly #options: ContactOptions;
-  /** Monotonic; undefined: never yet. */
+  /** The monotonic time of the last response; undefined before the first. */
   #heardAt: number | undefined;
-  /** ms since the epoch; 0: never yet. */
+  /** The state has everything committed by this time, in ms since the epoch; 0 before the first response. */
   #asOf = 0;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
@@ -36,7 +36,7 @@ export class ClusterContact {
     this.#asking = this.#tried.then(() => this.#askAgain());
   }
 
-  /** Resolves when the cluster has answered for the first time, or has not for long. */
+  /** Resolves at the cluster's first response, or when that is overdue. */
   get tried(): Promise<unknown> {
     return this.#tried;
   }

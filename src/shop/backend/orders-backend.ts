@@ -29,31 +29,31 @@ interface OrdersBackendOptions extends OrderPartsOptions {
   readonly queries: OrdersQueries;
   readonly trail: AuditTrail;
   readonly requestDeadlineMs: number;
-  /** On invoices; undefined: no seller is named. */
+  /** The seller printed on invoices. */
   readonly seller?: string | undefined;
-  /** Of the prices in stock; "": they apply in any currency. */
+  /** The currency of the prices in stock; "" if they apply in any currency. */
   readonly currency: string;
-  /** The cluster's time that never goes back, ms; undefined: this machine's. */
+  /** The cluster's steady time in ms. The default is this machine's clock. */
   readonly steadyNow?: (() => number) | undefined;
 }
 
 /** After losing this many races to concurrent changes, the caller is asked to retry. */
 const ATTEMPTS_MAX = 20;
-/** From this level on a user is changed, and anything deleted, only if it is as the caller saw it. */
+/** From this level on, changes of users and deletions can depend on the version that the caller saw. */
 const CONDITIONS_LEVEL = 4;
 
 interface OrderChange {
-  /** What the order's is to be, as it stands; undefined: what it is. */
+  /** Chooses the new status from the current order; undefined keeps it. */
   readonly status: (order: Order) => OrderStatus | undefined;
-  /** Why it is cancelled. */
+  /** The reason for a cancellation. */
   readonly reason: string;
   readonly userChecked: boolean;
   readonly customer?: Order["customer"];
-  /** undefined: whichever there is. */
+  /** The revision that the caller saw; undefined for any. */
   readonly seen?: number | undefined;
 }
 
-/** What goes with the change of an order, and what of the order that changes. */
+/** The number and stock parts of a status change, and the order's fields that change with them. */
 interface ChangedElsewhere {
   readonly number?: CommandPart | undefined;
   readonly stock?: CommandPart | undefined;
@@ -62,14 +62,14 @@ interface ChangedElsewhere {
   readonly cancellation?: Order["cancellation"];
 }
 
-/** What the command came to, by machine; of a part that did nothing there is none. */
+/** A transaction's results by machine; undefined for a part that did nothing. */
 interface Joint {
   readonly order: Outcome | undefined;
   readonly stock: StockOutcome | undefined;
   readonly number: CommandResult | undefined;
 }
 
-/** The edge's view of a node: users and orders, and what goes with them in one entry. */
+/** Reads and changes users and orders for the API. An order, its number and its stock change in one entry. */
 export class OrdersBackend implements OrdersPort {
   readonly #options: OrdersBackendOptions;
   readonly #parts: OrderParts;
@@ -80,7 +80,6 @@ export class OrdersBackend implements OrdersPort {
   }
 
   async change(body: Parameters<OrdersPort["change"]>[0], author: Author): Promise<Outcome> {
-    // What the orders machine returns is an outcome; the replica carries it unread.
     const isConditional = "revision" in body.value && body.value.revision !== undefined;
     const level = isConditional ? CONDITIONS_LEVEL : ORDERS_LEVEL;
     return (await this.#propose(
@@ -107,7 +106,7 @@ export class OrdersBackend implements OrdersPort {
       if (this.#options.queries.orderWithReference(reference) === undefined) {
         return refuses("conflict", `${reference} has a number of ${this.#options.invoicePrefix}, and no order`).outcome;
       }
-      // A repeat: the number is the order's, which says by itself whether it is the same order.
+      // The draw was a retry. The order's part alone tells whether it is the same order.
       return (await this.#propose([order])) as Outcome;
     }
     return refuses("changed_meanwhile", "what was ordered comes and goes: try again").outcome;
@@ -117,7 +116,7 @@ export class OrdersBackend implements OrdersPort {
     const { productId: asked, reference } = created;
     const { seller, queries } = this.#options;
     const value = { ...created, askedProductId: "", takesStock: false, seller };
-    // A repeat is answered whatever became of the product since.
+    // A retry gets the existing order, whatever has happened to the product since.
     if (queries.orderWithReference(reference) !== undefined) return value;
     const ware = await this.#parts.wareOf(asked);
     if ("refusal" in ware) return ware;
@@ -157,7 +156,7 @@ export class OrdersBackend implements OrdersPort {
 
   userChecked({ id, userId }: Order, user: Order["customer"], author: Author): Promise<Outcome> {
     const reason = `there is no user ${userId}`;
-    // What has left the house is not to be had back by a cancellation.
+    // Cancelling can't bring back pieces that have shipped.
     const status = (order: Order) => (user !== undefined || hasLeft(order) ? undefined : CANCELLED);
     return this.#change(id, { status, reason, userChecked: true, customer: user }, author);
   }
@@ -166,7 +165,7 @@ export class OrdersBackend implements OrdersPort {
     return this.#options.queries.ordersToCheck();
   }
 
-  /** Tries until the parts that were chosen for the order as it stood reach the log before it changes. */
+  /** Builds and proposes a change again until it is applied to the revision that it was built for. */
   async #untilApplied(id: number, attempt: (seen: Order) => Promise<Joint | Outcome>): Promise<Outcome> {
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
       const seen = await this.order(id);
@@ -200,7 +199,7 @@ export class OrdersBackend implements OrdersPort {
     });
   }
 
-  /** What has to happen elsewhere when the order's status changes: where it is cancelled, or no longer, or was only held. */
+  /** Builds the number and stock parts for an order that is cancelled, reopened, or confirmed after a hold. */
   async #partsWith(
     order: Order,
     status: string,
@@ -213,7 +212,7 @@ export class OrdersBackend implements OrdersPort {
       const cancellation = reason === "" && !numberGone ? undefined : { reason, numberGone };
       return { number, stock: parts.returned(piecesOf(order), author, reason), cancellation };
     }
-    // Its pieces are there.
+    // A held order already has its pieces.
     if (order.status !== CANCELLED) return { number: parts.draw(order.reference, author, `order ${order.id}`) };
     const wares = await parts.waresOf(order.cart?.lines ?? [order]);
     if ("refusal" in wares) return wares;
@@ -313,7 +312,7 @@ export class OrdersBackend implements OrdersPort {
     return this.#options.queries.orders({ ...filter, productIds: await this.#spellingsOf(productId) }, window);
   }
 
-  /** Orders have the id that stock had for what their callers wrote. */
+  /** The ids to search orders for: as the caller wrote it, and as stock spells it. */
   async #spellingsOf(productId: string | undefined): Promise<readonly string[] | undefined> {
     if (productId === undefined) return undefined;
     const meant = await this.#options.products.meant(productId);
@@ -330,7 +329,7 @@ export class OrdersBackend implements OrdersPort {
     return this.#options.trail.entry(id);
   }
 
-  /** This node's state is at least as new as everything committed before the call. */
+  /** Resolves when this node has applied everything that was committed before the call. */
   #caughtUp(): Promise<void> {
     const { replica, requestDeadlineMs } = this.#options;
     return caughtUp(replica, requestDeadlineMs);
@@ -342,17 +341,17 @@ function isLateRepeat({ cart, status }: Order, next: string): boolean {
   return cart !== undefined && status === "shipped" && (next === "confirmed" || next === "pending");
 }
 
-/** What it takes from stock. */
+/** The pieces that an order takes from stock. */
 function piecesOf(order: Pick<Order, "productId" | "quantity" | "takesStock" | "cart">) {
   return (order.cart?.lines ?? [order]).filter(({ takesStock }) => takesStock);
 }
 
-/** The product was deleted after this node had looked: the next attempt goes without. */
+/** Whether the product was deleted after this node looked it up. The next attempt goes without it. */
 function isOutdated({ stock }: Joint): boolean {
   return stock?.refusal === "product_not_found";
 }
 
-/** In the words of the part that refused. */
+/** Converts the refusal of the stock or number part to that of the order. */
 function refusalOf({ stock, number }: Joint): Outcome | undefined {
   if (stock !== undefined && stock.refusal !== "" && stock.refusal !== "document_refused") {
     return refuses("conflict", stock.detail).outcome;

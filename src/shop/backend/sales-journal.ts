@@ -7,26 +7,26 @@ import { systemRandomness } from "../../raft/system-clock.js";
 import type { KnownSales } from "../domain/inventory/share-sale.js";
 
 const ID = "id";
-/** The number of the newest sale: it counts on when all are settled and gone. */
+/** The row with the newest sale's number, so that numbering continues after all sales are settled and deleted. */
 const LAST = "last";
 const SALES = { gte: "s/", lt: "s0" } as const;
 const SALES_MAX = 100_000;
 const MEMORY = { writeBufferBytes: 1024 * 1024, cacheBytes: 1024 * 1024 } as const;
 
 /**
- * What a store sold while it was cut off and the cluster does not know yet: in a directory of its own, beside the replicated
- * state, which a snapshot may replace. One call of `forget` at a time.
+ * The sales that a store made offline and the cluster doesn't know yet. They have their own directory, because a
+ * snapshot may replace the replicated state. Calls of `forget` must not overlap.
  */
 export class SalesJournal implements KnownSales {
   readonly id: string;
   readonly #disk: LevelDisk;
-  /** In the order of their numbers, which are consecutive; the first `#durable` of them are on the disk. */
+  /** Sales by their consecutive numbers. The first `#durable` are on disk. */
   #sales: Sale[] = [];
   #durable: number;
   readonly #byProduct = new Map<string, Sale[]>();
   readonly #byKey = new Map<string, Sale>();
   #last: number;
-  /** Writes follow one another. */
+  /** Serializes the writes. */
   #writing: Promise<void> = Promise.resolve();
 
   private constructor(disk: LevelDisk, { id, sales, last }: Content) {
@@ -64,22 +64,22 @@ export class SalesJournal implements KnownSales {
     return this.#byKey.get(idempotencyKey);
   }
 
-  /** How many the cluster does not know. @param settled how many of this journal it knows */
+  /** The number of sales that the cluster doesn't know. @param settled the last sale that it knows */
   unsettled(settled: number): number {
     const { length } = this.#sales;
     const known = settled - (this.#last - length);
     return length - Math.min(length, Math.max(0, known));
   }
 
-  /** The oldest that were not forgotten and outlive a crash: only these may be reported to the cluster. */
+  /** The oldest durable sales. Only durable ones may be reported to the cluster. */
   oldest(atMost: number): readonly Sale[] {
     return this.#sales.slice(0, Math.min(atMost, this.#durable));
   }
 
   /**
-   * Counts from this very moment on; resolves when it is durable.
-   * @param settled how many of this journal the cluster knows of
-   * @throws OperatingFailure when there are too many, Error when the disk refuses it; then nothing more can be written
+   * Adds a sale. It counts at once, and the promise resolves when it is durable.
+   * @param settled the last sale that the cluster knows
+   * @throws OperatingFailure if too many are unsettled; Error if the write fails, after which all writes fail
    */
   async add(sold: Omit<Sale, "number">, settled: number): Promise<void> {
     if (this.#sales.length >= SALES_MAX) {
@@ -96,12 +96,12 @@ export class SalesJournal implements KnownSales {
     this.#durable++;
   }
 
-  /** Resolves when all that was added is durable. @throws Error when the disk refused it */
+  /** Resolves when all added sales are durable. @throws Error if a write failed */
   written(): Promise<void> {
     return this.#writing;
   }
 
-  /** The cluster knows all up to that number. */
+  /** Deletes the sales up to `settled`, which the cluster knows. */
   async forget(settled: number): Promise<void> {
     const durable = this.#sales.slice(0, this.#durable);
     const known = durable.filter(({ number }) => number <= settled);

@@ -1,4 +1,4 @@
-/** Lets only so many go on at a time, in the order in which they came. */
+/** Limits how many tasks run at a time. The others wait in order. */
 export class Lane {
   #free: number;
   readonly #waiting: (() => void)[] = [];

@@ -22,11 +22,13 @@ import type { Product } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 import { Lane } from "./semaphore.js";
 
-/** Applied in less time than a heartbeat allows. */
+/** This many items are applied in less time than a heartbeat allows. */
 const ITEMS_PER_ENTRY = 100;
 /** Of all long lists, this many parts are in flight at once, so a draw never waits behind more. */
 const PARTS_UNDER_WAY = 2;
-/** A long list may take so many times as long as a single change. Connections may be silent for longer. */
+/**
+ * A long list may take this many times the deadline of a single change, which is less than a connection's idle timeout.
+ */
 const LIST_DEADLINES = 2;
 const COUNT_ATTEMPTS_MAX = 20;
 const NOT_REACHED = "this call failed at an earlier item and never reached this one: send it again, unchanged";
@@ -37,14 +39,14 @@ interface StockBackendOptions {
   readonly queries: InventoryQueries;
   readonly orders: Pick<OrdersQueries, "unshipped">;
   readonly requestDeadlineMs: number;
-  /** Sees to it that sequences can be drawn from. @throws OperatingFailure */
+  /** Seeds the cluster's settings, which a draw needs. @throws OperatingFailure */
   readonly prepareDraws: () => void;
 }
 
-/** The stock edge's view of a node. */
+/** Reads and changes stock for the API. */
 export class StockBackend implements StockPort {
   readonly #options: StockBackendOptions;
-  /** Those who wait for an event. */
+  /** The callbacks of requests that wait for an event. */
   readonly #waiting = new Set<() => void>();
   readonly #longLists = new Lane(PARTS_UNDER_WAY);
 
@@ -55,7 +57,7 @@ export class StockBackend implements StockPort {
     };
   }
 
-  /** What this node has by itself, whether the cluster can be reached or not. */
+  /** This node's own state, which is readable without the cluster. */
   get local(): Pick<StockBackendOptions, "queries" | "machine"> {
     return this.#options;
   }
@@ -73,7 +75,7 @@ export class StockBackend implements StockPort {
       const listMs = deadlineMs ?? requestDeadlineMs * (parts.length > 1 ? LIST_DEADLINES : 1);
       const outcomes = await this.#changeInParts(command, parts, listMs);
       if (parts.length === 1) return outcomes;
-      // Apply sees one part at a time, and takes a line whose key stands in an earlier part for a repeat.
+      // Apply sees one part at a time, so it would take a key from an earlier part for a retry.
       const problems = this.#keyProblems(command);
       return outcomes.map((outcome, place) => problems[place] ?? outcome);
     }
@@ -106,7 +108,10 @@ export class StockBackend implements StockPort {
     return isKnown ? keyProblemsIn(body.value.changes) : [];
   }
 
-  /** One after the other: the leader would pack them into one entry again. What is done when one fails stays done, and is reported. */
+  /**
+   * Proposes the parts one at a time, or the leader would pack them into one entry again. If one fails, the earlier
+   * ones stay done and are reported.
+   */
   async #changeInParts(
     command: StockCommand,
     parts: readonly StockCommand[],
@@ -117,7 +122,6 @@ export class StockBackend implements StockPort {
     const outcomes: Outcome[] = [];
     for (const [place, part] of parts.entries()) {
       try {
-        // What the inventory machine returns is a list of outcomes; the replica carries it unread.
         const carryOut = () => {
           const restMs = Math.max(1, endsAt - performance.now());
           return this.#propose(partOf(part), Math.min(restMs, this.#options.requestDeadlineMs), level);
@@ -184,7 +188,7 @@ export class StockBackend implements StockPort {
     });
   }
 
-  /** This node's state is at least as new as everything committed before the call. */
+  /** Resolves when this node has applied everything that was committed before the call. */
   caughtUp(deadlineMs = this.#options.requestDeadlineMs): Promise<void> {
     return caughtUp(this.#options.replica, deadlineMs);
   }
@@ -194,7 +198,7 @@ function partOf(command: StockCommand) {
   return { machine: INVENTORY_MACHINE_ID, payload: encodeCommand(command) };
 }
 
-/** By what each command calls its list. Whatever is not here is one change. */
+/** The field that holds each command's list. Other commands are a single change. */
 const LISTS: Readonly<Partial<Record<StockCommand["body"]["$case"], string>>> = {
   update: "changes",
   create: "products",
@@ -207,7 +211,7 @@ function itemsOf({ body }: StockCommand): readonly unknown[] {
   return Reflect.get(body.value, LISTS[body.$case] ?? "") ?? [body.value];
 }
 
-/** Each item of a list stands alone, and an entry of the log holds up every node for as long as it takes to apply. */
+/** Splits a long list into several commands: its items are independent, and applying an entry blocks every node. */
 function inParts(command: StockCommand): readonly StockCommand[] {
   const { body } = command;
   const list = LISTS[body.$case];
@@ -219,7 +223,7 @@ function inParts(command: StockCommand): readonly StockCommand[] {
   });
 }
 
-/** A key that stands for a change with a number stands for none without. */
+/** Adds the sequence to each change, so that a key used with a draw can't be reused without one. */
 function withSequence(command: StockCommand, numberSequence: string | undefined): StockCommand {
   const { body } = command;
   if (numberSequence === undefined || body.$case !== "update") return command;
@@ -227,7 +231,7 @@ function withSequence(command: StockCommand, numberSequence: string | undefined)
   return { ...command, body: { $case: "update", value: { ...body.value, changes } } };
 }
 
-/** One number, without a key of its own: the update's is that of the whole. */
+/** Builds the draw that goes with an update. It needs no key: the update's key covers the transaction. */
 function drawFor({ author, body }: StockCommand, prefix: string, keyId: string | undefined): Draw {
   const key = body.$case === "update" ? body.value.changes[0]?.idempotencyKey : undefined;
   return {

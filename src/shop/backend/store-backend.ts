@@ -21,15 +21,15 @@ import type { SalesJournal } from "./sales-journal.js";
 import type { StockBackend } from "./stock-backend.js";
 
 /**
- * How long the cluster remembers the key of a store's update: the answer to one may be lost with the line, and the same sale be made
- * from the share. It is counted once if the store is back by then.
+ * How long the cluster remembers the key of a store's update. If the response is lost with the connection, the store
+ * may make the same sale from its share. The sale counts once if the store is back within this time.
  */
 const KEY_RETENTION_MS = 24 * 3_600_000;
-/** A customer does not wait longer for the cluster before the store's share serves him. */
+/** After waiting this long for the cluster, the store sells from its share. */
 const CUSTOMER_WAITS_MS = 3000;
 const DOUBTS_MAX = 100_000;
 const SETTLED_AT_ONCE = 500;
-/** The cluster was not reached, or its answer was lost. */
+/** The refusals that mean the cluster was not reached, or its response was lost. */
 const UNANSWERED: ReadonlySet<string> = new Set(["server_error", "internal_error", "timeout"]);
 
 const OUTCOME_UNKNOWN = refused("timeout", "the outcome is not known yet: retry with the same key");
@@ -44,13 +44,13 @@ interface StoreBackendOptions {
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
 }
 
-/** One store: it sells through the cluster, and from its shares while that is out of reach. */
+/** Runs one store. It sells through the cluster, and from its shares while the cluster is unreachable. */
 export class StoreBackend implements StorePort {
   readonly #options: StoreBackendOptions;
   readonly #contact: ClusterContact;
   readonly #startedAt: number;
   #settling: Promise<void> | undefined;
-  /** Logged once. */
+  /** Whether another node runs this store. The warning is logged once. */
   #isTaken = false;
   /** Updates whose outcome in the cluster is still unknown, by their keys, the oldest first. */
   readonly #doubted = new Map<string, KeyedRequest>();
@@ -67,7 +67,7 @@ export class StoreBackend implements StorePort {
     this.#contact.start();
   }
 
-  /** The node leaves for good: another one may be this store. @returns whether nothing is left that only this node knows */
+  /** Settles and releases the store when the node leaves for good. @returns whether all sales are settled */
   async retire(): Promise<boolean> {
     const { storeId, journal, logger } = this.#options;
     try {
@@ -82,7 +82,7 @@ export class StoreBackend implements StorePort {
     return this.unsettledSales === 0;
   }
 
-  /** What is sold still counts, and is settled after the next start. */
+  /** Stops the store. Unsettled sales are settled after the next start. */
   async stop(): Promise<void> {
     await this.#contact.stop();
     await this.#options.journal.close();
@@ -107,7 +107,7 @@ export class StoreBackend implements StorePort {
 
   standing(): StoreStanding {
     const { storeId, replica, clock } = this.#options;
-    // Whatever was committed before the newest entry that it has is there, too.
+    // The state is also at least as new as its newest entry.
     const asOf = Math.max(this.#contact.asOf, replica.appliedTime);
     return {
       storeId,
@@ -138,7 +138,10 @@ export class StoreBackend implements StorePort {
     return { products: products.map((product) => this.#shown(product)), total };
   }
 
-  /** `available` is what one customer can have here and now, `setAside` what he could have if the store were cut off. */
+  /**
+   * The product as the store shows it: `available` is what a customer can buy now, `setAside` what is left if the store
+   * goes offline.
+   */
   #shown(product: Product): Product {
     const here = productAtStore(this.#knowledge, product);
     if (here === undefined) return { ...product, setAside: 0 };
@@ -166,14 +169,14 @@ export class StoreBackend implements StorePort {
         if (problem !== undefined) return problem;
         const outcome = outcomes[place] ?? refused("server_error", "this store is cut off from the others");
         if (UNANSWERED.has(outcome.refusal)) return this.#fromShare(change, outcome, by);
-        // That one is refused before its key is looked up.
+        // An unauthenticated update is refused before its key is looked up, so it settles no doubt.
         if (outcome.refusal !== "unauthenticated") this.#doubted.delete(change.idempotencyKey);
         return outcome.refusal === "insufficient_inventory" ? this.#fromShare(change, outcome, by) : outcome;
       }),
     );
   }
 
-  /** @returns none where the cluster was not reached, or may not have been */
+  /** Sends the changes to the cluster. Returns no outcomes if the store is offline. */
   async #throughCluster(
     changes: readonly StoreUpdate[],
     { principal, requestId, keyId, numberFrom }: SaleAuthor,
@@ -182,7 +185,7 @@ export class StoreBackend implements StorePort {
     const { stock, storeId } = this.#options;
     const author = { principal, storeId, requestId, keyId };
     try {
-      // Versions count what was sold before.
+      // Earlier offline sales raise versions, so they go first.
       await this.#settle();
       const value = { changes: [...changes], keyRetentionMs: KEY_RETENTION_MS };
       const command = { author, body: { $case: "update", value } } as const;
@@ -194,18 +197,21 @@ export class StoreBackend implements StorePort {
     }
   }
 
-  /** @param otherwise what the cluster said, or did not: it stands where nothing is sold here, unless the cluster was not asked */
+  /**
+   * Sells from the store's share. @param otherwise the cluster's outcome, which stands if nothing is sold here, unless
+   * the cluster was not reached
+   */
   async #fromShare(change: StoreUpdate, otherwise: Outcome, { numberFrom }: SaleAuthor): Promise<Outcome> {
     const { journal, clock } = this.#options;
     const { idempotencyKey: key } = change;
     const request = keyedRequest({ ...change, numberSequence: numberFrom }, this.#options.storeId, clock.wall());
     const doubted = this.#doubted.get(key);
-    // The cluster may have either of them.
+    // The key was used for another request, and the cluster may have applied either.
     if (keyProblem(doubted, request) !== undefined) return OUTCOME_UNKNOWN;
     if (otherwise.refusal === "timeout" && doubted === undefined) this.#doubt(key, request);
     // Only the cluster draws numbers.
     const sale = numberFrom === undefined ? sellFromShare(this.#knowledge, change, clock.wall()) : undefined;
-    // One that is repeated may still be on its way to the disk.
+    // The first attempt of a retried sale may not be durable yet.
     if (sale?.sold !== undefined) await journal.add(sale.sold, this.#settled);
     else if (journal.under(key) !== undefined) await journal.written();
     if (sale?.outcome.refusal === "") return sale.outcome;
@@ -220,7 +226,7 @@ export class StoreBackend implements StorePort {
     if (this.#doubted.size > DOUBTS_MAX && oldest !== undefined) this.#doubted.delete(oldest);
   }
 
-  /** Whenever the cluster answers: the store is its own, and what it sold is settled. */
+  /** Claims the store and settles its sales, each time the cluster responds. */
   async #keepBooks(): Promise<void> {
     const { replica, logger } = this.#options;
     if (replica.level < STOCK_LEVEL) return;
@@ -262,7 +268,7 @@ export class StoreBackend implements StorePort {
       if (sales.length === 0) return;
       const value = { storeId, journal: journal.id, sales: [...sales], keyRetentionMs: KEY_RETENTION_MS };
       const outcomes = await this.#tell({ $case: "settle", value });
-      // Sent again at once they would get the same result: the next contact tries again.
+      // Without progress, an immediate retry would get the same result. The next contact tries again.
       if (this.#settled <= settled) return;
       logger.info({ sales: sales.length }, "what this store sold while it was cut off is settled");
       for (const [place, { detail }] of outcomes.entries()) {

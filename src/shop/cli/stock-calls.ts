@@ -22,7 +22,7 @@ const PATIENCE_MS = 30_000;
 export const ITS_PORT =
   "name it with --server. A node has one where INVENTORY_PORT is set, such as 8090 after: INVENTORY_PORT=8090 npm start";
 
-/** @param preset the key, unless one is given */
+/** Adds the options that connect a command to the inventory port. @param preset the default key */
 export function talksToStock(command: Command, preset: string, examples: readonly string[]): Command {
   return takesKey(command, preset)
     .addOption(
@@ -53,7 +53,7 @@ export async function callStock<Answer>(
   });
   const text = await answer.text();
   if (answer.ok) return JSON.parse(text) as Answer;
-  // Only a node's own REST port speaks so.
+  // Only a node's own REST port sends this content type.
   if (answer.headers.get("content-type")?.startsWith("application/problem+json") === true) {
     throw new CommandFailure(
       exitCode.usage,

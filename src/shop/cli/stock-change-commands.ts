@@ -13,7 +13,7 @@ interface ChangeOptions extends ConnectionOptions {
   readonly force?: true;
 }
 
-/** What people do to stock, and what was done. */
+/** `folio stock add`, `take`, `count`, `move` and `history` */
 export function stockChangeCommands(): readonly Command[] {
   const add = changing("add", "top up a product: pieces have come").argument("<pieces>", "how many", count);
   const take = changing("take", "take pieces out, such as broken ones").argument("<pieces>", "how many", count);
@@ -59,7 +59,7 @@ function changing(name: string, description: string): Command {
 interface Changed {
   readonly product_id: string;
   readonly available: number;
-  /** Of a count. */
+  /** The difference that a count found. */
   readonly pieces?: number;
   readonly held?: number;
 }

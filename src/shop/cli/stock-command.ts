@@ -64,7 +64,7 @@ async function importProducts(path: string | undefined, options: ImportOptions):
     throw new CommandFailure(exitCode.usage, "name a file, or --samples");
   }
   const products: readonly ListedProduct[] = path === undefined ? SAMPLE_PRODUCTS : await readStockFile(path, options);
-  // Administrators have keys of their own.
+  // The preset client key is no administrator's.
   const client = connectToStock({ apiKey: "", ...options });
   const results: Imported[] = [];
   for (let first = 0; first < products.length; first += PRODUCTS_PER_CALL) {
@@ -134,7 +134,7 @@ async function exportProducts(
 
 const COLUMNS = LIST_FIELDS.map(({ name }) => name);
 
-/** As they were at one moment, if nothing changes meanwhile; else it says so. */
+/** Reads all products as the content of a file. Warns if stock changed while the pages were read. */
 async function allProducts(options: ConnectionOptions, kind: string): Promise<string | Uint8Array> {
   const client = connectToStock(options);
   const nextChange = async () => {

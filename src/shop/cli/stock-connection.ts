@@ -7,10 +7,10 @@ import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
 import { ITS_PORT } from "./stock-calls.js";
 
 const SERVER = "FOLIO_STOCK_SERVER";
-/** What a port for stock takes while no keys are configured. */
+/** The key that the inventory port accepts while no keys are configured. */
 const PRESET_KEY = "demo";
 
-/** Stock is served by nodes' own ports, and by their ports for stock. */
+/** Adds the connection options. Both the REST port and the inventory port serve stock. */
 export function asksForStock(command: Command, examples: readonly string[]): Command {
   return talksToServer(command, examples, SERVER);
 }
@@ -38,7 +38,7 @@ export async function callList<Item extends object>(
   }
 }
 
-/** Page by page, each thing once, whatever changes meanwhile. */
+/** Yields every item of a list once, even if the list changes meanwhile. */
 export async function* eachListed<Item extends object>(client: FolioRestClient, path: string): AsyncGenerator<Item> {
   for (let cursor: string | undefined; ; ) {
     const query = { page_size: 100, cursor };

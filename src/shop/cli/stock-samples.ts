@@ -24,7 +24,7 @@ const SAMPLES = `
   112/3/89.99 145/7/79.99 203/4/39.99 289/2/24.99 67/8/199.99
 `;
 
-/** What shops sell, with the samples' numbers behind it. */
+/** The samples' names. Each gets its number appended. */
 const KINDS = [
   "Televisor",
   "Portátil",

@@ -12,7 +12,7 @@ export interface User {
   readonly email: string;
   readonly name: string;
   readonly age: number;
-  /** Others cannot order. */
+  /** Only active users can order. */
   readonly active: boolean;
 }
 
@@ -35,10 +35,10 @@ export interface Order {
   readonly invoiceNumber: string;
   /** RFC 3339. */
   readonly createdAt: string;
-  /** Of an order with lines; then `productId` and `quantity` are those of the first one. */
+  /** Present in an order with lines. `productId` and `quantity` are then those of the first line. */
   readonly lines?: readonly OrderLine[];
   readonly currency?: string;
-  /** RFC 3339: until then its pieces are held, and it has no number before it is confirmed. */
+  /** When the hold expires, in RFC 3339. A held order gets its number when it is confirmed. */
   readonly heldUntil?: string;
   readonly creditNotes?: readonly { readonly id: number; readonly number: string }[];
   readonly fullyCredited?: boolean;
@@ -53,14 +53,14 @@ export interface NewOrder {
   readonly productId: string;
   readonly quantity: number;
   readonly totalPrice: number;
-  /** However often it is sent, it is one order. Made up for this call if absent. */
+  /** The idempotency key: sending it again creates no second order. Generated if omitted. */
   readonly key?: string;
 }
 
 export interface NewLine {
   readonly productId: string;
   readonly quantity: number;
-  /** Default: that of stock. */
+  /** Default: the price in stock. */
   readonly unitPrice?: number;
   /** An amount off the whole line. */
   readonly discount?: number;
@@ -69,7 +69,7 @@ export interface NewLine {
 }
 
 export interface OrderLine extends Required<NewLine> {
-  /** From 1 on. */
+  /** The line's number, from 1. */
   readonly line: number;
   readonly name: string;
   readonly amount: number;
@@ -81,17 +81,17 @@ export interface NewCart {
   readonly lines: readonly NewLine[];
   /** ISO 4217. */
   readonly currency: string;
-  /** Else taxes are added to the prices. */
+  /** Whether the prices include tax. By default it is added. */
   readonly taxesIncluded?: boolean;
-  /** What you expect: the order is refused if the lines come to something else. */
+  /** The total that you expect. The order is rejected if it differs. */
   readonly totalPrice?: number;
   readonly billingAddress?: string;
-  /** The pieces are held for so long, and the number is drawn when the order is confirmed. */
+  /** Holds the pieces for this long. The number is drawn when the order is confirmed. */
   readonly holdSeconds?: number;
   readonly key?: string;
 }
 
-/** An invoice or a credit note, which stays as it was. */
+/** An invoice or a credit note. It never changes. */
 export interface OrderDocument {
   readonly number: string;
   /** RFC 3339. */
@@ -107,10 +107,10 @@ export interface OrderDocument {
   readonly lines: readonly OrderLine[];
   readonly taxes: readonly { readonly taxRate: number; readonly net: number; readonly tax: number }[];
   readonly totalPrice: number;
-  /** Of an invoice: its order was cancelled. */
+  /** Whether the invoice's order was cancelled. */
   readonly void?: boolean;
   readonly creditNotes?: readonly { readonly id: number; readonly number: string; readonly totalPrice: number }[];
-  /** Of a credit note. */
+  /** The invoice that a credit note refers to. */
   readonly invoiceNumber?: string;
   readonly reason?: string;
 }
@@ -119,20 +119,20 @@ export interface Credit {
   /** Default: all that is left. */
   readonly lines?: readonly { readonly line: number; readonly quantity: number }[];
   readonly reason?: string;
-  /** The pieces can be sold again. */
+  /** Whether the pieces return to stock. */
   readonly restock?: boolean;
   readonly key?: string;
 }
 
 export interface ListOptions {
-  /** From 1 on. Orders and users that arrive meanwhile move the pages: read on by `nextCursor`. */
+  /** The page number, from 1. New orders and users shift the pages, so prefer `nextCursor`. */
   readonly page?: number;
   /** At most 100; default 10. */
   readonly pageSize?: number;
 }
 
 export interface GrowingListOptions extends ListOptions {
-  /** `nextCursor` of the answer before, in place of a page. */
+  /** The previous page's `nextCursor`, instead of `page`. */
   readonly cursor?: string | undefined;
 }
 
@@ -141,7 +141,7 @@ export interface OrderSearch extends GrowingListOptions {
   readonly productId?: string;
   readonly status?: OrderStatus;
   readonly invoiceNumber?: string;
-  /** RFC 3339: placed from then on, and before the second. */
+  /** When the order was placed, in RFC 3339. `from` is inclusive and `to` exclusive. */
   readonly from?: string;
   readonly to?: string;
   readonly minTotal?: number;
@@ -151,17 +151,17 @@ export interface OrderSearch extends GrowingListOptions {
 export interface Listed<Item> {
   /** Newest first; products by their ids. */
   readonly items: readonly Item[];
-  /** On all pages. */
+  /** The number of items on all pages. */
   readonly total: number;
-  /** For the next page of users or orders; undefined: there is none. */
+  /** The cursor for the next page of users or orders; undefined on the last page. */
   readonly nextCursor?: string | undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Users, orders and the stock that orders take from, of nodes that serve them (ORDERS_ENABLED). Goes on to another node when one fails,
- * repeats only what is safe to repeat, and rejects with FolioError only.
+ * A client for users, orders and their stock, on nodes with ORDERS_ENABLED. It fails over to another node, retries only
+ * what is safe to retry, and rejects with FolioError only.
  */
 export class FolioOrders {
   readonly #client: FolioRestClient;
@@ -190,12 +190,12 @@ export class FolioOrders {
     return this.#list("/users", { search: filter.search, active: filter.active }, filter);
   }
 
-  /** Takes a deleted user back. */
+  /** Restores a deleted user. */
   restoreUser(id: number): Promise<User> {
     return this.#one({ method: "POST", path: `/users/${id}/restore`, repeatability: "read" });
   }
 
-  /** The order, its invoice's number and its pieces from stock: all of it, or nothing. */
+  /** Creates an order, draws its invoice number and takes its pieces from stock: all or nothing. */
   place({ key, ...order }: NewOrder | NewCart): Promise<Order> {
     const call = { method: "POST", path: "/orders", body: bodyOf(order) } as const;
     return this.#one({ ...call, repeatability: "keyed", idempotencyKey: key });
@@ -205,7 +205,7 @@ export class FolioOrders {
     return this.#one({ method: "GET", path: `/orders/${id}/invoice`, repeatability: "read" });
   }
 
-  /** Some of what was invoiced, under a number of its own. */
+  /** Credits part of an invoice, under a new number. */
   credit(id: number, { key, ...credit }: Credit = {}): Promise<OrderDocument> {
     const call = { method: "POST", path: `/orders/${id}/credit-notes`, body: credit } as const;
     return this.#one({ ...call, repeatability: "keyed", idempotencyKey: key });
@@ -229,13 +229,14 @@ export class FolioOrders {
   }
 
   /**
-   * @param reason why it is cancelled: its invoice's number is void with it, and its pieces are back in stock
-   * @param version of the order as you saw it: PRECONDITION_FAILED if it has changed since. Default: whatever has happened to it
+   * Changes an order's status. Cancelling voids its number and returns its pieces.
+   * @param reason why it is cancelled
+   * @param version the version that you saw; PRECONDITION_FAILED if the order has changed since. Default: any version
    */
   setStatus(id: number, status: OrderStatus, reason?: string, version?: number): Promise<Order> {
     const body = { status, ...(reason === undefined ? {} : { reason }) };
     const call = { method: "PUT", path: `/orders/${id}`, body } as const;
-    // It says how the order shall stand, so that it may be said again.
+    // Setting a status is idempotent, so it is safe to retry.
     if (version === undefined) return this.#one({ ...call, repeatability: "read" });
     return this.#one({ ...call, headers: { "if-match": `"${version}"` }, repeatability: "once" });
   }
@@ -281,7 +282,7 @@ function snakeCased(value: unknown): unknown {
   return renamed(value, (name) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`));
 }
 
-/** All fields, at any depth. */
+/** Renames all fields, at any depth. */
 function renamed(value: unknown, nameOf: (name: string) => string): unknown {
   if (Array.isArray(value)) return value.map((one) => renamed(one, nameOf));
   if (typeof value !== "object" || value === null) return value;

@@ -3,7 +3,7 @@ import { count } from "../../console/format.js";
 import { useShared } from "../../console/state.js";
 import type { ShownProduct } from "../domain/inventory/product-fields.js";
 
-/** What the calls for users, orders and products answer, as far as the pages read it. */
+/** The responses for users, orders and products, as far as the pages read them. */
 
 export interface User {
   readonly id: number;
@@ -25,7 +25,7 @@ export interface Order {
   readonly status: OrderStatus;
   readonly created_at: string;
   readonly updated_at: string;
-  /** Empty while its pieces are only held for it. */
+  /** Empty while the order is only held. */
   readonly invoice_number: string;
   readonly credit_notes?: readonly { readonly id: number; readonly number: string }[];
   readonly fully_credited?: boolean;
@@ -43,7 +43,7 @@ export interface StockChange {
   readonly time: string;
   readonly product_id: string;
   readonly kind: string;
-  /** How many more; null: it was not recorded. */
+  /** The change in available pieces; null if it was not recorded. */
   readonly pieces: number | null;
   readonly moved?: number;
   readonly from_store?: string;
@@ -67,18 +67,18 @@ export interface List<Item> {
     readonly page_size: number;
     readonly total_pages: number;
     readonly total_count: number;
-    /** Of the pages beside this one. */
+    /** The cursors of the neighbouring pages. */
     readonly previous_cursor?: string;
     readonly next_cursor?: string;
   };
 }
 
-/** What was ordered, in words. */
+/** Describes an order's pieces. */
 export function piecesOf({ lines, ...single }: Order): string {
   return (lines ?? [single]).map(({ quantity, product_id: id }) => `${count(quantity)} × ${id}`).join(", ");
 }
 
-/** How an order goes on, and what the button says that takes it there. */
+/** Each status's successor, and the label of the button that sets it. */
 export const NEXT_STATUS: Partial<Record<OrderStatus, { readonly status: OrderStatus; readonly action: string }>> = {
   pending: { status: "confirmed", action: "Mark as paid" },
   confirmed: { status: "shipped", action: "Ship it" },
@@ -86,7 +86,7 @@ export const NEXT_STATUS: Partial<Record<OrderStatus, { readonly status: OrderSt
   cancelled: { status: "pending", action: "Take it up again" },
 };
 
-/** Lists of orders name users by id only. */
+/** Loads users' names, since lists of orders only have their ids. */
 export function useNames(ids: readonly number[]): ReadonlyMap<number, string> {
   const { connection } = useShared();
   const [names, setNames] = useState<ReadonlyMap<number, string>>(new Map());
@@ -97,7 +97,7 @@ export function useNames(ids: readonly number[]): ReadonlyMap<number, string> {
       try {
         return [id, (await connection.get<One<User>>(`api/v1/users/${id}`)).data.name];
       } catch {
-        // Deleted, or kept elsewhere.
+        // The user was deleted, or is in an external service.
         return [id, `Customer ${id}`];
       }
     };

@@ -14,7 +14,7 @@ const SERVICES = [
   ["auditLogs", "audit-log-service"],
 ] as const;
 
-/** The ports for users, orders and their audit logs that this node's settings ask for. */
+/** Builds the configured ports for users, orders and audit logs. */
 export async function servicePorts({ config, portOptions }: Host, orders: OrdersPort): Promise<readonly PluginPort[]> {
   const ports: PluginPort[] = [];
   for (const [name, service] of SERVICES) {
@@ -33,13 +33,13 @@ export async function servicePorts({ config, portOptions }: Host, orders: Orders
   return ports;
 }
 
-/** Undefined: users live here. The app that gets it closes it. */
+/** Connects to the external user service, if one is configured. The app that gets it closes it. */
 export async function userDirectoryOf(settings: OrdersConfig): Promise<UserDirectory | undefined> {
   const { userService } = settings;
   return userService && new RemoteUsers(userService.url, userService, await tokensOf(settings));
 }
 
 async function tokensOf({ login }: OrdersConfig): Promise<OwnTokens | undefined> {
-  // Few log in, and each start would load what only they need.
+  // The token library is loaded on demand, since few nodes need logins.
   return login && new (await import("../api/users/token-issuer.js")).OwnTokens(login, systemClock.wall);
 }

@@ -14,10 +14,13 @@ import { SalesJournal } from "../backend/sales-journal.js";
 import type { StockBackend } from "../backend/stock-backend.js";
 import { StoreBackend } from "../backend/store-backend.js";
 
-/** Beside the stores of log and state: neither a snapshot nor leaving the cluster touches it. */
+/**
+ * The sales journal's directory. It is beside the log and the state, so neither a snapshot nor leaving the cluster
+ * touches it.
+ */
 const SALES = "store-sales";
 
-/** The older inventory system's central port, and that for its metrics, if this node's settings ask for them. */
+/** Builds the older inventory system's central port and its metrics port, if they are configured. */
 export async function inventoryPorts(host: Host, stock: StockBackend): Promise<readonly PluginPort[]> {
   const metrics = new StockMetrics(host.metrics);
   const { stock: settings, rateLimitEnabled } = host.config;
@@ -30,7 +33,7 @@ export async function inventoryPorts(host: Host, stock: StockBackend): Promise<r
   return [centre, { name: "inventoryMetricsPort", port: settings.metricsPort, app }];
 }
 
-/** Nothing, unless this node is a store. @throws StorageFailure when what the store sold cannot be read */
+/** Opens this node's store, if it is one. @throws StorageFailure if its sales journal can't be read */
 export async function openStore(host: Host, stock: StockBackend): Promise<Pick<OpenPlugin, "ports" | "work">> {
   const { config, replica, stores, logger } = host;
   if (config.store === undefined) return { ports: [] };
@@ -52,7 +55,7 @@ function optionsOf({ config, access, portOptions }: Host, name: string) {
   return { ...portOptions(name), access: new StockAccess(keys, () => access.isClosed) };
 }
 
-/** LevelDB removes files at any time: one that is gone has no bytes. */
+/** Adds up the sizes of files. LevelDB removes files at any time, so a missing one counts as 0. */
 async function bytesIn(directories: readonly string[]): Promise<number> {
   const sizes = directories.map(async (directory) => {
     const names = await readdir(directory);

@@ -6,12 +6,12 @@ import type { LoginSettings } from "../api/users/token-issuer.js";
 const name = (preset: string) =>
   described(Type.String({ default: preset, minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
 
-/** Without limits here: what breaks one is shown. */
+/** A secret's schema has no limits, because an error message would show the value. */
 const secret = () => described(Type.String({ default: "" }), "a secret");
-/** As long as what HS256 makes of it (RFC 7518 §3.2). */
+/** The length of an HS256 hash (RFC 7518 §3.2). */
 const SECRET_LENGTH_MIN = 32;
 
-/** Of the ports for users and orders; the limits have the names that they had in the old services. */
+/** The variables of the ports for users and orders. The limits keep the names that the older services used. */
 export const orderVariables = {
   ORDERS_ENABLED: flag(false),
   USERS_PORT: optionalPort(),
@@ -45,42 +45,42 @@ export const orderVariables = {
   AUTH_SERVICE_ROLES: name("service"),
 };
 
-/** A port that one of the two services answers at. */
+/** The port of one older service. */
 interface ServiceConfig {
   readonly port: number;
-  /** Calls a second of one address; twice as many at once. */
+  /** Calls per second and address, with bursts of twice as many. */
   readonly rateLimit: number;
 }
 
 export interface OrdersConfig {
-  /** At the node's own REST port, with its keys, and in the console. */
+  /** Whether the node's own REST port and the console serve orders. */
   readonly atRest: boolean;
-  /** undefined: there is no such port. */
+  /** undefined if the port is not configured. */
   readonly users: ServiceConfig | undefined;
   readonly orders: ServiceConfig | undefined;
   readonly auditLogs: ServiceConfig | undefined;
   readonly invoicePrefix: string;
   /** Orders for products that stock does not know are rejected. */
   readonly sellsStockOnly: boolean;
-  /** On invoices: name, address and tax number. */
+  /** The seller's name, address and tax number, for invoices. */
   readonly seller: string;
   readonly currency: string;
-  /** Of callers at these ports; undefined: callers don't log in. */
+  /** undefined if callers of these ports don't log in. */
   readonly login: LoginSettings | undefined;
-  /** Users live elsewhere; undefined: here. */
+  /** The external user service; undefined if users are stored here. */
   readonly userService:
     | {
         readonly url: string;
-        /** Of its circuit breaker: how long calls are counted, and how long the service is not called once too many failed. */
+        /** The circuit breaker's window, and how long it stays open. */
         readonly intervalMs: number;
         readonly openMs: number;
-        /** How often it must then answer in a row before all ask it again. */
+        /** How many calls in a row must succeed before the circuit closes. */
         readonly trials: number;
       }
     | undefined;
 }
 
-/** undefined: callers don't log in. @throws ConfigError */
+/** Reads the login settings; undefined if callers don't log in. @throws ConfigError */
 function loginOf(variables: Static<typeof together>): LoginSettings | undefined {
   const { AUTH_JWT_SECRET: secret, AUTH_CLIENT_SECRET: clientSecret } = variables;
   if (secret === "" && clientSecret === "") return undefined;

@@ -3,11 +3,11 @@ import { type OrdersConfig, ordersConfig, orderVariables } from "./order-variabl
 import { type StockConfig, type StoreConfig, stockConfig, stockVariables, storeConfig } from "./stock-variables.js";
 
 export interface ShopConfig {
-  /** Stock on a port of its own; undefined: this node has none. */
+  /** The inventory port; undefined if this node has none. */
   readonly stock: StockConfig | undefined;
-  /** undefined: this node is no store. */
+  /** undefined unless this node is a store. */
   readonly store: StoreConfig | undefined;
-  /** Users and orders on ports of their own. */
+  /** The ports for users and orders. */
   readonly orders: OrdersConfig;
 }
 

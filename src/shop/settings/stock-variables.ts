@@ -3,7 +3,7 @@ import { described, integer, optionalPort, port } from "../../node/config/variab
 
 const LIMIT_TYPES = ["ip", "global", "both"] as const;
 
-/** Of the ports for callers of the old inventory system; but for the first, they have the names that they had there. */
+/** The variables of the older inventory system's ports. All but the first keep their old names. */
 export const stockVariables = {
   INVENTORY_PORT: optionalPort(),
   INVENTORY_METRICS_PORT: optionalPort(),
@@ -21,9 +21,9 @@ export const stockVariables = {
 
 export interface StockConfig {
   readonly port: number;
-  /** For those who read metrics by their old names only; undefined: there is no such port. */
+  /** The port for the old system's metric names; undefined if there is none. */
   readonly metricsPort: number | undefined;
-  /** In a window, of callers and of administrators. */
+  /** The limits per window, for clients and for administrators. */
   readonly calls: number;
   readonly administratorCalls: number;
   readonly type: (typeof LIMIT_TYPES)[number];
@@ -33,13 +33,13 @@ export interface StockConfig {
 export interface StoreConfig {
   readonly id: string;
   readonly port: number;
-  /** undefined: it has no page. */
+  /** undefined if the store has no page. */
   readonly pagePort: number | undefined;
 }
 
 const together = Type.Object(stockVariables);
 
-/** undefined: there is no such port. */
+/** Reads the inventory port's settings; undefined if it is not configured. */
 export function stockConfig(variables: Static<typeof together>): StockConfig | undefined {
   const { INVENTORY_PORT: port } = variables;
   if (port === undefined) return undefined;
@@ -53,7 +53,7 @@ export function stockConfig(variables: Static<typeof together>): StockConfig | u
   };
 }
 
-/** undefined: this node is no store. */
+/** Reads the store's settings; undefined unless this node is a store. */
 export function storeConfig(variables: Static<typeof together>): StoreConfig | undefined {
   const { STORE_ID: id, STORE_PORT, STORE_PAGE_PORT: pagePort } = variables;
   return id === "" ? undefined : { id, port: STORE_PORT, pagePort };

@@ -3,7 +3,7 @@ import { invalidFields, snakeCase } from "../../../api/schema/problem.js";
 import { fieldCheck } from "../../../api/schema/validator.js";
 import { described } from "../wire/field-schemas.js";
 
-/** What requests for stock may hold, by the names of the .proto file. */
+/** The schemas of the stock RPCs' requests, with the field names of the .proto file. */
 
 const ITEMS_MAX = 10_000;
 const WHOLE_MAX = Number.MAX_SAFE_INTEGER;
@@ -57,7 +57,7 @@ export const allotmentsRequest = reader(
 export const storeRequest = reader(Type.Object({ store_id: storeId }));
 export const watchRequest = reader(Type.Object({ offset: count }));
 
-/** It throws VALIDATION_ERROR. */
+/** Builds a function that converts and validates a request. That function throws VALIDATION_ERROR. */
 function reader<Schema extends TObject>(schema: Schema): (message: object) => Static<Schema> {
   const check = fieldCheck(schema);
   return (message) => {
@@ -68,7 +68,10 @@ function reader<Schema extends TObject>(schema: Schema): (message: object) => St
   };
 }
 
-/** With numbers for int64, which may lose digits only where they are out of bounds, and the names of the .proto file. */
+/**
+ * Converts a message to the .proto file's names, and int64 to numbers, which lose digits only if they are out of
+ * bounds.
+ */
 function plain(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map(plain);

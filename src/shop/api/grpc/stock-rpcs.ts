@@ -25,15 +25,15 @@ import {
 
 const PAGE_PRESET = 50;
 const EVENTS_PER_RESPONSE = 100;
-/** An empty response tells the caller that the node lives. */
+/** An idle event stream sends an empty response this often, to show that the node is alive. */
 const QUIET_MS = 10_000;
 
-// Stock is no sequence: a key restricted to some sequences reads it, and changes it as `requireFree` says.
+// A key that is restricted to some sequences may read stock. Changes are checked separately below.
 const readers = { access: "reader", allowsRestrictedKeys: true } as const;
 const drawers = { access: "drawer", allowsRestrictedKeys: true } as const;
 const operators = { access: "operator", allowsRestrictedKeys: true } as const;
 
-/** @throws Problem FORBIDDEN for a key restricted to some sequences: stock is none of them */
+/** @throws Problem FORBIDDEN for a key that is restricted to some sequences, since stock is none of them */
 function requireFree({ principal, isRestricted }: CallContext["caller"]): void {
   if (isRestricted !== true) return;
   const why = `the key of ${principal} is held to sequences or sites: it changes stock together with a number of theirs only`;
@@ -75,7 +75,7 @@ function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockS
         const author = authorOf(caller, storeId);
         const command = { author, body: { $case: "update", value } } as const;
         const [outcome] = await stock.change(command, sequence === "" ? undefined : sequence, undefined, caller.keyId);
-        // The fields were checked above: what is still invalid is so because of the product or the sequence.
+        // The fields were checked above, so the cause is the product or the sequence.
         if (outcome?.refusal === "invalid_request") throw new Problem("CONFLICT", outcome.detail);
         const { quantity, version, lastUpdated, documentNumber } = accepted(outcome);
         return {
@@ -128,13 +128,13 @@ function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockS
   };
 }
 
-/** Runs a command of several items, and tells what each came to. */
+/** Runs a command with several items, and returns each item's outcome. */
 function itemsBy(stock: StockPort) {
   return async (ids: readonly string[], body: StockCommand["body"], { caller }: CallContext, storeId: string = "") => {
     requireFree(caller);
     const outcomes = await stock.change({ author: authorOf(caller, storeId), body });
     const [first] = outcomes;
-    // Which is about the whole call.
+    // This refusal applies to the whole call.
     if (first?.refusal === "unauthenticated") throw new Problem("UNAUTHENTICATED", first.detail);
     return { items: outcomes.map((outcome, place) => itemOf(ids[place] ?? "", outcome)) };
   };
@@ -176,7 +176,7 @@ function watchRpc(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockSe
         offset += events.length;
         yield { events, nextOffset: BigInt(offset) };
       }
-      // Only the caller ends such a call in good order.
+      // Only the caller ends an event stream normally.
       if (closing.aborted) throw new Problem("NOT_EXECUTED", "The node is shutting down: use another one.");
     },
   };

@@ -3,20 +3,20 @@ import { ApiKeys, type KeySettings } from "../../../api/auth/api-keys.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import { Problem } from "../../../api/schema/problem.js";
 
-/** What callers of the old system send while no keys are configured. */
+/** The key that callers of the old system send while no keys are configured. */
 export const PRESET_KEY = "demo";
 const ADMINISTRATORS_BEGIN_WITH = "admin-";
 
 /**
- * Who may call: administrators' keys are none of the others. Without ADMIN_API_KEYS, keys in API_KEYS that begin with `admin-` are
- * administrators'.
+ * Checks the keys of the inventory ports, where administrators' and clients' keys are separate. Without ADMIN_API_KEYS,
+ * keys in API_KEYS that start with `admin-` are administrators'.
  */
 export class StockAccess {
-  /** Of the settings; undefined: none are configured. */
+  /** The configured client keys; undefined if there are none. */
   readonly #chosen: ApiKeys | undefined;
   readonly #preset = keysOf([PRESET_KEY]);
   readonly #isClosed: () => boolean;
-  /** undefined: there are none. */
+  /** undefined if no administrator key is configured. */
   readonly #administrators: ApiKeys | undefined;
 
   /** @param isClosed whether the cluster holds keys, which makes them mandatory */
@@ -37,7 +37,7 @@ export class StockAccess {
     throw new Problem("UNAUTHENTICATED", authorisation.refusal.detail);
   }
 
-  /** Administrators read what they set. @returns the reader's name @throws Problem */
+  /** Accepts a client's or an administrator's key. @returns the reader's name @throws Problem */
   reader(key: string | undefined): string {
     const administrator = key === undefined ? undefined : this.#administrators?.authorise(key, "drawer");
     return administrator?.ok === true ? administrator.principal : this.caller(key);
@@ -54,7 +54,7 @@ export class StockAccess {
 
 export interface KnownCallers {
   readonly access: StockAccess;
-  /** The cluster's own keys and tokens; undefined: they don't count here. */
+  /** Verifies the cluster's own keys and tokens; undefined if this port doesn't accept them. */
   readonly callers?: ClusterCallers | undefined;
 }
 

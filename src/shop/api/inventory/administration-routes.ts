@@ -24,7 +24,7 @@ type FaultDetail = Readonly<Record<"field" | "issue", string>>;
 
 const LIMIT_ROUTES = "/v1/admin/rate-limit";
 
-/** What administrators do to products. */
+/** Registers the routes that create, change and delete products. */
 export function administrationRoutes(app: RestApp, stock: StockPort): void {
   const route = (summary: string) => ({ summary, tags: ["administration"], response: ANSWERS.administration });
   app.post(
@@ -76,7 +76,7 @@ export function administrationRoutes(app: RestApp, stock: StockPort): void {
   );
 }
 
-/** What is set aside for stores. */
+/** Registers the routes that list and set stores' shares. */
 export function allotmentRoutes(app: RestApp, stock: StockPort): void {
   app.get(
     "/v1/admin/allotments",
@@ -121,7 +121,7 @@ async function run(
     readonly request: FastifyRequest;
     readonly reply: FastifyReply;
     readonly ids: readonly string[];
-    /** As the summary names what succeeded and what failed. */
+    /** The summary's field names for the items that succeeded and failed. */
     readonly done: string;
   },
 ): Promise<FastifyReply> {
@@ -171,7 +171,7 @@ function emptyFaults({ name, available, price }: ProductBody, place: number): Fa
   return isEmpty ? fault("products", place, "", "has none of name, available and price") : [];
 }
 
-/** Whether calls are limited, and a new beginning. */
+/** Registers the routes that show and reset the rate limit. */
 export function limitRoutes(app: RestApp, limit: CallLimit | undefined): void {
   const route = (summary: string) => ({ schema: { summary, tags: ["administration"], response: ANSWERS.limits } });
   app.get(`${LIMIT_ROUTES}/status`, route("How calls are limited"), async (_request, reply) =>

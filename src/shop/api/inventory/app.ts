@@ -21,21 +21,21 @@ import { updateRoutes } from "./update-routes.js";
 
 export interface StockEdgeOptions extends ListenerOptions, Reporting, KnownCallers {
   readonly stock: StockPort;
-  /** Whose pages may change something, besides this port's own; default: none. */
+  /** The origins of other web pages that may make changes; default: none. */
   readonly allowedOrigins?: readonly string[];
   /** undefined: calls are not limited. */
   readonly limit: CallLimit | undefined;
   /** How long an update's key is remembered. */
   readonly keyRetentionMs: number;
   readonly version: string;
-  /** Where refused changes are logged; undefined: nowhere. */
+  /** Logs refused changes. */
   readonly refusals?: RefusalLog | undefined;
   readonly metrics?: Pick<StockMetrics, "answered">;
 }
 
 declare module "fastify" {
   interface FastifyRequest {
-    /** How many events it was given. */
+    /** The number of events in the response. */
     eventsGiven: number;
   }
 }
@@ -44,8 +44,8 @@ const DRAIN_MS = 5000;
 const ADMINISTRATION = "/v1/admin/";
 
 /**
- * Stock for callers of the system that Folio takes the place of: paths, fields, codes and headers are that one's. Binds no port; call
- * `listenAt` on what it returns, and `close` to end it.
+ * Builds the server for callers of the older inventory system, with that system's paths, fields, codes and headers. It
+ * binds no port: call `listenAt` on the result, and `close` to stop it.
  */
 export async function buildStockApp(options: StockEdgeOptions): Promise<RestApp> {
   const { stock, limit, keyRetentionMs } = options;
@@ -84,7 +84,7 @@ export async function buildStockApp(options: StockEdgeOptions): Promise<RestApp>
   return app;
 }
 
-/** What a node's own port answers about stock: `folio stock` needs not know which of them it talks to. */
+/** Registers Folio's own stock routes here too, so `folio stock` works with either port. */
 function ownCalls(options: StockEdgeOptions) {
   return async (own: RestApp): Promise<void> => {
     speakEnvelopes(own, options);
@@ -94,7 +94,7 @@ function ownCalls(options: StockEdgeOptions) {
   };
 }
 
-/** First of all, so that refused calls count as well. */
+/** Counts requests. This hook comes first, so that refused requests count too. */
 function measure(api: RestApp, { metrics, proxies }: StockEdgeOptions): void {
   api.decorateRequest("eventsGiven", 0);
   api.addHook("onResponse", (request, reply, done) => {
@@ -127,7 +127,7 @@ function admit(api: RestApp, options: StockEdgeOptions): void {
   });
 }
 
-/** By the route: the same address can be written in many ways. */
+/** The role that a request needs. It is chosen by route, because a URL can be written in many ways. */
 function roleOf({ routeOptions, method }: FastifyRequest): "reader" | "drawer" | "operator" {
   if (routeOptions.config.access === "operator" || routeOptions.url?.startsWith(ADMINISTRATION)) return "operator";
   return method === "GET" ? "reader" : "drawer";

@@ -9,18 +9,18 @@ export const KEY_RETENTION_MS = 120_000;
 
 export interface ProductPage {
   readonly products: readonly Product[];
-  /** Of all products. */
+  /** The number of all products. */
   readonly total: number;
 }
 
 export interface EventPage {
   /** Offsets are consecutive, from the one that was asked for. */
   readonly events: readonly StockEvent[];
-  /** The offset of the next event that there will be. */
+  /** The offset that the next event will get. */
   readonly end: number;
 }
 
-/** This offset asks for that of the next event: a client that copies all products follows them from there. */
+/** The offset that asks for the next event's offset. A client that copies all products follows events from there. */
 export const END_OF_EVENTS = 999_999_999_999_999;
 
 /** @returns why a client can't continue from that offset; undefined: it can */
@@ -38,28 +38,28 @@ export interface Share {
   readonly quantity: number;
 }
 
-/** All that the edge of stock sees of the node. Every call rejects with OperatingFailure only (src/lib/errors.ts). */
+/** The API's interface to stock. Every method rejects with OperatingFailure only (src/lib/errors.ts). */
 export interface StockPort {
   /**
-   * @param numberFrom the prefix of a sequence: of an update of one product, which happens together with a draw from it, or not at all
-   * @param keyId which of the keys that the cluster holds the call came with
-   * @returns what each item came to, in their order
+   * Proposes a stock command, and returns each item's outcome in order.
+   * @param numberFrom a sequence to draw from in the same transaction; only for an update of one product
+   * @param keyId the id of the caller's key, if the cluster holds it
    */
   change(command: StockCommand, numberFrom?: string, deadlineMs?: number, keyId?: string): Promise<readonly Outcome[]>;
   /** A change that counts the shelf, where some pieces may belong to orders. @param withSold see `OrderList.unshipped` */
   count(productId: string, commandWith: (held?: Held) => StockCommand, withSold?: boolean): Promise<readonly Outcome[]>;
   product(productId: string): Promise<Product | undefined>;
-  /** In the order of their ids. @param page behind: only those whose ids come after this one */
+  /** A page of products, by id. @param page `behind`: start after this id */
   products(page: {
     readonly offset: number;
     readonly limit: number;
     readonly behind?: string | undefined;
   }): Promise<ProductPage>;
-  /** Newest first. */
+  /** A page of stock changes, newest first. */
   history(filter: HistoryFilter): Promise<HistoryPage>;
-  /** What is set aside for a store; "": for all of them. In the order of their ids, as many as there may be in an answer. */
+  /** The shares of a store, or of all stores if `storeId` is "", up to the limit of one response. */
   shares(storeId: string): Promise<readonly Share[]>;
-  /** With nothing to give, it waits for the next event: at most `waitMs`, and no longer than until `signal` is aborted. */
+  /** A page of events. If there are none, it waits for one, until `waitMs` has passed or `signal` is aborted. */
   events(page: {
     readonly offset: number;
     readonly limit: number;

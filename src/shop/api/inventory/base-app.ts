@@ -10,13 +10,14 @@ import { strayLog } from "../../../api/schema/unknown-fields.js";
 import { COSTLY_NAMES } from "../wire/costly-names.js";
 import { JSON_TYPE } from "./replies.js";
 
-/** What the ports of the centre and of stores have in common, as callers of the old system know them. */
-
 /** A call for events may wait a minute. */
 const SILENCE_MS = 90_000;
 const PARAMETER_LENGTH_MAX = 1000;
 
-/** Takes any JSON, and checks it by the schemas of its routes. */
+/**
+ * Builds the base of the central and the stores' servers. It accepts any JSON, and validates it with the routes'
+ * schemas.
+ */
 export function plainApp(logger?: Pick<Logger, "info">): RestApp {
   const app = portApp({
     silenceMs: SILENCE_MS,
@@ -37,7 +38,7 @@ export function plainApp(logger?: Pick<Logger, "info">): RestApp {
   return app;
 }
 
-/** Whatever its type says, as callers that send forms' types with JSON in them are used to; null is as good as absent. */
+/** Parses every body as JSON, since some callers send JSON with a form's content type. null counts as absent. */
 function acceptAnyJson(app: RestApp): void {
   const parse = app.getDefaultJsonParser("remove", "remove");
   app.removeAllContentTypeParsers();
@@ -61,7 +62,7 @@ type Methods = ReadonlyMap<string, ReadonlySet<string>>;
 /** A GET of this path reads the product with the id `updates`. */
 const READ_AS_PRODUCT = "/v1/inventory/updates";
 
-/** 405 with nothing in it, and neither limits nor keys. */
+/** Responds to other methods with an empty 405, before rate limits and keys are checked. */
 export function refuseOtherMethods(app: RestApp, calls: Methods): void {
   for (const [url, methods] of [...calls]) {
     const known = new Set([...methods, ...(url === READ_AS_PRODUCT ? ["GET", "HEAD"] : [])]);

@@ -7,7 +7,7 @@ import { plainApp } from "./base-app.js";
 
 const DRAIN_MS = 1000;
 
-/** /metrics on a port of its own, where those who read them by their old names look. Binds no port. */
+/** Serves /metrics on the separate port that the old system's scrapers use. Binds no port. */
 export function buildMetricsApp(
   registry: Registry,
   door: ListenerOptions | undefined,

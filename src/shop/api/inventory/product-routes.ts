@@ -11,7 +11,7 @@ const PAGE_MAX = 200;
 const EVENTS = { least: 1, most: 1000, preset: 100 } as const;
 const WAIT_SECONDS = { least: 0, most: 60, preset: 0 } as const;
 
-/** Bad values of the query fall back. */
+/** Reads a page of products. Invalid query values fall back to their defaults. */
 export async function pageOf(
   query: { readonly offset?: string; readonly limit?: string },
   read: StockPort["products"],
@@ -23,7 +23,7 @@ export async function pageOf(
   return { products: products.map(shownProduct), pagination };
 }
 
-/** Looking at products, and following what changes. */
+/** Registers the routes that read products and follow their events. */
 export function productRoutes(app: RestApp, stock: StockPort, closing: AbortSignal): void {
   app.get(
     "/v1/inventory",
@@ -59,7 +59,7 @@ export function productRoutes(app: RestApp, stock: StockPort, closing: AbortSign
       const waitMs = within(query.wait, WAIT_SECONDS) * 1000;
       const page = await stock.events({ offset, limit: within(query.limit, EVENTS), waitMs, signal: closing });
       const problem = offset === END_OF_EVENTS ? undefined : offsetProblem(offset, page.end);
-      // Stores of the old system take their products anew.
+      // On a 410, stores of the old system reload their products.
       if (problem !== undefined) throw new Problem("CONFLICT", problem, { older: { ...older, status: 410 } });
       const events = page.events.map((event, place) => shownEvent(event, offset + place));
       request.eventsGiven = events.length;
@@ -67,7 +67,7 @@ export function productRoutes(app: RestApp, stock: StockPort, closing: AbortSign
       return sendJson(reply, 200, {
         events: isEmpty ? null : events,
         nextOffset: isEmpty ? page.end : offset + events.length,
-        // Also at the last event: the client asks once more, and waits.
+        // hasMore is true even at the last event, so the client asks again and waits.
         hasMore: !isEmpty,
         count: events.length,
       });

@@ -1,11 +1,11 @@
 const WHOLE = /^[+-]?\d{1,15}$/;
 
-/** undefined: there is none, or it is no whole number. */
+/** Parses a query value; undefined if it is absent or not a whole number. */
 export function wholeNumber(text: string | undefined): number | undefined {
   return text !== undefined && WHOLE.test(text) ? Number(text) : undefined;
 }
 
-/** What is not within bounds counts as absent. */
+/** Parses a query value. One that is out of bounds counts as absent. */
 export function within(
   text: string | undefined,
   { least, most, preset }: { readonly least: number; readonly most: number; readonly preset: number },

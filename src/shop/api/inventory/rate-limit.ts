@@ -3,9 +3,9 @@ import { Problem } from "../../../api/schema/problem.js";
 import { timeText } from "../wire/field-schemas.js";
 
 export interface CallLimitOptions {
-  /** Whose calls are counted together. */
+  /** Whether calls are counted per address, in total, or both. */
   readonly type: "ip" | "global" | "both";
-  /** In a window, of callers and of administrators. */
+  /** The limits per window, for clients and for administrators. */
   readonly calls: number;
   readonly administratorCalls: number;
   readonly windowMinutes: number;
@@ -21,7 +21,7 @@ interface Window {
 const MINUTE_MS = 60_000;
 /** More addresses than this share one count: memory stays bounded. */
 const ADDRESSES_MAX = 100_000;
-/** What a call counts as, before the place that it counts for. */
+/** The prefixes of the counters' keys, one for each kind of call. */
 const ORDINARY = "o ";
 const ADMINISTRATORS = "a ";
 const UNKNOWN = "u ";
@@ -31,13 +31,13 @@ const OTHERS = "others";
 export interface LimitedCall {
   readonly address: string;
   readonly isAdministration: boolean;
-  /** It came without a key that counts. */
+  /** The call came without a valid key. */
   readonly isUnknown: boolean;
 }
 
 /**
- * Windows of fixed length that begin with the first call in them. An address has a count for ordinary calls, one for administrators', and
- * one for calls without a key that counts: none of them uses up another.
+ * A fixed-window rate limit. A window starts with its first call. Each address has separate counters for clients,
+ * administrators, and calls without a valid key.
  */
 export class CallLimit {
   readonly #options: CallLimitOptions;
@@ -48,7 +48,7 @@ export class CallLimit {
     this.#options = options;
   }
 
-  /** Counts the call, and says in the answer what is left. @throws Problem 429 */
+  /** Counts the call, and sets the response's rate limit headers. @throws Problem 429 */
   spend({ address, isAdministration, isUnknown }: LimitedCall, reply: FastifyReply): void {
     const { type, calls, administratorCalls, now } = this.#options;
     const most = isAdministration ? administratorCalls : calls;

@@ -3,12 +3,12 @@ import { lostChanges } from "../../../api/schema/unknown-fields.js";
 import type { Product } from "../../domain/inventory/state.js";
 import type { ChangeBody, UpdateBody } from "./requests.js";
 
-/** What a call would pass over although its sender meant something by it. */
+/** Rejects fields that a call would ignore although the caller meant something by them. */
 
-/** Only by these a single update says what it is. */
+/** The fields that mark a body as a single update. */
 const OF_ONE = ["productId", "delta", "version", "idempotencyKey", "numberSequence"] as const;
 
-/** The store of a list of updates: named beside the list, or alike in each update. @throws Problem */
+/** The store id of a list of updates, given beside the list or identically in each update. @throws Problem */
 export function storeOfList(body: UpdateBody): string {
   const { updates = [], storeId: common = "" } = body;
   const storeId = common || (updates[0]?.storeId ?? "");
@@ -23,7 +23,7 @@ export function storeOfList(body: UpdateBody): string {
   return storeId;
 }
 
-/** @param body of a single update @throws Problem */
+/** Rejects a list in the body of a single update. @throws Problem */
 export function refuseList({ updates = [] }: UpdateBody, where: string): void {
   if (updates.length > 0) refuse([errorOf("updates", `send a list to ${where}`)]);
 }
@@ -32,13 +32,13 @@ function errorOf(field: string, why: string): FieldError {
   return { field, expected: "absent", message: `${field} is not read here: ${why}` };
 }
 
-/** What a record of a product has, and an update of its quantity does not change. */
+/** The product fields that a quantity update doesn't change. */
 export const NOT_UPDATED = ["name", "price", "available", "setAside"] as const;
 
 /**
- * Products may come back as they were read. What was changed in them and this call does not change is refused; where the product itself has
- * changed meanwhile, its version tells.
- * @param fields which this call only passes over
+ * Rejects a product that is sent back with a changed field that this call would ignore. If the product itself has
+ * changed meanwhile, the version check catches that.
+ * @param fields the fields that this call ignores
  * @throws Problem
  */
 export async function refuseLostChanges(

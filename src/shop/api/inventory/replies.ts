@@ -9,7 +9,9 @@ import { timeText } from "../wire/field-schemas.js";
 
 export const JSON_TYPE = "application/json";
 
-/** Callers search the text for `"version":` with digits right behind it: it is compact, in this order, and ends a line. */
+/**
+ * Sends compact JSON in field order, with a final newline: callers search the text for `"version":` followed by digits.
+ */
 export function sendJson(reply: FastifyReply, status: number, body: object): FastifyReply {
   return reply
     .code(status)
@@ -17,18 +19,18 @@ export function sendJson(reply: FastifyReply, status: number, body: object): Fas
     .send(`${JSON.stringify(body)}\n`);
 }
 
-/** Of a list, written at once. */
+/** This many results are serialized between two yields. */
 const RESULTS_PER_SLICE = 500;
 
 interface ResultList<Result> {
-  /** What stands before the results, and behind them. */
+  /** The fields before and after the results. */
   readonly before?: object;
   readonly behind: object;
   readonly results: readonly Result[];
   readonly shown: (result: Result, place: number) => object;
 }
 
-/** As `sendJson`, with a list of any length: other calls go on while it is written. */
+/** Like `sendJson`, for a list of any length. It yields to other requests while it serializes. */
 export async function sendResults<Result>(
   reply: FastifyReply,
   { before = {}, behind, results, shown }: ResultList<Result>,
@@ -42,12 +44,15 @@ export async function sendResults<Result>(
   written.push(Buffer.from(`],${JSON.stringify(behind).slice(1)}\n`));
   reply.code(200).header("content-type", JSON_TYPE);
   if (results.length <= RESULTS_PER_SLICE) return reply.send(Buffer.concat(written));
-  // Memory for all of it at once takes longer to get than the answer to write.
+  // Allocating one buffer for the whole response would take longer than writing it in pieces.
   const length = written.reduce((sum, piece) => sum + piece.length, 0);
   return reply.header("content-length", length).send(Readable.from(written, { objectMode: false }));
 }
 
-/** A problem as the older inventory system wrote it. @param invalid its code for a bad request, which differs by route */
+/**
+ * Formats a problem as the older inventory system did. @param invalid the code for a bad request, which differs by
+ * route
+ */
 export function shownProblem(problem: Problem, invalid: "bad_request" | "invalid_request") {
   const { message, errors, older } = problem;
   const issues = errors.map(({ field, expected }) => ({ field, issue: `expected ${expected}` }));
@@ -65,7 +70,7 @@ const ERROR_CODES: Readonly<Record<number, string>> = {
   503: "unavailable",
 };
 
-/** Remembers for the log that nothing was carried out, because of who sent it. */
+/** Marks the request for the refusal log if its sender was not authorized. */
 export function noteRefusal(request: FastifyRequest, [first]: readonly Outcome[]): void {
   if (first?.refusal === "unauthenticated") request.problem = new Problem("UNAUTHENTICATED", first.detail);
 }
@@ -113,13 +118,13 @@ function outcomeFields(productId: string, outcome: Outcome): ShownOutcome {
   };
 }
 
-/** Of a single update: whatever is empty, 0 or false is left out. */
+/** The response to a single update. Empty, 0 and false fields are left out. */
 export function shownUpdate(productId: string, outcome: Outcome): object {
   const fields = Object.entries(outcomeFields(productId, outcome));
   return Object.fromEntries(fields.filter(([, value]) => value !== "" && value !== 0 && value !== false));
 }
 
-/** Of a batch: the first five are always there. */
+/** The response for one item of a batch. Its first five fields are always present. */
 export function shownBatchItem(productId: string, outcome: Outcome): object {
   const { documentNumber: _none, errorType, errorMessage, ...item } = outcomeFields(productId, outcome);
   return errorType === "" ? item : { ...item, errorType, errorMessage };

@@ -4,15 +4,15 @@ import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import { described } from "../wire/field-schemas.js";
 
 /**
- * What callers send. An absent field is empty or 0. Unknown ones are passed over, unless they were meant to be one of these. A product
- * may come back as it was read, whatever is asked for it: read-only-fields.ts compares it.
+ * The request schemas of the inventory ports. An absent field is empty or 0. Unknown fields are ignored, unless they
+ * look like a mistake. A product may be sent back as it was read: read-only-fields.ts compares it.
  */
 
 const ID_LENGTH_MAX = 200;
 const ITEMS_MAX = 10_000;
 const NAME_LENGTH_MAX = 1000;
 
-/** What else is read of a product, besides its id and version. */
+/** The fields of a product record, besides its id and version. */
 const RECORD = ["name", "available", "price", "setAside", "lastUpdated"];
 
 const older: OlderService = {
@@ -107,7 +107,10 @@ export type AllotmentBody = Static<typeof allotment>;
 export const allotmentsBody = Type.Object({ allotments: list(allotment, "allotments") });
 export const deleteBody = open({ productIds: list(id(), "ids") });
 
-/** Bad values fall back silently, so that queries are texts here; their descriptions say what is read. */
+/**
+ * A query parameter. It is typed as text because invalid values fall back silently; the description says what is
+ * accepted.
+ */
 function query(description: string) {
   return Type.Optional(described(Type.String(), description));
 }

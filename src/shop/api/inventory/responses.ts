@@ -1,6 +1,6 @@
 import { type TSchema, Type } from "typebox";
 
-/** What callers get; for documentation. */
+/** The response schemas of the inventory ports, for OpenAPI. */
 
 const time = Type.String({ format: "date-time" });
 
@@ -61,7 +61,7 @@ const events = Type.Object({
 
 const administration = Type.Object({ results: Type.Array(Type.Object({})), summary: Type.Object({}) });
 
-/** With the refusals that every call may meet. */
+/** Adds the error responses that every route has. */
 function answers(success: TSchema, others: Readonly<Record<number, TSchema>> = {}): Readonly<Record<number, TSchema>> {
   return { 200: success, 401: fault, 429: fault, ...others };
 }

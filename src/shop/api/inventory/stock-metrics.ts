@@ -3,22 +3,22 @@ import { BlockList, isIP } from "node:net";
 import { Counter, Histogram, type Registry } from "prom-client";
 import { DURATION_BUCKETS_SECONDS } from "../../../api/observability/draw-metrics.js";
 
-/** A call of the port for stock that was answered. */
+/** A finished request to the inventory port. */
 export interface StockCall {
   readonly method: string;
-  /** As it is declared, such as /v1/inventory/:productId. */
+  /** The route pattern, such as /v1/inventory/:productId. */
   readonly route: string;
   readonly status: number;
-  /** Whence it came. */
+  /** The client's address. */
   readonly address: string;
-  /** As the caller says. */
+  /** The store that the caller named. */
   readonly storeId: string;
-  /** How many it was given. */
+  /** The number of events in the response. */
   readonly events: number;
   readonly seconds: number;
 }
 
-/** Callers choose both: beyond so many values of each, the next ones are counted together. */
+/** Callers choose addresses and store ids, so values beyond this many share one label. */
 const VALUES_MAX = 100;
 const OTHER = "other";
 
@@ -42,7 +42,7 @@ const QUERIES: ReadonlyMap<string, string> = new Map([
   ["/v1/inventory/:productId", "get_product"],
 ]);
 
-/** Calls for stock by the names that dashboards of the old system read. */
+/** Counts stock requests under the metric names that the old system's dashboards use. */
 export class StockMetrics {
   readonly #requests: Counter;
   readonly #errors: Counter;

@@ -8,7 +8,7 @@ import { noteRefusal, sendJson, sendResults, shownBatchItem, shownUpdate } from 
 import { type ChangeBody, type UpdateBody, updateBody } from "./requests.js";
 import { ANSWERS } from "./responses.js";
 
-/** Changes of quantities: one, or several, each on its own. */
+/** Registers the route that changes quantities, singly or as a list of independent updates. */
 export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: number): void {
   app.post(
     "/v1/inventory/updates",
@@ -27,7 +27,7 @@ export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: num
       const { updates = [], numberSequence = "" } = body;
       const batch = updates.length > 0;
       const items = batch ? updates : [body];
-      // Metrics read it from the body, too.
+      // The metrics read the store id from the body.
       if (batch) body.storeId = storeOfList(body);
       await refuseLostChanges(items, NOT_UPDATED, (productId) => stock.product(productId));
       const changes = items.map(changeOf);
@@ -48,7 +48,7 @@ export function changeOf({ productId = "", delta = 0, version = 0, idempotencyKe
 
 function sendSingle(reply: FastifyReply, { productId = "", version = 0 }: UpdateBody, outcome: Outcome | undefined) {
   if (outcome === undefined) throw new Error("an update has an outcome");
-  // As callers of the old system know it: errorType says what is wrong, not the status.
+  // In the old system, errorType says what is wrong, not the status.
   const refusedStatus = version < 0 ? 400 : 409;
   return sendJson(reply, outcome.refusal === "" ? 200 : refusedStatus, shownUpdate(productId, outcome));
 }

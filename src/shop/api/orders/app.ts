@@ -25,20 +25,20 @@ import type { TokenBuckets } from "./token-buckets.js";
 export type ServiceName = "user-service" | "order-service" | "audit-log-service";
 
 export interface ServiceOptions extends ListenerOptions, Reporting {
-  /** Which of the old services answers at this port. */
+  /** The older service that this port replaces. */
   readonly service: ServiceName;
   readonly orders: OrdersPort;
-  /** Undefined: users live here. */
+  /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
-  /** Undefined: callers don't log in, and records have the fields of that time. */
+  /** undefined if callers don't log in, which also selects the earlier dialect's fields. */
   readonly tokens?: OwnTokens | undefined;
-  /** Who may come with tokens of the node's other ports where callers log in; undefined: no caller. */
+  /** Verifies tokens from the node's other ports; undefined if they are not accepted. */
   readonly callers?: ClusterCallers | undefined;
-  /** Where refused changes are logged; undefined: nowhere. */
+  /** Logs refused changes. */
   readonly refusals?: RefusalLog | undefined;
   /** undefined: calls are not limited. */
   readonly limit: TokenBuckets | undefined;
-  /** Who may read metrics; undefined: any caller. */
+  /** The keys that may read metrics; undefined if everyone may. */
   readonly monitors?: ApiKeys | undefined;
   readonly version: string;
 }
@@ -56,8 +56,8 @@ const CORS = {
 } as const;
 
 /**
- * Users or orders for callers of the services that Folio takes the place of: paths, fields and codes are theirs. Binds no port; call
- * `listenAt` on what it returns, and `close` to end it.
+ * Builds the server for callers of the older user, order and audit services, with their paths, fields and codes. It
+ * binds no port: call `listenAt` on the result, and `close` to stop it.
  */
 export async function buildServiceApp(options: ServiceOptions): Promise<RestApp> {
   const { service } = options;
@@ -117,7 +117,7 @@ const TITLES: Readonly<Record<ServiceName, string>> = {
   "audit-log-service": "Folio: changes of users and orders",
 };
 
-/** Every answer has these headers, refusals too. */
+/** Sets the CORS and request id headers on every response, and applies the rate limit. */
 function admit(app: RestApp, { limit, proxies }: ServiceOptions): void {
   app.addHook("onRequest", async (request, reply) => {
     reply.headers(CORS).header("x-request-id", request.id);

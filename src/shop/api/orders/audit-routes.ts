@@ -22,7 +22,7 @@ const listQuery = Type.Object({
   status: Type.Optional(described(Type.Enum(["active", "deleted"]), "one of active, deleted")),
 });
 
-/** Who changed which user or order: from the journal, which is append-only. */
+/** Registers the routes that list changes of users and orders. They read the append-only journal. */
 export function auditRoutes(app: RestApp, orders: OrdersPort): void {
   const route = routesOf("audit");
   app.get(
@@ -35,7 +35,7 @@ export function auditRoutes(app: RestApp, orders: OrdersPort): void {
     ),
     async ({ query }, reply) => {
       const { search, actor, action, resource_type: resource, resource_id: resourceId, status } = query;
-      // Nothing of it is ever deleted.
+      // Audit entries are never deleted.
       const page =
         status === "deleted"
           ? { items: [], total: 0, newer: 0 }

@@ -11,7 +11,7 @@ import type { UserDirectory } from "../users/directory.js";
 export interface Author {
   readonly principal: string;
   readonly requestId: string;
-  /** Which of the keys that the cluster holds the call came with. */
+  /** The id of the caller's key, if the cluster holds it. */
   readonly keyId?: string | undefined;
 }
 
@@ -19,17 +19,17 @@ type Customer = NonNullable<Order["customer"]>;
 
 interface Ordering {
   readonly userId: number;
-  /** The same again is the same order. */
+  /** The idempotency key: the same reference is the same order. */
   readonly reference: string;
-  /** Users live elsewhere. */
+  /** Users are stored in an external service. */
   readonly foreignUser: boolean;
   /** The user service could not be reached to check this one. */
   readonly uncheckedUser: boolean;
-  /** Of a foreign user, for its invoice; undefined: the user service was unreachable. */
+  /** The external user's name and address, for the invoice; undefined if the user service was unreachable. */
   readonly customer?: Customer | undefined;
 }
 
-/** One product at any price. */
+/** An order of one product, whose price is not checked. */
 export interface NewOrder extends Ordering {
   readonly productId: string;
   readonly quantity: number;
@@ -38,64 +38,67 @@ export interface NewOrder extends Ordering {
 
 export interface NewCart extends Ordering {
   readonly cart: AskedCart;
-  /** How long its pieces are held until it is confirmed; undefined: it is invoiced at once. */
+  /** How long the pieces are held for a confirmation; undefined to invoice at once. */
   readonly holdMs: number | undefined;
 }
 
 export interface Credit {
-  /** undefined: all that is left. */
+  /** undefined credits everything that is left. */
   readonly lines: readonly CreditedLine[] | undefined;
   readonly reason: string;
-  /** The same again is the same credit note. */
+  /** The idempotency key: the same reference is the same credit note. */
   readonly reference: string;
-  /** The pieces can be sold again. */
+  /** Whether the pieces return to stock. */
   readonly restocks: boolean;
 }
 
 export interface StatusChange {
   readonly status: OrderStatus;
-  /** Why it is cancelled; undefined: no reason was given. */
+  /** The reason for a cancellation. */
   readonly reason?: string | undefined;
-  /** Only if it is still this one; undefined: whichever there is. */
+  /** The revision that the order must still have; undefined for any. */
   readonly revision?: number | undefined;
 }
 
 type PlainCommand = Exclude<OrdersCommand["body"], { readonly $case: "createOrder" | "changeOrder" | "creditOrder" }>;
 
-/** All that the edge of users and orders sees of the node. Every call rejects with OperatingFailure only (src/lib/errors.ts). */
+/** The API's interface to users and orders. Every method rejects with OperatingFailure only (src/lib/errors.ts). */
 export interface OrdersPort {
   change(command: PlainCommand, author: Author): Promise<Outcome>;
-  /** The order, its invoice's number and what it takes from stock: all or none. */
+  /** Creates an order, draws its invoice number and takes its pieces: all or nothing. */
   place(order: NewOrder | NewCart, author: Author): Promise<Outcome>;
   /** Cancelling an order voids its number and puts its pieces back, in the same step. */
   setStatus(id: number, change: StatusChange, author: Author): Promise<Outcome>;
-  /** A credit note with a number of its own, over some of what was invoiced; the last one of the order that comes back. */
+  /** Adds a credit note with its own number, for part of the invoice. It is the last note of the returned order. */
   credit(id: number, credit: Credit, author: Author): Promise<Outcome>;
-  /** The day of an invoice or a credit note, as its sequence had it. */
+  /** The date of an invoice or a credit note, in its sequence's time zone. */
   dateOf(order: Order, fullNumber: string): Promise<string | undefined>;
-  /** Cancels orders whose pieces were held for a time that is over. */
+  /** Cancels orders whose hold has expired. */
   releaseHeld(author: Author): Promise<void>;
-  /** Orders whose user could not be asked for yet. */
+  /** Orders whose user has not been checked with the user service yet. */
   ordersToCheck(): Promise<readonly Order[]>;
-  /** The user service has answered: without its user an order is cancelled. */
+  /** Records the user service's response. An order without a valid user is cancelled. */
   userChecked(order: Order, user: Customer | undefined, author: Author): Promise<Outcome>;
   user(id: number): Promise<User | undefined>;
-  /** From this node's state, without asking the leader: enough right after reading or placing one of the user's orders. */
+  /**
+   * Reads a user from this node's state, without asking the leader. That is enough right after reading or placing one
+   * of their orders.
+   */
   knownUser(id: number): User | undefined;
   order(id: number): Promise<Order | undefined>;
-  /** Deleted ones, too. */
+  /** Returns an order even if it was deleted. */
   placedOrder(id: number): Promise<Order | undefined>;
   users(filter: UserFilter, window: Window): Promise<Page<User>>;
   orders(filter: OrderFilter & { readonly productId?: string | undefined }, window: Window): Promise<Page<Order>>;
-  /** What became of users and orders, newest first. */
+  /** The changes of users and orders, newest first. */
   auditEntries(filter: AuditFilter, window: Window): Promise<Page<AuditEntry>>;
   auditEntry(id: number): Promise<AuditEntry | undefined>;
 }
 
-/** What the node's own REST port needs to serve users and orders beside numbers. */
+/** The dependencies of the shop's routes on the node's own REST port. */
 export interface OrdersAtRest {
   readonly orders: OrdersPort;
   readonly stock: StockPort;
-  /** Undefined: users live here. */
+  /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
 }

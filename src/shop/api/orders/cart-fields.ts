@@ -23,7 +23,10 @@ const line = withUnknownFields(
   { harmless: ["line", "name"], sentBack: ["amount"], readIf: ["line", "unit_price", "discount", "tax_rate"] },
 );
 
-/** An order of several products at prices that are checked. Its first field tells it from the older one (envelope.ts). */
+/**
+ * The schema of an order with lines, whose prices are checked. Its first field distinguishes it from the older kind
+ * (envelope.ts).
+ */
 export const newCart = () =>
   Type.Object(
     {
@@ -56,7 +59,7 @@ export const newCart = () =>
 
 type CartBody = Static<ReturnType<typeof newCart>>;
 
-/** A client that retries sends the whole request again, so it must always be read the same way. */
+/** Converts a request to a cart. Its hash identifies retries, so the conversion must never change. */
 export function askedCart(body: CartBody): AskedCart {
   const { currency, taxes_included: taxesIncluded = false, billing_address: billingAddress = "" } = body;
   const lines = body.lines.map((one) => {

@@ -7,25 +7,25 @@ import { described, timeText } from "../wire/field-schemas.js";
 import { shownLines } from "./invoice.js";
 import type { DialectAnswers } from "./responses.js";
 
-/** What a caller sent, once its schema was checked. */
+/** A validated body or query. */
 type Given = object;
 
 /**
- * The old services had two dialects, which differ in some fields of users and orders, and in whether callers have tokens. Fields that both
- * have stand in the routes.
+ * One of the older services' two dialects. They differ in some fields of users and orders, and in whether callers have
+ * tokens. The routes declare the fields that both have.
  */
 export interface Dialect extends DialectAnswers {
   /** Whether callers log in first. */
   readonly hasTokens: boolean;
-  /** Fields of requests, by where they stand. */
+  /** The dialect's request fields, by route. */
   readonly fields: Readonly<Record<"changedUser" | "userQuery" | "changedOrder" | "orderQuery", TProperties>>;
-  /** What belongs to the other dialect, and where a caller means it here. */
+  /** Maps the other dialect's fields to this one's, for error messages. */
   readonly instead: Readonly<Record<"user" | "order", Readonly<Record<string, string>>>>;
-  /** What new records begin with. */
+  /** The initial values of new records. */
   readonly starts: Readonly<Record<"user" | "order", Readonly<Record<string, unknown>>>>;
   readonly activeIn: (given: Given) => boolean | undefined;
   readonly statusIn: (given: Given) => OrderStatus | undefined;
-  /** Whether a list is to be that of what was deleted. */
+  /** Whether the query asks for deleted records. */
   readonly asksForDeleted: (given: Given) => boolean;
   readonly user: (user: User) => object;
   readonly userOfOrder: (user: ShownUser) => object;
@@ -35,7 +35,7 @@ export interface Dialect extends DialectAnswers {
 const orderStatus = () => described(Type.Enum([...ORDER_STATUSES]), `one of ${ORDER_STATUSES.join(", ")}`);
 const word = (...words: string[]) => Type.Optional(described(Type.Enum(words), `one of ${words.join(", ")}`));
 
-/** Of 2026-01: callers don't log in. */
+/** The dialect of 2026-01: callers don't log in. */
 export const PLAIN: Dialect = {
   hasTokens: false,
   fields: {
@@ -64,7 +64,7 @@ export const PLAIN: Dialect = {
 
 const authors = { created_by: Type.String(), updated_by: Type.String() };
 
-/** Of 2026-02: callers have tokens, and records tell who made them. */
+/** The dialect of 2026-02: callers have tokens, and records name their authors. */
 export const WITH_TOKENS: Dialect = {
   hasTokens: true,
   fields: {
@@ -118,7 +118,7 @@ function authorsOf({ createdBy, updatedBy }: { readonly createdBy: string; reado
   return { created_by: createdBy, updated_by: updatedBy };
 }
 
-/** What Folio adds to an order of the older services. */
+/** The fields that Folio adds to an order of the older services. */
 function invoiceOf(order: Order) {
   const { cart, hold, cancellation } = order;
   const notes = order.creditNotes.map(({ number }, place) => ({ id: place + 1, number }));

@@ -20,7 +20,7 @@ strong { font-size: 13pt }
 @media print { body { margin: 0 } }
 `;
 
-/** Nothing runs or is loaded: what people typed can do nothing, should it ever get through as more than text. */
+/** The page may not run or load anything, in case users' text ever escapes as markup. */
 const HEADERS = {
   "content-security-policy":
     `default-src 'none'; style-src 'sha256-${createHash("sha256").update(STYLE).digest("base64")}'; ` +
@@ -30,7 +30,7 @@ const HEADERS = {
   "x-content-type-options": "nosniff",
 } as const;
 
-/** Markup; all other text is escaped. */
+/** Trusted markup. All other text is escaped. */
 class Html {
   readonly text: string;
 

@@ -36,17 +36,17 @@ interface Invoicing {
   readonly userOf: (id: number) => Promise<Found>;
 }
 
-/** Invoices and credit notes, as JSON or as a page to print. */
+/** Registers the routes for invoices and credit notes, as JSON or as a page to print. */
 export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void {
   const route = routesOf("orders");
-  /** Also of an order that was deleted: its invoice was sent. */
+  /** Includes deleted orders, since their invoices were sent. */
   const invoiced = async (id: number) => {
     const order = await orders.placedOrder(id);
     if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
     if (order.invoiceNumber === "") throw new Problem("NOT_FOUND", `order ${id} has no invoice before it is confirmed`);
     return order;
   };
-  /** The invoice, or one of its credit notes. */
+  /** Builds the invoice, or one of its credit notes. */
   const documentOf = async (order: Order, note?: CreditNote): Promise<ShownDocument> => {
     const found = order.customer === undefined ? await userOf(order.userId) : undefined;
     const customer = found?.kind === "known" ? found.user : null;

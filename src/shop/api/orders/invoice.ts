@@ -14,7 +14,11 @@ import type { ShownDocument, ShownLine } from "./responses.js";
 
 type Pieces = readonly CreditedLine[];
 
-/** @param pieces of which lines; default: all of them @param before what was credited earlier: all parts of a line add up to it */
+/**
+ * Formats a cart's lines.
+ * @param pieces the pieces to show; default: all
+ * @param before the pieces credited earlier, so that the parts of a line add up to it
+ */
 export function shownLines(cart: Cart, pieces: Pieces = allOf(cart), before: Pieces = []): ShownLine[] {
   const { lines, currency } = cart;
   const counted = creditedPieces(cart, before);
@@ -37,7 +41,7 @@ function allOf({ lines }: Cart): Pieces {
   return lines.map(({ quantity }, place) => ({ line: place + 1, quantity }));
 }
 
-/** @param customer where the order does not say: it is from before invoices stayed as they were */
+/** Builds an order's invoice. @param customer used for orders from before level 5, which don't store one */
 export function invoiceDocument(order: Order, customer: ShownDocument["customer"]) {
   const { cart, invoiceNumber, invoicedAt = order.createdAt, productId, quantity, totalPrice } = order;
   const only = { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };

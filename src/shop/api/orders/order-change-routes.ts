@@ -15,7 +15,7 @@ import { requireSentBack, strayRules } from "./read-only-fields.js";
 import { ANSWERS, orderAnswers } from "./responses.js";
 import { seenVersion, versionHeaders } from "./versions.js";
 
-/** What becomes of an order that there is. */
+/** Registers the routes that change and delete an order. */
 export function orderChangeRoutes(
   app: RestApp,
   { orders, dialect }: { readonly orders: OrdersPort; readonly dialect: Dialect },
@@ -24,7 +24,7 @@ export function orderChangeRoutes(
   const one = { params: idParams, headers: versionHeaders };
   const revisionMeant = (headers: IncomingHttpHeaders, id: number) =>
     seenVersion(headers, async () => (await existingOrder(orders, id)).revision);
-  // The reason is why it is cancelled.
+  // The reason only applies to a cancellation.
   const fields = { reason: Type.Optional(reasonField), ...own(dialect.fields.changedOrder) };
   const changedOrder = withUnknownFields(Type.Object(fields), strayRules("order", dialect).changed);
   const changing = route(

@@ -10,11 +10,11 @@ import type { Dialect } from "./dialects.js";
 interface Shown {
   readonly order: Order | undefined;
   readonly dialect: Dialect;
-  /** Its user; undefined: it is shown without. */
+  /** The order's user; undefined to leave it out. */
   readonly found?: Found;
 }
 
-/** One order, with its version. */
+/** Sends an order, with its revision as the ETag. */
 export function sendOrder(reply: FastifyReply, status: number, { order, dialect, found }: Shown): FastifyReply {
   if (order === undefined) throw new Error("a command for an order ends with one");
   const user = found?.kind === "known" ? { user: dialect.userOfOrder(found.user) } : {};

@@ -35,7 +35,7 @@ const newOrder = () =>
 
 interface OrderParts {
   readonly orders: OrdersPort;
-  /** Undefined: users live here. */
+  /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
   readonly dialect: Dialect;
 }
@@ -45,7 +45,7 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
   const answers = orderAnswers(dialect);
   const userOf = async (id: number): Promise<Found> => {
     if (directory !== undefined) return directory.find(id);
-    // Each order that is shown was just read or placed here.
+    // The order was just read or placed at this node, so its state is recent enough.
     const user = orders.knownUser(id);
     return user === undefined ? { kind: "unknown" } : { kind: "known", user };
   };
@@ -62,13 +62,13 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
   app.post("/orders", placing, async (request, reply) => {
     const { body } = request;
     const { user_id: userId } = body;
-    // As an order with lines is answered.
+    // An order with lines is returned with its first line's product and quantity, so those may be sent back.
     const { product_id, quantity } = hasLines(body) ? (body.lines[0] ?? {}) : body;
     const chosen = { id: undefined, invoice_number: undefined, held_until: undefined };
     requireStart(body, { ...chosen, product_id, quantity, ...dialect.starts.order });
     const reference = keyOf(request) ?? `order ${randomUUID()}`;
     const foreignUser = directory !== undefined;
-    // Users who live here are judged in the same step in which the order is placed.
+    // Local users are checked by apply, in the entry that places the order.
     const user = foreignUser ? requireActive(await userOf(userId), userId) : undefined;
     const uncheckedUser = user?.kind === "unreachable";
     const customer = user?.kind === "known" ? user.user : undefined;

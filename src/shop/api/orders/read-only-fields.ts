@@ -10,7 +10,7 @@ const FIXED = {
     ...["lines", "currency", "taxes_included", "billing_address", "held_until"],
   ],
 };
-/** These change by themselves, so they may be outdated. */
+/** Fields that change by themselves, so outdated values are accepted. */
 const VOLATILE = { user: ["updated_at", "updated_by"], order: ["updated_at", "updated_by", "user"] };
 const SYNONYMS = { user: [], order: ["status state", "idempotency_key key"] };
 const ELSEWHERE = {
@@ -37,19 +37,19 @@ export async function requireSentBack(kind: keyof typeof FIXED, given: object, r
   if (lost.length > 0) throw new Problem("VALIDATION_ERROR", lost.map(({ message }) => message).join("; "));
 }
 
-/** Programs write an instant in their own way: with or without fractions of a second, in UTC or not. */
+/** Normalizes `created_at`, which programs send back with or without fractions of a second, and in any zone. */
 function comparable(record: object): Readonly<Record<string, unknown>> {
   const { created_at: time } = record as { readonly created_at?: unknown };
   const instant = typeof time === "string" ? Date.parse(time) : Number.NaN;
   return Number.isNaN(instant) ? { ...record } : { ...record, created_at: Math.floor(instant / 1000) };
 }
 
-/** What a program sends that has no value for a field. */
+/** The values that programs send for an unset field. */
 const NOTHING: readonly unknown[] = [undefined, null, 0, ""];
 
 /**
- * A new record begins with some values, whatever its caller sends.
- * @param start by field; undefined: this call chooses it
+ * Rejects a new record whose fields differ from their fixed initial values.
+ * @param start the initial values; undefined for those that Folio chooses
  * @throws Problem VALIDATION_ERROR
  */
 export function requireStart(given: object, start: Readonly<Record<string, unknown>>): void {

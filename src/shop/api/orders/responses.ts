@@ -3,7 +3,7 @@ import { MOVEMENT_KINDS } from "../../domain/inventory/history.js";
 import { byName } from "../../domain/inventory/product-fields.js";
 import { timeField } from "../wire/field-schemas.js";
 
-/** What callers get; for documentation. */
+/** The response schemas of the shop's routes, for OpenAPI. */
 
 const user = { id: Type.Integer(), email: Type.String(), name: Type.String(), age: Type.Integer() };
 const times = { created_at: timeField(), updated_at: timeField() };
@@ -27,7 +27,7 @@ const line = {
   tax_rate: Type.Optional(Type.Number()),
   amount: Type.Number(),
 };
-/** Of an order with lines. */
+/** The fields of an order with lines. */
 const cart = {
   currency: Type.Optional(Type.String()),
   taxes_included: Type.Optional(Type.Boolean()),
@@ -152,7 +152,7 @@ function list(item: TSchema, place: TSchema = metaWithCursors): Readonly<Record<
 }
 
 export interface DialectAnswers {
-  /** The fields in which the dialects' answers differ. */
+  /** The response fields in which the dialects differ. */
   readonly answers: Readonly<Record<"user" | "userOfOrder" | "order", TProperties>>;
 }
 
@@ -175,7 +175,7 @@ export function orderAnswers({ answers: own }: DialectAnswers) {
   };
 }
 
-/** Invoices and credit notes. */
+/** The responses for invoices and credit notes. */
 export const documentAnswers = {
   one: answers(200, document, [400, 404]),
   created: answers(201, document, [400, 404, 409]),

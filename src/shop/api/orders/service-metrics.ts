@@ -2,7 +2,10 @@ import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { UserDirectory } from "../users/directory.js";
 
-/** Under the names that dashboards of the old services read; path is the route as it is declared there: `/api/v1/users/:id`. */
+/**
+ * Counts requests under the metric names of the older services. `path` is the route pattern, such as
+ * `/api/v1/users/:id`.
+ */
 export function countCalls(app: RestApp, prefix: string, directory: UserDirectory | undefined): Registry {
   const registry = new Registry();
   const registers = [registry];
@@ -35,7 +38,7 @@ export function countCalls(app: RestApp, prefix: string, directory: UserDirector
     labelNames: ["type"],
     registers,
   });
-  // The first one shows as an increase only if there were none before.
+  // Prometheus only sees the first error as an increase if the counter started at 0.
   for (const type of ["client_error", "server_error"]) errors.inc({ type }, 0);
   app.addHook("onResponse", (request, reply, done) => {
     const { method, routeOptions } = request;

@@ -7,19 +7,19 @@ interface Bucket {
 const ADDRESSES_MAX = 100_000;
 const OTHERS = "others";
 
-/** Each address may call so often a second, and twice as often at once. */
+/** A rate limit per address: `perSecond` calls a second, with bursts of twice as many. */
 export class TokenBuckets {
   readonly #perSecond: number;
   readonly #now: () => number;
   readonly #buckets = new Map<string, Bucket>();
 
-  /** @param now ms that never go back */
+  /** @param now a monotonic clock, ms */
   constructor(perSecond: number, now: () => number) {
     this.#perSecond = perSecond;
     this.#now = now;
   }
 
-  /** @returns whether the call may go on */
+  /** @returns whether the call is allowed */
   take(address: string): boolean {
     const now = this.#now();
     const bucket = this.#bucketOf(address, now);

@@ -2,7 +2,10 @@ import type { IncomingHttpHeaders } from "node:http";
 import { Type } from "typebox";
 import { conditionOf, expectedVersionOf } from "../../../api/rest/etag.js";
 
-/** Users and orders have versions, as definitions of sequences do: an ETag says which one was read, and If-Match which one is meant. */
+/**
+ * Users and orders have versions, like definitions of sequences: the ETag names the one that was read, and If-Match the
+ * one to change.
+ */
 
 export const versionHeaders = Type.Object({
   "if-match": Type.Optional(
@@ -10,7 +13,7 @@ export const versionHeaders = Type.Object({
   ),
 });
 
-/** @returns undefined: whichever there is @throws Problem */
+/** The version that the request's conditions require; undefined for any. @throws Problem */
 export function seenVersion(headers: IncomingHttpHeaders, inForce: () => Promise<number>): Promise<number | undefined> {
   return expectedVersionOf(conditionOf(headers), inForce);
 }

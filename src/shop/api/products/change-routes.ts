@@ -73,7 +73,7 @@ const historyQuery = Type.Object({
   wait_seconds: Type.Optional(wholeText(`with after, how long to wait for one: 0 to ${WAIT_SECONDS_MAX}`)),
 });
 
-/** What happens to stock: who changed it, when and why. */
+/** Registers the routes that change stock and list its history. */
 export function changeRoutes(app: RestApp, stock: StockPort): void {
   const closing = new AbortController();
   app.addHook("preClose", async () => closing.abort());
@@ -92,7 +92,7 @@ export function changeRoutes(app: RestApp, stock: StockPort): void {
     if (lost !== undefined) throw invalidField(lost, "absent: send either after and wait_seconds, or ask for a page");
     if (query.after !== undefined) {
       const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
-      // Until the next request the socket may be silent for that much longer.
+      // Extends the socket's idle timeout for the long poll.
       reply.raw.setTimeout?.(app.server.timeout + waitMs, () => reply.raw.destroy());
       const signal = AbortSignal.any([closing.signal, untilClosed(reply)]);
       return sendData(reply, 200, await changesAfter(stock, query, { limit, waitMs, signal }));
@@ -173,7 +173,7 @@ async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: Cha
   return accepted(outcome);
 }
 
-/** What a change was that an earlier version of the cluster kept. */
+/** The kinds of events from before level 5, which have no movement. */
 const EARLIER_KINDS = { product_created: "created", product_deleted: "deleted" } as const;
 
 function shownChange({ offset, kind, time, product, documentNumber, movement }: PastChange): object {

@@ -51,7 +51,7 @@ const productList = Type.Object(
 );
 type ListedProduct = Static<typeof listedProduct>;
 
-/** Lists of products, as files have them. */
+/** Registers the route that creates or updates a list of products. */
 export function productListRoute(app: RestApp, stock: StockPort): void {
   app.put(
     "/products",
@@ -78,7 +78,7 @@ async function putProducts(
 ): Promise<readonly object[]> {
   const cause = { author, ...(reason === undefined ? {} : { reason }) };
   const known = await Promise.all(products.map(({ product_id: id }) => stock.product(id)));
-  // A line that says what is there already is no conflict, whatever its version.
+  // A product that equals the stored one is no conflict, whatever its version.
   const differing = products.filter((product, place) => {
     const stored = known[place];
     return stored !== undefined && lostChanges(product, { ...shownProduct(stored) }, Object.keys(fields)).length > 0;

@@ -47,7 +47,7 @@ const listQuery = {
   ),
 };
 
-/** What orders take their pieces from. */
+/** Registers the routes that list, read and create products. */
 export function productRoutes(app: RestApp, stock: StockPort): void {
   const route = routesOf("orders");
   app.get(

@@ -4,7 +4,7 @@ import { changeRoutes } from "./change-routes.js";
 import { productListRoute } from "./list-route.js";
 import { productRoutes } from "./product-routes.js";
 
-/** All that a node's own port answers about stock. */
+/** Registers all of Folio's own stock routes. */
 export function stockRoutes(app: RestApp, stock: StockPort): void {
   productRoutes(app, stock);
   productListRoute(app, stock);

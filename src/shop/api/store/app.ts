@@ -15,17 +15,20 @@ import { storeRoutes } from "./routes.js";
 
 export interface StoreEdgeOptions extends ListenerOptions, Reporting, KnownCallers {
   readonly store: StorePort;
-  /** Whose pages may change something, besides the store's own; default: none. */
+  /** The origins of other web pages that may make changes; default: none. */
   readonly allowedOrigins?: readonly string[];
   readonly version: string;
-  /** With the store's page, whose calls are below /api. */
+  /** Whether to serve the store's page, with the routes under /api. */
   readonly hasPage: boolean;
 }
 
 const DRAIN_MS = 5000;
 const PAGE_CALLS = "/api";
 
-/** A store for its old callers. Binds no port; call `listenAt` on what it returns, and `close` to end it. */
+/**
+ * Builds a store's server for callers of the older system. It binds no port: call `listenAt` on the result, and `close`
+ * to stop it.
+ */
 export async function buildStoreApp(options: StoreEdgeOptions): Promise<RestApp> {
   const { store, version, hasPage } = options;
   const app = plainApp(options.logger);

@@ -3,19 +3,19 @@ import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product } from "../../domain/inventory/state.js";
 import type { ProductPage } from "../inventory/backend.js";
 
-/** How a store stands towards the others. */
+/** A store's connection to the cluster, and how stale its data may be. */
 export interface StoreStanding {
   readonly storeId: string;
-  /** Whether it has just heard from the cluster. */
+  /** Whether the store has recently heard from the cluster. */
   readonly isConnected: boolean;
   /** The store shows at least everything that was committed by then, ms since the epoch. */
   readonly asOf: number;
-  /** How long ago that is. */
+  /** The seconds since `asOf`. */
   readonly ageSeconds: number;
   readonly products: number;
-  /** Sales from its shares that the cluster does not know yet. */
+  /** The number of offline sales that the cluster doesn't know yet. */
   readonly unsettledSales: number;
-  /** When the node began, ms since the epoch. */
+  /** When the node started, ms since the epoch. */
   readonly startedAt: number;
 }
 
@@ -24,25 +24,25 @@ export type StoreUpdate = Extract<StockCommand["body"], { $case: "update" }>["va
 export interface SaleAuthor {
   readonly principal: string;
   readonly requestId: string;
-  /** Which of the keys that the cluster holds the call came with. */
+  /** The id of the caller's key, if the cluster holds it. */
   readonly keyId?: string | undefined;
-  /** The prefix of a sequence from which a number is drawn, too. */
+  /** A sequence to draw a number from in the same transaction. */
   readonly numberFrom?: string | undefined;
 }
 
-/** All that the edge of a store sees of its node. It answers from what the node has, cut off or not. */
+/** The API's interface to a store. Reads use the node's own state, so they work offline. */
 export interface StorePort {
   standing(): StoreStanding;
-  /** What the node keeps on its disk, bytes. */
+  /** The size of the node's data on disk, in bytes. */
   storedBytes(): Promise<number>;
-  /** Asks the cluster what is new. @returns whether it answered */
+  /** Catches up with the cluster. @returns whether it responded */
   refresh(): Promise<boolean>;
   product(productId: string): Product | undefined;
-  /** In the order of their ids. @throws OperatingFailure */
+  /** A page of products, by id. @throws OperatingFailure */
   products(page: { readonly offset: number; readonly limit: number }): Promise<ProductPage>;
   /**
-   * Through the cluster; while that cannot be reached, from the store's shares.
-   * @returns what each came to, in their order
+   * Applies updates through the cluster, or from the store's shares while it is unreachable. Returns their outcomes in
+   * order.
    */
   update(updates: readonly StoreUpdate[], by: SaleAuthor): Promise<readonly Outcome[]>;
 }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { RestApp } from "../../../api/rest/types.js";
 
-/** What src/console/store is built into. */
+/** The files that src/shop/console/store is built into. */
 const FILES = [
   { path: "/", file: "store.html", type: "text/html; charset=utf-8" },
   { path: "/store.js", file: "store.js", type: "text/javascript; charset=utf-8" },

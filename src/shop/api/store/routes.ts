@@ -35,14 +35,14 @@ const standing = Type.Object({
   errorMessage: Type.Optional(Type.String()),
 });
 
-/** The calls of a store, below whatever path. */
+/** Registers a store's routes under the scope's prefix. */
 export function storeRoutes(app: RestApp, store: StorePort): void {
   readingRoutes(app, store);
   updatingRoutes(app, store);
   standingRoutes(app, store);
 }
 
-/** How old an answer is, as HTTP tells it. */
+/** Sets the headers that say how stale the response may be. */
 function tellAge(reply: FastifyReply, store: StorePort): void {
   reply.header("age", store.standing().ageSeconds);
 }

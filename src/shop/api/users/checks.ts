@@ -9,12 +9,12 @@ const INTERVAL_MS = 10_000;
 
 interface Asking {
   readonly orders: OrdersPort;
-  /** Undefined: users live here. */
+  /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
   readonly logger: Pick<Logger, "error">;
 }
 
-/** Asks for the users of orders for as long as the app is open. */
+/** Periodically checks the users of unchecked orders, until the app closes. */
 export function askForUsers(app: RestApp, { orders, directory, logger }: Asking): void {
   if (directory === undefined) return;
   app.addHook("preClose", async () => directory.close());
@@ -25,7 +25,7 @@ export function askForUsers(app: RestApp, { orders, directory, logger }: Asking)
   });
 }
 
-/** Releases what was held long enough, for as long as the app is open. Several nodes may do it at once, as with users. */
+/** Periodically cancels orders whose hold has expired, until the app closes. Several nodes may do so at once. */
 export function releaseHeld(app: RestApp, { orders, logger }: Omit<Asking, "directory">): void {
   const work = () => orders.releaseHeld({ principal: "", requestId: randomUUID() });
   keepDoing(app, { work, failure: "pieces that orders held could not be released", logger });
@@ -33,11 +33,11 @@ export function releaseHeld(app: RestApp, { orders, logger }: Omit<Asking, "dire
 
 interface Chore extends Pick<Asking, "logger"> {
   readonly work: () => Promise<void>;
-  /** For the log. */
+  /** The message to log if the task fails. */
   readonly failure: string;
 }
 
-/** Again and again until the app closes, whatever fails. */
+/** Runs a task periodically until the app closes, even after failures. */
 function keepDoing(app: RestApp, { work, failure, logger }: Chore): void {
   let isWorking = false;
   const timer = setInterval(() => {
@@ -56,8 +56,8 @@ function keepDoing(app: RestApp, { work, failure, logger }: Chore): void {
 }
 
 /**
- * Asks for the users of orders that were taken while the user service was unreachable. Several nodes may do it at once: an order changes only
- * as it was seen.
+ * Checks the users of orders that were placed while the user service was unreachable. Several nodes may do so at once,
+ * because each change names the order's revision.
  */
 export async function checkUsers(orders: OrdersPort, users: UserDirectory): Promise<void> {
   for (const order of await orders.ordersToCheck()) {

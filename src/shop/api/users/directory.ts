@@ -1,6 +1,6 @@
 import type { User } from "../../domain/orders/state.js";
 
-/** What an order shows of its user. */
+/** The fields of a user that an order shows. */
 export type ShownUser = Pick<User, "id" | "email" | "name" | "age" | "active">;
 
 export type Found =
@@ -9,10 +9,10 @@ export type Found =
   /** The user service was unreachable, or its answer was invalid. */
   | { readonly kind: "unreachable" };
 
-/** Users that live in a service elsewhere. */
+/** An external user service. */
 export interface UserDirectory {
   find(id: number): Promise<Found>;
-  /** Of the circuit breaker, as dashboards know it: 0 closed, 1 half-open, 2 open. */
+  /** The circuit breaker's state, as dashboards expect it: 0 closed, 1 half-open, 2 open. */
   readonly circuit: 0 | 1 | 2;
   close(): void;
 }

@@ -8,7 +8,7 @@ import { sendData } from "../wire/envelope.js";
 import { described, timeText } from "../wire/field-schemas.js";
 import type { OwnTokens } from "./token-issuer.js";
 
-/** Who may make which call, by the roles of his token. */
+/** The token roles that may call each route. */
 const ROLES_OF: Readonly<Record<string, readonly string[]>> = {
   createUser: ["admin"],
   listUsers: ["admin"],
@@ -42,7 +42,7 @@ const credentials = withUnknownFields(
   { older: {} },
 );
 
-/** POST /auth/token: for a name and a secret, a token that all other calls need. */
+/** Registers POST /auth/token, which exchanges a client id and secret for the token that all other routes need. */
 export function loginRoute(app: RestApp, tokens: OwnTokens): void {
   app.post(
     "/auth/token",
@@ -71,8 +71,8 @@ export function loginRoute(app: RestApp, tokens: OwnTokens): void {
 }
 
 /**
- * From now on the routes of this scope need a token with a role that may make the call.
- * @param callers who may come with a token that was not issued here; undefined: no caller
+ * Requires a token with a suitable role for every route of this scope.
+ * @param callers verifies tokens that were not issued here; undefined to reject them
  */
 export function requireTokens(app: RestApp, tokens: OwnTokens, callers: ClusterCallers | undefined): void {
   app.decorateRequest("principal", "");
@@ -87,7 +87,7 @@ export function requireTokens(app: RestApp, tokens: OwnTokens, callers: ClusterC
     if ("fault" in bearer && bearer.hasEnded !== true) {
       const { authorization } = request.headers;
       const role = request.method === "GET" ? "reader" : "drawer";
-      // Of an identity provider, or one that stands for a key.
+      // The token may come from an identity provider, or stand for an API key.
       const known = await callers?.find({ authorization, key: undefined }, role);
       if (known !== undefined) {
         request.principal = known.principal;

@@ -5,20 +5,20 @@ import type { Found, UserDirectory } from "./directory.js";
 import type { OwnTokens } from "./token-issuer.js";
 
 export interface CircuitSettings {
-  /** Calls are counted for so long, ms. */
+  /** The window in which the circuit breaker counts calls, ms. */
   readonly intervalMs: number;
-  /** How long the service is not called once it is open, ms. */
+  /** How long the circuit stays open, ms. */
   readonly openMs: number;
-  /** How often the service must then answer in a row before all ask it again; default 1. */
+  /** How many calls in a row must succeed before the circuit closes; default 1. */
   readonly trials?: number;
-  /** How long a call may take; default 10 000. */
+  /** The timeout of a call, ms; default 10 000. */
   readonly timeoutMs?: number;
 }
 
 const TIMEOUT_MS = 10_000;
-/** So many calls must have been counted, and at least half of them failed, before it opens. */
+/** The circuit opens after at least this many calls, if half of them or more have failed. */
 const CALLS_MIN = 3;
-/** The library opens beyond this, not at it. */
+/** The library opens the circuit above this percentage, not at it. */
 const FAILED_PERCENT = 49.9;
 
 const answer = Type.Object({
@@ -27,21 +27,21 @@ const answer = Type.Object({
     email: Type.String(),
     name: Type.String(),
     age: Type.Integer(),
-    // Either, by the dialect that the service speaks.
+    // A user has `active` or `status`, depending on the service's dialect.
     active: Type.Optional(Type.Boolean()),
     status: Type.Optional(Type.String()),
   }),
 });
 const check = fieldCheck(answer);
 
-/** Asks a user service behind a circuit breaker. An unknown user is an answer like any other: it never opens the circuit. */
+/** Calls a user service through a circuit breaker. An unknown user is a valid response, and never opens the circuit. */
 export class RemoteUsers implements UserDirectory {
   readonly #create: () => CircuitBreaker<[id: number], Found>;
   #breaker: CircuitBreaker<[id: number], Found>;
 
   /**
-   * @param url of the service, such as http://users.example:8081
-   * @param tokens undefined: it asks for none
+   * @param url the service's address, such as http://users.example:8081
+   * @param tokens undefined if the service needs no token
    */
   constructor(
     url: string,
@@ -58,21 +58,21 @@ export class RemoteUsers implements UserDirectory {
       const { active, status, ...user } = (body as Static<typeof answer>).data;
       return { kind: "known", user: { ...user, active: active ?? status === "active" } };
     };
-    // The library closes after one call that went well: that one asks as often as it takes to be sure.
+    // The library closes the circuit after one successful call, so that call makes all the trials.
     const askSurely = async (id: number): Promise<Found> => {
       for (let left = this.#breaker.halfOpen ? trials - 1 : 0; left > 0; left--) await ask(id);
       return ask(id);
     };
     this.#create = () => {
       const breaker = new CircuitBreaker(askSurely, {
-        // The call ends itself.
+        // The request has its own timeout.
         timeout: false,
         errorThresholdPercentage: FAILED_PERCENT,
         volumeThreshold: CALLS_MIN,
         rollingCountTimeout: intervalMs,
         resetTimeout: openMs,
       });
-      // Once it closes, what was counted before is no sign of the next outage. The library has no other way to forget it.
+      // Old failures must not count towards the next outage, and the library has no other way to reset them.
       breaker.once("close", () => {
         breaker.shutdown();
         this.#breaker = this.#create();
@@ -88,12 +88,12 @@ export class RemoteUsers implements UserDirectory {
   }
 
   async find(id: number): Promise<Found> {
-    // The library would count a call that it rejects as one that went well.
+    // The library would count a call that it rejects as a success.
     if (!this.#breaker.closed && !this.#breaker.pendingClose) return { kind: "unreachable" };
     try {
       return await this.#breaker.fire(id);
     } catch {
-      // Down, slow, or not asked at all: the order goes on without it.
+      // If the service is down or slow, the order is placed without its user.
       return { kind: "unreachable" };
     }
   }

@@ -1,9 +1,9 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { errors, jwtVerify, SignJWT } from "jose";
 
-/** Of callers who log in with a name and a secret instead of sending a key. */
+/** The settings for callers who log in with a client id and secret instead of sending a key. */
 export interface LoginSettings {
-  /** What tokens are signed with; the same on all nodes. */
+  /** The key that signs tokens. It must be the same on all nodes. */
   readonly secret: string;
   readonly issuer: string;
   readonly audience: string;
@@ -38,7 +38,7 @@ const ALGORITHM = "HS256";
 const CLOCK_TOLERANCE_SECONDS = 30;
 const TOKEN_LENGTH_MAX = 8192;
 
-/** Gives out tokens (JWT, RFC 7519) and knows them again, on every node that has the same secret. */
+/** Issues and verifies tokens (JWT, RFC 7519). Every node with the same secret accepts them. */
 export class OwnTokens {
   readonly #settings: LoginSettings;
   readonly #key: Uint8Array;
@@ -51,7 +51,7 @@ export class OwnTokens {
     this.#now = now;
   }
 
-  /** @param roles undefined: all that there are */
+  /** @param roles the roles requested; default: all of the client's */
   async login(clientId: string, clientSecret: string, roles?: readonly string[]): Promise<LoginOutcome> {
     const { clientRoles, ...known } = this.#settings;
     // Always compare both, so that timing doesn't reveal which was wrong.
@@ -62,7 +62,7 @@ export class OwnTokens {
     return this.#issue(clientId, roles === undefined || roles.length === 0 ? clientRoles : roles);
   }
 
-  /** For calls that this node makes itself. */
+  /** Issues a token for this node's own calls to other services. */
   async ofService(): Promise<string> {
     const { serviceSubject, serviceRoles } = this.#settings;
     return (await this.#issue(serviceSubject, serviceRoles)).token;
@@ -95,7 +95,7 @@ export class OwnTokens {
       });
       return { subject: payload.sub ?? "", roles: [payload["roles"]].flat().map(String) };
     } catch (error) {
-      // Its signature, issuer and audience were looked at before.
+      // The library checks signature, issuer and audience before expiry.
       if (error instanceof errors.JWTExpired) return { fault: "it has expired: log in again", hasEnded: true };
       if (error instanceof errors.JOSEError) return { fault: error.message };
       throw error;

@@ -8,7 +8,7 @@ import { COSTLY_NAMES } from "./costly-names.js";
 import { answerErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
 
-/** The routes of this scope check, answer and refuse as the older services for users and orders did. */
+/** Makes this scope's routes validate, respond and fail as the older services for users and orders did. */
 export function speakEnvelopes(app: RestApp, reporting: Reporting): void {
   refuseStrayQueries(app);
   const compile = strayValidator(strayLog(reporting.logger), inOneSentence, COSTLY_NAMES);
@@ -18,16 +18,16 @@ export function speakEnvelopes(app: RestApp, reporting: Reporting): void {
     const [special, usual] = kinds;
     const [checkSpecial, checkUsual] = [compile({ ...route, schema: special }), compile({ ...route, schema: usual })];
     const [field = ""] = Object.keys(special.properties);
-    // A null is as good as nothing.
+    // null counts as absent.
     const isSpecial = (value: unknown) => (Object(value)[field] ?? undefined) !== undefined;
     return (value: unknown) => (isSpecial(value) ? checkSpecial : checkUsual)(value);
   });
-  // Answers have their fields in the order in which they are written down.
+  // Responses keep their fields in the order of the code, not of the schema.
   app.setSerializerCompiler(() => (answer) => JSON.stringify(answer));
   answerErrors(app, reporting, sendError);
 }
 
-/** An envelope has no list of errors. */
+/** Joins field errors into one message, since an envelope has no list of errors. */
 function inOneSentence(invalid: readonly FieldError[], strays: readonly FieldError[]): Problem {
   const expectations = invalid.map(({ field, expected }) => `${field || "body"}: expected ${expected}`);
   return new Problem("VALIDATION_ERROR", [...expectations, ...strays.map(({ message }) => message)].join("; "));

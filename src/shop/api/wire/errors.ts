@@ -10,7 +10,7 @@ import { InvariantViolation } from "../../../lib/assert.js";
 
 export interface Reporting {
   readonly logger: Pick<Logger, "error" | "info">;
-  /** Ends the process: an invariant did not hold while a request was answered. */
+  /** Ends the process after an invariant failed in a request. */
   readonly crash: (violation: InvariantViolation) => void;
 }
 
@@ -58,7 +58,7 @@ export function badRequest(message: string): Problem {
   return new Problem("VALIDATION_ERROR", message, { older: { code: "BAD_REQUEST" } });
 }
 
-/** By the refusals of both machines. All others are conflicts. */
+/** Maps both machines' refusals to error codes. All others are conflicts. */
 const CODES: Readonly<Record<string, ProblemCode>> = {
   forbidden: "FORBIDDEN",
   unauthorized: "UNAUTHENTICATED",
@@ -72,7 +72,7 @@ const CODES: Readonly<Record<string, ProblemCode>> = {
   version_conflict: "PRECONDITION_FAILED",
 };
 
-/** @returns what the command made or changed @throws Problem if it was refused */
+/** Returns a successful outcome. @throws Problem if the command was refused */
 export function accepted<Outcome extends { readonly refusal: string; readonly detail: string }>(
   outcome: Outcome | undefined,
 ): Outcome {

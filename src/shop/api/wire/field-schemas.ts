@@ -3,7 +3,7 @@ import { type Static, type TObject, type TProperties, type TSchema, Type } from 
 import { idempotencyKeyOf, KEY_HEADER } from "../../../api/rest/request-context.js";
 import { Problem } from "../../../api/schema/problem.js";
 
-/** @param description what is expected; ends the sentence of a refusal */
+/** Adds a description to a schema. It completes the error message "expected …". */
 export function described<Schema extends TSchema>(schema: Schema, description: string): Schema {
   return Object.assign(schema, { description });
 }
@@ -16,12 +16,12 @@ export function wholeText(description: string) {
 export const counted = () =>
   described(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), "a whole number from 1 on");
 
-/** For calls that take no parameter. */
+/** The schema of routes without query parameters. */
 export const noQuery = { querystring: Type.Object({}) };
 
 export const idParams = Type.Object({ id: wholeText("a whole number") });
 
-/** Fields that only the dialect reads: to the routes they are of no type. */
+/** Hides the types of fields that only the dialect reads. */
 export function own(fields: TProperties): object {
   return fields;
 }
@@ -36,8 +36,8 @@ export function timeText(time: number): string {
 const KINDS = Symbol("kinds of a body");
 
 /**
- * A body of one of two kinds: the special one where its first field was sent. It is described as one object with the fields of
- * both, since programs that are generated from the description go on as they are.
+ * The schema of a body with two forms: the special one applies if its first field is sent. OpenAPI shows one object
+ * with the fields of both, so that generated clients keep working.
  */
 export function eitherBody<Special extends TObject, Usual extends TObject>(special: Special, usual: Usual) {
   const { examples: own = [] } = special as { readonly examples?: readonly unknown[] };
@@ -48,14 +48,14 @@ export function eitherBody<Special extends TObject, Usual extends TObject>(speci
   return Object.defineProperty(Type.Unsafe<Static<Special> | Static<Usual>>(both), KINDS, { value: [special, usual] });
 }
 
-/** undefined: there is one kind only. */
+/** The two forms of an `eitherBody` schema; undefined for any other. */
 export function kindsOf(schema: TSchema): readonly [TObject, TObject] | undefined {
   return (schema as { readonly [KINDS]?: readonly [TObject, TObject] })[KINDS];
 }
 
 const KEY_LENGTH_MAX = 200;
 
-/** Whatever makes a new record takes a key in either place. */
+/** The idempotency key of routes that create a record, in the body or in a header. */
 export const keyFields = {
   body: {
     idempotency_key: Type.Optional(

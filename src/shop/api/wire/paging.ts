@@ -8,7 +8,7 @@ import { described, wholeText } from "./field-schemas.js";
 const PAGE_SIZE = 10;
 const PAGE_SIZE_MAX = 100;
 
-/** Texts, as a query has them; 0 is as good as nothing. */
+/** The query parameters for paging. 0 counts as absent. */
 export const pageQuery = {
   page: Type.Optional(wholeText("a whole number from 1 on")),
   page_size: Type.Optional(
@@ -19,7 +19,7 @@ export const pageQuery = {
 const OLDER = "before";
 const NEWER = "after";
 
-/** Of lists that grow while a client reads them. */
+/** The paging parameters of lists that grow while a client reads them. */
 export const cursorQuery = {
   ...pageQuery,
   cursor: Type.Optional(
@@ -50,7 +50,7 @@ export function windowOf(asked: PageParameters): Window {
   return { offset: 0, limit, beside: { id: Number(id), direction: word === OLDER ? "older" : "newer" } };
 }
 
-/** A page of a list. @param next the cursor of the next page, if there is one */
+/** Sends a page of a list. @param next the cursor of the next page, if there is one */
 export function sendPage<Item>(
   reply: FastifyReply,
   asked: PageParameters,
@@ -63,7 +63,7 @@ export function sendPage<Item>(
   });
 }
 
-/** A page, and where those beside it begin: new items move pages, but no cursor. */
+/** Sends a page with the cursors of its neighbours. New items shift pages, but not cursors. */
 export function sendCursorPage<Item extends { readonly id: number }>(
   reply: FastifyReply,
   asked: PageParameters,

@@ -2,7 +2,7 @@ import type { FastifyRequest } from "fastify";
 import type { TSchema } from "typebox";
 import type { Role } from "../../../api/auth/roles.js";
 
-/** What the routes of one kind share. Only the node's own REST port asks for the role; the ports of the old services ask for none. */
+/** Builds the options of routes with one tag. Only the node's own REST port checks the role. */
 export function routesOf(tag: "users" | "orders" | "audit") {
   return <Schema extends Record<string, TSchema>>(
     operationId: string,
@@ -16,7 +16,7 @@ export function routesOf(tag: "users" | "orders" | "audit") {
   };
 }
 
-/** Only the node's own REST port knows who calls. */
+/** The author of a command. Only the node's own REST port identifies callers. */
 export function authorOf({ id, principal = "", keyId }: FastifyRequest) {
   return { principal, requestId: id, keyId };
 }

@@ -18,15 +18,15 @@ interface Line {
 }
 
 interface Cart {
-  /** By product. */
+  /** The lines by product id. */
   readonly lines: ReadonlyMap<string, Line>;
-  /** However often the cart is sent, it is one order. */
+  /** The idempotency key: sending the cart again creates no second order. */
   readonly key: string;
 }
 
 const EMPTY: Cart = { lines: new Map(), key: newKey() };
 
-/** From products to an order: who orders, what, and how many. */
+/** The page that builds an order from a customer and products. */
 export function CartPage() {
   const { connection, cluster } = useShared();
   const [user, setUser] = useState<Buyer>();
@@ -120,7 +120,7 @@ function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
     if (user === undefined) return;
     const body = {
       ...{ user_id: user.id, currency: new FormData(event.currentTarget as HTMLFormElement).get("currency") },
-      // Prices are those of stock, and what customers pay.
+      // The prices come from stock, and include tax.
       ...{ taxes_included: true, total_price: sumOf(lines) },
       lines: lines.map(({ product, quantity }) => ({ product_id: product.product_id, quantity })),
     };
@@ -176,7 +176,7 @@ interface CartLineProps {
 
 function CartLine({ line, onQuantity, onDrop }: CartLineProps) {
   const { product, quantity } = line;
-  // While the user types it may be no quantity yet.
+  // The input's text, which may not be a valid quantity yet.
   const [typed, setTyped] = useState<string>();
   const type = (text: string): void => {
     setTyped(text);
@@ -205,7 +205,7 @@ function without({ lines }: Cart, { product }: Line): Cart {
   return { lines: new Map([...lines].filter(([id]) => id !== product.product_id)), key: newKey() };
 }
 
-/** As exact as any currency: 3 × 0.1 is 0.3. */
+/** Adds up the lines, rounded so that 3 × 0.1 is 0.3. */
 function sumOf(lines: readonly Line[]): number {
   return Math.round(lines.reduce((sum, { product, quantity }) => sum + product.price * quantity, 0) * 1e4) / 1e4;
 }

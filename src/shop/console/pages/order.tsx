@@ -12,10 +12,10 @@ import { Status } from "../parts/status.js";
 import { type List, NEXT_STATUS, type One, type Order, type OrderStatus, type Product, piecesOf } from "../shop.js";
 
 const EVERY_MS = 2000;
-/** Shown of an order. */
+/** The page shows at most this many changes of an order. */
 const CHANGES_MAX = 50;
 
-/** The order, what its number went through, and what is left in stock. */
+/** The page of one order, with its number's history and the remaining stock. */
 export function OrderPage({ id }: { readonly id: string }) {
   const { connection, withKey, tell } = useShared();
   const [isEnding, setEnding] = useState(false);
@@ -58,7 +58,7 @@ export function OrderPage({ id }: { readonly id: string }) {
       tell((failure as Error).message, "bad");
     }
   };
-  // Its customer has the invoice.
+  // Once the customer has the invoice, the order is credited instead of cancelled.
   const isCredited = order.lines !== undefined && (order.status === "delivered" || order.credit_notes !== undefined);
   return (
     <>
@@ -144,7 +144,7 @@ const STEPS: readonly (readonly [OrderStatus, string])[] = [
   ["delivered", "Delivered"],
 ];
 
-/** How far it is. */
+/** Shows an order's progress through its statuses. */
 function Steps({ status }: { readonly status: OrderStatus }) {
   const reached = STEPS.findIndex(([step]) => step === status);
   if (status === "cancelled") return null;
@@ -192,7 +192,7 @@ interface Change {
   readonly created_at: string;
 }
 
-/** Who did what to it, oldest first. */
+/** Lists an order's changes, oldest first. */
 function History({ order: { id, updated_at: version } }: { readonly order: Order }) {
   const { connection } = useShared();
   const query = { resource_type: "order", resource_id: id, page_size: CHANGES_MAX };
@@ -226,7 +226,7 @@ interface Life {
   readonly changes: readonly TrailRecord[];
 }
 
-/** Why the invoice's number is what it is. */
+/** Shows the history of the order's invoice number. */
 function NumberLife({ order: { id, invoice_number: invoice, updated_at: version } }: { readonly order: Order }) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded<{ readonly numbers: readonly Life[] }>(

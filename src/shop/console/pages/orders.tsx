@@ -12,7 +12,7 @@ const EVERY_MS = 3000;
 const STATUSES = ["pending", "confirmed", "shipped", "delivered", "cancelled"] as const;
 const FILTERS = ["status", "product_id", "user_id"] as const;
 
-/** All orders, newest first. The filters are in the address, so that each view can be linked to. */
+/** Lists orders, newest first. The filters are in the URL, so each view can be linked to. */
 export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
   const filters = Object.fromEntries(FILTERS.map((name) => [name, query.get(name) ?? ""]));

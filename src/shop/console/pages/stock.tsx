@@ -12,7 +12,7 @@ import type { List, Product, StockChange } from "../shop.js";
 const PAGE = 20;
 const EVERY_MS = 3000;
 
-/** What there is, and who changed it. Which products and which changes is in the address. */
+/** Lists products and stock changes. The filters are in the URL. */
 export function StockPage({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
   const [isAdding, setAdding] = useState(false);
@@ -134,7 +134,7 @@ function History({ productId, before }: { readonly productId: string; readonly b
   );
 }
 
-/** SKU-001 −2 (8 left), order 7, by Ada: broken */
+/** Describes a change, such as "SKU-001 −2 (8 left), order 7, by Ada: broken". */
 function sentenceOf(change: StockChange): string {
   const { product_id: id, kind, pieces, available, reference, reason, store_id: store, by, generated_by } = change;
   const moved = pieces === null || pieces === 0 ? wordOf(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;

@@ -12,7 +12,7 @@ import type { List, User } from "../shop.js";
 const PAGE = 20;
 const EVERY_MS = 3000;
 
-/** Customers, found by a part of the name or the address. */
+/** Lists customers, with a search by name or email address. */
 export function UsersPage({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
   const searched = query.get("search") ?? "";
@@ -20,7 +20,7 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
   const [search, setSearch] = useState(searched);
   const [isAdding, setAdding] = useState(false);
   const wanted = useSettled(search.trim());
-  // Another search begins with its first page.
+  // A new search starts at its first page.
   const cursor = wanted === searched ? (query.get("cursor") ?? "") : "";
   const asked = { search: wanted, active, cursor, page_size: PAGE };
   const { value, error, reload } = useLoaded<List<User>>(

@@ -9,7 +9,7 @@ const SAMPLES = [
   { product_id: "SKU-004", name: "Armchair", available: 2, price: 349 },
 ] as const;
 
-/** An empty stock, and a way to fill it. */
+/** The empty state of the stock page, with a button that adds samples. */
 export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
   const { connection, withKey, tell } = useShared();
   const add = async (): Promise<void> => {

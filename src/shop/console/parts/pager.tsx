@@ -4,16 +4,16 @@ import type { List } from "../shop.js";
 
 interface PagerProps {
   readonly meta: List<unknown>["meta"];
-  /** Where the list stands, and by which filters. */
+  /** The list's route and filters. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
 }
 
-/** From page to page of a list, by links. */
+/** Links to a list's previous and next page. */
 export function Pager({ meta, path, query }: PagerProps) {
   const { page, total_pages: pages, previous_cursor: newer, next_cursor: older } = meta;
   if (newer === undefined && older === undefined) return null;
-  // By cursors, as rows that arrive meanwhile move all pages but the first.
+  // Links use cursors, because new rows shift every page but the first.
   const to = (cursor = "") => linkTo([path], { ...query, cursor });
   return (
     <nav class="pager" aria-label="Pages of this list">

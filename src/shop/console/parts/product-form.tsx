@@ -5,7 +5,7 @@ import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
 import type { One, Product } from "../shop.js";
 
 interface ProductFormProps {
-  /** Undefined: a new one. */
+  /** undefined to create a product. */
   readonly product?: Product;
   readonly onClose: () => void;
   readonly onSaved: () => void;
@@ -19,7 +19,7 @@ interface Saved {
 const INPUTS = { text: {}, count: { type: "number", min: 0 }, amount: { type: "number", min: 0, step: 0.01 } } as const;
 const PRESETS: Partial<Product> = { available: 10 };
 
-/** Puts a new product into stock, or changes what is known of one. */
+/** The form that creates or edits a product. */
 export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
   const { connection, tell } = useShared();
   const isNew = product === undefined;

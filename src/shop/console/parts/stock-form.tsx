@@ -19,11 +19,11 @@ interface StockFormProps {
   readonly onSaved: () => void;
 }
 
-/** Pieces that have come, or how many there are. */
+/** The form that tops up or counts a product. */
 export function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps) {
   const { connection, tell } = useShared();
   const isCount = kind === "Count";
-  // One for all attempts: what went through without an answer is not done again.
+  // All attempts share one idempotency key, so a lost response doesn't repeat the change.
   const key = useRef(newKey()).current;
   const save = async ({ pieces, reference, reason, generated_by }: Readonly<Record<string, string>>): Promise<void> => {
     const { product_id } = product;

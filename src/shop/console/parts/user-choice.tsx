@@ -13,7 +13,7 @@ interface UserChoiceProps {
   readonly onChoose: (user: Buyer) => void;
 }
 
-/** For whom an order is, where users live in another service: it has no list for this page. */
+/** Asks for the customer's id, since an external user service offers no list. */
 export function UserNumber({ onChoose }: { readonly onChoose: (user: Buyer | undefined) => void }) {
   const choose = (typed: string) => onChoose(/^[1-9][0-9]{0,14}$/.test(typed) ? { id: Number(typed) } : undefined);
   return (

@@ -4,7 +4,7 @@ import { useShared } from "../../../console/state.js";
 import type { One, User } from "../shop.js";
 
 interface UserFormProps {
-  /** Absent: a new one. */
+  /** Absent to create a user. */
   readonly user?: User;
   readonly onClose: () => void;
   readonly onSaved: (user: User) => void;
@@ -51,7 +51,7 @@ export function UserForm({ user, onClose, onSaved }: UserFormProps) {
   );
 }
 
-/** Concurrent changes to other fields are kept. */
+/** Returns only the edited fields, so that concurrent changes to others are kept. */
 function changesOf(user: User, given: Readonly<Record<string, unknown>>): object {
   return Object.fromEntries(Object.entries(given).filter(([field, value]) => user[field as keyof User] !== value));
 }

@@ -9,9 +9,9 @@ export interface Purchase {
 }
 
 /**
- * Buys some of a product. Who was overtaken tries again with the version that the store names, under a new key; who got no answer
- * sends the same again, which can never buy twice.
- * @param report each step, for the buyer to see
+ * Buys a product. After a version conflict it retries with the store's version and a new key. Without a response it
+ * sends the same request again, which can never buy twice.
+ * @param report shows each step to the buyer
  */
 export async function buy(
   calls: Pick<StoreCalls, "sell">,
@@ -42,7 +42,7 @@ export async function buy(
   report({ state: "refused", text: "It did not work out. Look at what is left, and try again." });
 }
 
-/** crypto.randomUUID is there on secure pages only, and a store's page may be plain HTTP. */
+/** crypto.randomUUID only exists on secure pages, and a store's page may be plain HTTP. */
 function newKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -1,4 +1,4 @@
-/** What a store answers; see src/shop/api/inventory/store-routes.ts. */
+/** The responses of src/shop/api/store/routes.ts. */
 
 export interface Product {
   readonly productId: string;
@@ -35,7 +35,7 @@ export class KeyNeeded extends Error {}
 
 export class StoreCalls {
   readonly #base: string;
-  /** In the memory of the page only. */
+  /** The API key. It is never stored outside the page's memory. */
   #key = "demo";
 
   constructor(base: string) {
@@ -63,7 +63,7 @@ export class StoreCalls {
     return this.#call("inventory/updates", sale);
   }
 
-  /** @returns what a refusal says, too @throws KeyNeeded, and Error when there is no answer */
+  /** Returns the body of a response, also of a refusal. @throws KeyNeeded, or Error if there is no response */
   async #call<Answer>(path: string, body?: object): Promise<Answer> {
     const response = await fetch(new URL(path, this.#base), {
       method: body === undefined ? "GET" : "POST",

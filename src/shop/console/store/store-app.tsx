@@ -15,7 +15,7 @@ type Cart = ReadonlyMap<string, Line>;
 
 const money = new Intl.NumberFormat(undefined, { minimumFractionDigits: 2, maximumFractionDigits: 2 });
 
-/** Reads again and again; what was read last stays while there is no answer. */
+/** Polls the store. The last data stays on screen while there is no response. */
 function useLive(calls: StoreCalls, offset: number) {
   const [list, setList] = useState<ProductList>();
   const [standing, setStanding] = useState<Standing>();

@@ -3,7 +3,7 @@ import { recordChange } from "./history.js";
 import { outcomeOf, refused } from "./outcome.js";
 import type { StockContext, StockState } from "./state.js";
 
-/** Makes a store's share of a product what is asked for, out of what is available, or back to it. To ask again does no harm. */
+/** Sets a store's share of a product, moving the difference from or to the available stock. Idempotent. */
 export function allot(state: StockState, allotment: Allotment, context: StockContext): Outcome {
   const { storeId, productId, quantity, force } = allotment;
   if (storeId === "") return refused("validation_error", "storeId is missing");
@@ -38,7 +38,7 @@ export function allot(state: StockState, allotment: Allotment, context: StockCon
   return outcomeOf(changed);
 }
 
-/** A store that is cut off keeps selling its share. */
+/** The refusal to lower a share without `force`: an offline store may already have sold it. */
 export function shareInUse(storeId: string, share: number): Outcome {
   const doubt = `the share of ${storeId} is ${share}, and some of it may be sold already`;
   return refused("share_in_use", `${doubt}: force lowers it all the same`);

@@ -12,22 +12,25 @@ import {
 import { outcomeOf, refused, versionConflict } from "./outcome.js";
 import type { Product, StockContext, StockState } from "./state.js";
 
-/** A change, and what its command says of it. */
+/** A stock change, with the fields that it inherits from its command. */
 export interface AskedChange {
   readonly change: Change;
-  /** "": it names none. */
+  /** "" if the command names no store. */
   readonly storeId: string;
   readonly keyRetentionMs: number;
   readonly ofOrder?: boolean | undefined;
 }
 
-/** An order may have come or gone since the held pieces were added up. The node tries again with the same key. */
+/**
+ * The refusal of a count if the product changed after the held pieces were added up. The node retries with the same
+ * key.
+ */
 export const STALE_COUNT = "stale_count";
 
-/** What a change comes to; nothing of it has happened. */
+/** The planned result of a stock change. Nothing has been applied yet. */
 export interface Decision {
   readonly verdict: "acts" | "refuses" | "repeats";
-  /** The key belongs to another request, and goes on doing so. */
+  /** The idempotency key already has a record, which must not be overwritten. */
   readonly isKeyTaken: boolean;
   readonly outcome: Outcome;
   /** undefined: nothing changes. */
@@ -40,15 +43,15 @@ interface Effect {
   readonly moves: readonly Move[];
 }
 
-/** How many pieces more there are at a store; "": available to all. */
+/** A change in the number of pieces at a store, or in the available stock if `storeId` is "". */
 interface Move {
   readonly storeId: string;
   readonly more: number;
 }
 
 /**
- * Checks in this order, the first that fails answers: product and key are named; the key is new; the product exists; its
- * version is the one that the caller saw, if he names one; the stock stays within bounds.
+ * Plans a stock change. The first check that fails decides: product and key are given; the key is new; the product
+ * exists; its version matches, if one is given; the stock stays within bounds.
  */
 export function decide(state: StockState, asked: AskedChange, context: StockContext): Decision {
   const { productId, version, idempotencyKey, anyVersion = false, counted, held } = asked.change;
@@ -120,7 +123,7 @@ function problemOf(state: StockState, product: Product, { storeId, more }: Move)
     : refused("invalid_request", "invalid delta: there would be too many to count");
 }
 
-/** undefined: the key is new, or forgotten. */
+/** The decision for a retry; undefined if the idempotency key is new or has expired. */
 function knownUnderKey(
   state: StockState,
   { change, storeId }: AskedChange,
@@ -139,7 +142,7 @@ function refuses(outcome: Outcome): Decision {
   return { verdict: "refuses", isKeyTaken: false, outcome, effect: undefined };
 }
 
-/** Changes the stock, and remembers under the change's key what came of it. */
+/** Changes the stock, and stores the outcome under the change's idempotency key. */
 export function applyChange(state: StockState, asked: AskedChange, context: StockContext): Outcome {
   const { isKeyTaken, outcome, effect } = decide(state, asked, context);
   if (effect !== undefined) {
@@ -168,7 +171,10 @@ export function forgoChange(state: StockState, asked: AskedChange, why: string, 
   return outcome;
 }
 
-/** Of a request that lacks a product or a key nothing is kept: its sender mends it and sends it again. */
+/**
+ * Stores an outcome under its key. A request without a product or key is not stored, because its sender will fix it and
+ * retry.
+ */
 function keep(state: StockState, asked: AskedChange, outcome: Outcome, context: StockContext): void {
   const { change, storeId } = asked;
   const { productId, idempotencyKey } = change;
@@ -184,6 +190,6 @@ function keep(state: StockState, asked: AskedChange, outcome: Outcome, context: 
 function knownMs({ change, keyRetentionMs }: AskedChange, { refusal }: Outcome, level: number): number {
   if (level < KEYED_REQUEST_LEVEL) return keyRetentionMs;
   if (refusal !== "") return Math.min(keyRetentionMs, REFUSAL_KNOWN_MS);
-  // A sender that names no version prevents duplicates in another way.
+  // A sender that names no version prevents duplicates in another way, so its key may expire sooner.
   return change.anyVersion === true ? keyRetentionMs : Math.max(keyRetentionMs, CHANGE_KNOWN_MS);
 }

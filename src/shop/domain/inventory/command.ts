@@ -12,12 +12,12 @@ import type { StockContext, StockState } from "./state.js";
 
 export type StockCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
-/** The cluster's level from which on there is stock. */
+/** The level that introduced stock. */
 export const STOCK_LEVEL = 3;
-/** From this one on an order takes several products, and stock records which order took them. */
+/** From this level on, an order can take several products, and stock records which order took them. */
 export const ORDER_STOCK_LEVEL = 5;
 
-/** The cluster's level from which on the command can be given. */
+/** The lowest level that supports this command. */
 export function levelOf({ reference, reason, generatedBy, body }: StockCommand): number {
   const products: readonly ProductChange[] = "products" in body.value ? body.value.products : [];
   const fields = PRODUCT_FIELDS.filter(({ key }) => products.some((product) => product[key] !== undefined));
@@ -28,8 +28,8 @@ export function levelOf({ reference, reason, generatedBy, body }: StockCommand):
 }
 
 /**
- * The domain's one way to change: one outcome for each item, in their order. It pauses between the items of a list, which stand alone:
- * earlier versions wrote ten thousand into one command.
+ * Applies a stock command, and returns one outcome per item. It pauses between the items of a list, which are
+ * independent: earlier versions wrote ten thousand into one command.
  */
 export function* applying(
   state: StockState,
@@ -74,7 +74,7 @@ function* oneByOne<Item>(
   return outcomes;
 }
 
-/** Nothing of it is carried out, because of who sent it. Nothing is remembered: the same keys may come again from another caller. */
+/** Refuses every item because of the sender. No key is stored, since another caller may send the same keys. */
 export function refuseCommand({ body }: StockCommand, why: string): Outcome[] {
   return Array.from({ length: itemCountOf(body) }, () => refused("unauthenticated", why));
 }
@@ -97,7 +97,7 @@ function itemCountOf(body: StockCommand["body"]): number {
   }
 }
 
-/** What the command would come to; of a command that belongs together with others. */
+/** Plans a command that is one part of a transaction, without applying it. */
 export function judgeCommand(state: StockState, command: StockCommand, context: StockContext): Decision {
   const changes = changesTogether(command);
   const decisions = changes.map((asked) => {
@@ -125,7 +125,7 @@ function contextOf({ body }: StockCommand, context: StockContext): StockContext 
   return { ...context, earlierOutputs: earlierOutputs.slice(0, -1), order: earlierOutputs.at(-1) };
 }
 
-/** Another part of the command was refused: the key of this one, which is that of the whole, remembers it. */
+/** Stores another part's refusal under this command's key, which is the key of the whole transaction. */
 export function forgoCommand(state: StockState, command: StockCommand, why: string, context: StockContext): Outcome[] {
   return changesTogether(command).map((asked) => forgoChange(state, asked, why, context));
 }
@@ -136,7 +136,7 @@ function changesOf({ author, body }: StockCommand): readonly AskedChange[] {
   return changes.map((change) => ({ change, storeId: author?.storeId ?? "", keyRetentionMs, ofOrder }));
 }
 
-/** Several changes are each on their own, and so none of them goes together with anything, unless they are one order's. */
+/** The changes of a transaction's part: exactly one, or those of one order. Other lists are independent changes. */
 function changesTogether(command: StockCommand): readonly AskedChange[] {
   const changes = changesOf(command);
   const isOrder = command.body.$case === "update" && command.body.value.ofOrder === true;

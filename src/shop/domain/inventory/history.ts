@@ -3,30 +3,33 @@ import type { EventKind, Product, StockContext, StockEvent, StockState } from ".
 
 export type { Held, Movement, ProductDetails };
 
-/** The cluster's level from which on each change tells who asked for it and why, and stock can be counted and transferred. */
+/** From this level on, each change records who made it and why, and stock can be counted and transferred. */
 export const HISTORY_LEVEL = 5;
-/** From this one on counts allow for orders, moves are checked and recorded with their stores, and orders leave no keys. */
+/**
+ * From this level on, counts allow for orders, moves are checked and recorded with their stores, and orders store no
+ * keys.
+ */
 export const SHELF_LEVEL = 6;
 
-/** What a change was, as the history names it, and what events call it. */
+/** Maps the history's kinds of movement to the kinds of event. */
 const EVENT_KINDS = {
   created: "product_created",
   changed: "product_updated",
   counted: "product_updated",
   transferred: "product_updated",
   set_aside: "product_updated",
-  /** Sold at a store while it was cut off. */
+  /** An offline store reported a sale. */
   settled: "product_updated",
   edited: "product_updated",
   deleted: "product_deleted",
-  /** Nothing changed hands: no more are available than the product's reorder level. */
+  /** The available pieces fell to the product's reorder level. No pieces moved. */
   reorder: "reorder_level_reached",
 } as const satisfies Readonly<Record<string, EventKind>>;
 
 export type MovementKind = keyof typeof EVENT_KINDS;
 export const MOVEMENT_KINDS = Object.keys(EVENT_KINDS) as readonly MovementKind[];
 
-/** Who changes stock, and why, as its history tells it. */
+/** Who changed the stock and why, for the history. */
 export type Cause = Omit<Movement, "kind" | "available" | "setAside">;
 
 export function causeOf({ author, body, reference = "", reason = "", generatedBy = "" }: Command): Cause {
@@ -36,15 +39,15 @@ export function causeOf({ author, body, reference = "", reason = "", generatedBy
 
 interface ProductChange {
   readonly kind: Exclude<MovementKind, "reorder">;
-  /** undefined: there was none. */
+  /** undefined if the product is new. */
   readonly before: Product | undefined;
-  /** Of one that was deleted, as it was, with the next version. */
+  /** For a deletion: the product as it was, with the next version. */
   readonly after: Product;
   readonly documentNumber?: string;
   readonly moved?: Movement["moved"];
 }
 
-/** Keeps what became of a product: the product itself, unless it was deleted, and the event that tells of it. */
+/** Stores a changed product, unless it was deleted, and appends the event for the change. */
 export function recordChange(state: StockState, change: ProductChange, context: StockContext): void {
   const { kind, before, after, documentNumber = "" } = change;
   const { time, cause, order } = context;
@@ -74,11 +77,11 @@ function isLow({ available, details }: Product): boolean {
 }
 
 export interface HistoryFilter {
-  /** undefined: all. Of one there is what came from level 5 on. */
+  /** undefined for all products. A single product's history starts at level 5. */
   readonly productId: string | undefined;
-  /** The offset that the newest wanted change stands before. */
+  /** Only changes with a lower offset are returned. */
   readonly before: number;
-  /** ms since the epoch: from then on, and before then. */
+  /** `from` is inclusive and `to` exclusive, both in ms since the epoch. */
   readonly from: number;
   readonly to: number;
   readonly limit: number;
@@ -90,6 +93,6 @@ export interface PastChange extends StockEvent {
 
 export interface HistoryPage {
   readonly changes: readonly PastChange[];
-  /** What the next page stands before; undefined: these were the last. */
+  /** The `before` of the next page; undefined on the last page. */
   readonly next: number | undefined;
 }

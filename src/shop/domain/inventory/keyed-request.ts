@@ -4,18 +4,21 @@ import type { KeptOutcome, StockState } from "./state.js";
 
 export type { KeyedRequest };
 
-/** The cluster's level from which on a key belongs to one request, and is remembered for a day. */
+/** From this level on, a key belongs to one request and is remembered for a day. */
 export const KEYED_REQUEST_LEVEL = 4;
 /** A client that was cut off may retry a change this much later. */
 export const CHANGE_KNOWN_MS = 24 * 3_600_000;
-/** Nothing happened, so that its sender may soon try the same again. */
+/** A refusal changed nothing, so its key expires soon and the sender can try again. */
 export const REFUSAL_KNOWN_MS = 120_000;
-/** Callers of the old system repeat a request with the version that they have seen since. That system forgot keys after as long. */
+/**
+ * For this long a retry may carry a newer version, as callers of the old system send it. That system forgot keys after
+ * the same time.
+ */
 const ANY_VERSION_MS = 120_000;
 
 const KEY_REFUSED = "invalid_idempotency_key";
 
-/** @param time when it was asked for, by the time that never goes back */
+/** The fingerprint of a change, which its key stands for. @param time the steady time of the request */
 export function keyedRequest(
   { productId, delta, version, anyVersion = false, numberSequence = "", counted, transfer }: Change,
   storeId: string,
@@ -32,15 +35,15 @@ export function requestOfSale({ productId, quantity, version, time }: Sale, stor
   return { storeId, productId, delta: -quantity, version, numberSequence: "", time };
 }
 
-/** What callers send to a store is a key of that store: tills that count alike do not meet. No store's name has a slash. */
+/** Scopes a key to a store, so that two tills with the same counter don't collide. Store ids contain no slash. */
 export function keyAtStore(storeId: string, key: string): string {
   return `store-${storeId}/${key}`;
 }
 
 /**
- * What a key has come to, whether it came to the store itself or, with the store's name, to any other port.
- * @param now by the time that never goes back
- * @returns undefined: it is new, or forgotten
+ * Looks up a key, whether it was sent to the store itself or, with the store's id, to any other port.
+ * @param now the steady time
+ * @returns undefined if the key is new or has expired
  */
 export function keptUnder(
   state: Pick<StockState, "keptOutcome">,
@@ -56,7 +59,7 @@ export function keptUnder(
     : undefined;
 }
 
-/** @returns why the key does not stand for this request; undefined: it does, so that this one is a repeat */
+/** Refuses a key that belongs to a different request; undefined if this request is a retry. */
 export function keyProblem(first: KeyedRequest | undefined, request: KeyedRequest): Outcome | undefined {
   if (first === undefined) return undefined;
   const others = (["storeId", "productId", "delta", "numberSequence", "movement"] as const).filter(
@@ -70,7 +73,7 @@ export function keyProblem(first: KeyedRequest | undefined, request: KeyedReques
   return refused(KEY_REFUSED, detail);
 }
 
-/** For each change of a list, whether one above it has its key: they are two changes, and no repeat of one. */
+/** Refuses each change of a list whose key an earlier change already has: they are two changes, not a retry. */
 export function keyProblemsIn(changes: readonly Change[]): readonly (Outcome | undefined)[] {
   const used = new Set<string>();
   return changes.map(({ productId, idempotencyKey: key }) => {

@@ -3,12 +3,12 @@ import type { Product } from "./state.js";
 
 export type { Outcome };
 
-/** The product as it stands after it. */
+/** The outcome of a successful change, with the product's new state. */
 export function outcomeOf({ available, version, lastUpdated }: Product): Outcome {
   return { refusal: "", detail: "", quantity: available, version, lastUpdated, documentNumber: "" };
 }
 
-/** Its sender has seen the product in another version. */
+/** The refusal of a change whose sender saw another version of the product. */
 export function versionConflict(product: Product, seen: number): Outcome {
   const detail = `version conflict: expected ${product.version}, got ${seen}`;
   return { ...outcomeOf(product), refusal: "version_conflict", detail };

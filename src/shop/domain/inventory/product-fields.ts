@@ -1,23 +1,23 @@
 import type { ProductChange, ProductDetails } from "../../../generated/folio/inventory/v1/inventory.js";
 
 interface FieldRule {
-  /** In REST and in exported lists. */
+  /** The field's name in REST and in exported lists. */
   readonly name: string;
   /** Counts are whole numbers. Neither they nor amounts go below 0. */
   readonly kind: "text" | "count" | "amount";
-  /** Of a text; default 200. */
+  /** The maximum length of a text; default 200. */
   readonly lengthMax?: number;
-  /** For OpenAPI and error messages. */
+  /** The description in OpenAPI and error messages. */
   readonly purpose: string;
-  /** In the console. */
+  /** The label in the console. */
   readonly label: string;
-  /** What imported lists call it, in lower case without punctuation; the likeliest names first. */
+  /** The field's column names in imported lists, in lower case without punctuation, likeliest first. */
   readonly columns: readonly RegExp[];
-  /** The cluster level from which nodes keep it. Below it a command with the field is refused: older nodes would drop it. */
+  /** The level that introduced the field. Below it, a command with the field is refused: older nodes would drop it. */
   readonly level: number;
 }
 
-/** Every product has these. */
+/** The fields that every product has. */
 const BASICS = {
   productId: {
     name: "product_id",
@@ -65,7 +65,7 @@ const BASICS = {
   },
 } as const;
 
-/** These are optional. A new field goes here and into inventory.proto. */
+/** The optional fields. A new field goes here and into inventory.proto. */
 const DETAILS = {
   location: {
     name: "location",
@@ -101,7 +101,7 @@ const RULES = { ...BASICS, ...DETAILS } satisfies Record<Key, FieldRule>;
 /** A product's fields by their REST names. */
 export type ProductFields = { readonly [K in Key as (typeof RULES)[K]["name"]]: NonNullable<ProductChange[K]> };
 
-/** A product as REST shows it: with what nodes maintain themselves. */
+/** A product as REST returns it, including the fields that Folio maintains. */
 export interface ShownProduct extends ProductFields {
   readonly updated_at: string;
   readonly version: number;
@@ -110,33 +110,33 @@ export interface ShownProduct extends ProductFields {
 
 export interface ProductField extends FieldRule {
   readonly name: keyof ProductFields;
-  /** In commands and in the state. */
+  /** The field's name in commands and in the state. */
   readonly key: Key;
   readonly isDetail: boolean;
 }
 
-/** What apply checks and keeps, REST, OpenAPI, import, export and the console's form all follow from this list. */
+/** The one list of product fields. Apply, REST, OpenAPI, import, export and the console's form all derive from it. */
 export const PRODUCT_FIELDS: readonly ProductField[] = (Object.keys(RULES) as Key[]).map((key) => ({
   ...RULES[key],
   key,
   isDetail: key in DETAILS,
 }));
 
-/** Part of replicated refusals: other wording needs a new level. */
+/** These texts are part of replicated refusals, so changing them needs a new level. */
 export const EXPECTED = { count: "a whole number from 0 on", amount: "a number from 0 on" } as const;
 
-/** @returns "" or 0 where the product has none */
+/** Reads a field of a product; "" or 0 if it has none. */
 export function valueIn(product: Partial<ProductChange>, { key, kind }: ProductField): string | number {
   return product[key] ?? (kind === "text" ? "" : 0);
 }
 
-/** By the names of commands; what is absent stays undefined. */
+/** Converts REST field names to those of commands. Absent fields stay undefined. */
 export function changeOf(sent: Partial<ShownProduct> & Pick<ShownProduct, "product_id">): ProductChange {
   const fields = Object.fromEntries(PRODUCT_FIELDS.map(({ key, name }) => [key, sent[name]]));
   return { ...fields, productId: sent.product_id, version: sent.version };
 }
 
-/** One value for each field, by its REST name. */
+/** Builds an object with one value per field, under its REST name. */
 export function byName<Value>(valueFor: (field: ProductField) => Value): Record<string, Value> {
   return Object.fromEntries(PRODUCT_FIELDS.map((field) => [field.name, valueFor(field)]));
 }

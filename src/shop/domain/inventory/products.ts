@@ -4,15 +4,13 @@ import { outcomeOf, refused, versionConflict } from "./outcome.js";
 import { EXPECTED, PRODUCT_FIELDS, valueIn } from "./product-fields.js";
 import type { StockContext, StockState } from "./state.js";
 
-/** Each change adds 1: from here a version never outgrows safe integers. */
+/** Each change adds 1 to a version, so from this start it never outgrows safe integers. */
 export const INITIAL_VERSION_MAX = 2 ** 52;
 
 /** From this level on a deleted product is distinguished from one that never existed. */
 const DELETIONS_LEVEL = 4;
-/** The cluster's level from which on a version that is sent with new fields is checked. */
+/** From this level on, a version that is sent with changed fields is checked. */
 const SET_VERSION_LEVEL = 4;
-
-/** What administrators do to products, one after the other, each on its own. */
 
 export function createProduct(state: StockState, created: NewProduct, context: StockContext): Outcome {
   const { productId, name, available, price, version } = created;
@@ -69,7 +67,7 @@ export function deleteProduct(state: StockState, productId: string, context: Sto
   return outcomeOf(gone);
 }
 
-/** Only products that have some carry them. */
+/** Merges a change into a product's optional fields. A product without any stores none. */
 function withDetails(before: ProductDetails | undefined, change: ProductChange): { readonly details?: ProductDetails } {
   const fields = PRODUCT_FIELDS.filter(({ isDetail }) => isDetail);
   const values = fields.map((field) => [field.key, change[field.key] ?? valueIn(before ?? {}, field)]);
@@ -77,7 +75,10 @@ function withDetails(before: ProductDetails | undefined, change: ProductChange):
   return hasNone ? {} : { details: Object.fromEntries(values) };
 }
 
-/** Nothing below zero, whatever an edge let through. Counts come first: the refusal is replicated, so the order is fixed. */
+/**
+ * Refuses negative values, whatever the API let through. Counts are checked first: the refusal is replicated, so the
+ * order is fixed.
+ */
 function problemOf(change: ProductChange): Outcome | undefined {
   if (change.productId === "") return refused("validation_error", "productId is missing");
   for (const kind of ["count", "amount"] as const) {

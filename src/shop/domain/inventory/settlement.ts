@@ -10,7 +10,9 @@ export function isTaken(store: KnownStore, journal: string): boolean {
   return store.journal !== "" && store.journal !== journal && store.setAside > 0;
 }
 
-/** Shares are sold with one journal only: two nodes that are cut off would sell the same goods twice. */
+/**
+ * Binds a store to one sales journal, or releases it. With two journals, two offline nodes would sell the same pieces.
+ */
 export function openStore(state: StockState, { storeId, journal, closes }: OpenStore): Outcome {
   const store = state.store(storeId);
   if (closes) {
@@ -25,8 +27,8 @@ export function openStore(state: StockState, { storeId, journal, closes }: OpenS
 }
 
 /**
- * Each sale counts once, however often it is reported, for ever; also those of a journal that another one has followed. Its sender
- * begins with the oldest that it has: numbers that are missing were settled in another cluster.
+ * Books a store's offline sales. Each counts once, however often it is reported, even if its journal has been replaced.
+ * Stores report their oldest sale first, so missing numbers were settled in another cluster.
  */
 export function settle(state: StockState, settlement: Settle, context: StockContext): Outcome[] {
   return settlement.sales.map((sale) => {
@@ -57,13 +59,13 @@ function settleSale(
   const { steadyTime, level } = context;
   const request = level < KEYED_REQUEST_LEVEL ? undefined : requestOfSale(sale, storeId);
   const kept = keptUnder(state, { key: idempotencyKey, storeId, now: steadyTime });
-  // The cluster had the same sale, and the store was cut off before it heard of that.
-  // A store that knows of the key sells nothing else under it: another version is one that it had not heard of.
+  // The cluster may already have this sale, if the store went offline before the response. The version is ignored: a
+  // store never sells anything else under a key it knows, and may not have seen the newest version.
   const isOther = request !== undefined && keyProblem(kept?.request, { ...request, version: undefined }) !== undefined;
   if (kept?.outcome.refusal === "" && !isOther) return kept.outcome;
   const product = state.product(productId);
   if (product === undefined) return refused("product_not_found", `product not found: ${productId}`);
-  // It is less only where an administrator took some of it back meanwhile.
+  // The share is only too small if an administrator has lowered it since the sale.
   const fromShare = Math.min(quantity, state.share(storeId, productId));
   const fromAvailable = Math.min(quantity - fromShare, product.available);
   const missing = quantity - fromShare - fromAvailable;
@@ -78,6 +80,6 @@ function settleSale(
   recordChange(state, { kind: "settled", before: product, after: changed }, context);
   const outcome = outcomeOf(changed);
   state.keepOutcome(idempotencyKey, { outcome, expires: steadyTime + keyRetentionMs, request }, steadyTime);
-  // The goods have left the store: a client that retries the sale hears that it was made.
+  // The goods have left the store, so a retry of the sale must succeed.
   return missing === 0 ? outcome : { ...outcome, detail: `${missing} of ${quantity} sold were not in stock` };
 }

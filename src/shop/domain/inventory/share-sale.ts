@@ -5,7 +5,7 @@ import type { Product, StockState } from "./state.js";
 
 type KnownState = Pick<StockState, "product" | "share" | "store" | "settledSales" | "keptOutcome">;
 
-/** What a store knows by itself: its own copy of the state, and what it sold since, which no copy has yet. */
+/** An offline store's view: its copy of the state, and the sales it has made since. */
 export interface StoreKnowledge {
   readonly storeId: string;
   readonly journal: string;
@@ -13,22 +13,23 @@ export interface StoreKnowledge {
   readonly sales: KnownSales;
 }
 
-/** Of the store's journal; some may be settled already. */
+/** The sales in the store's journal. Some may already be settled. */
 export interface KnownSales {
-  /** In their order. */
+  /** A product's sales, oldest first. */
   of(productId: string): readonly Sale[];
   under(idempotencyKey: string): Sale | undefined;
 }
 
-/** What is left of the store's share; nothing, if another journal sells it. */
+/** The store's share of a product; 0 if another journal is bound to the store. */
 function shareOf({ storeId, journal, state }: StoreKnowledge, productId: string): number {
   return state.store(storeId).journal === journal ? state.share(storeId, productId) : 0;
 }
 
 /**
- * The product as a store sells it while it is cut off: its share, and a version that each sale raises by one, as settling will.
- * @param through of its own sales, those up to that number
- * @returns undefined: the store has no share of it
+ * The product as an offline store shows it: its remaining share, and a version that each sale raises by one, as
+ * settling will.
+ * @param through only count the store's sales up to this number
+ * @returns undefined if the store has no share of the product
  */
 export function productAtStore(
   knowledge: StoreKnowledge,
@@ -51,7 +52,7 @@ export function productAtStore(
 
 export interface ShareSale {
   readonly outcome: Outcome;
-  /** undefined: nothing is sold, or it was sold before. */
+  /** The new sale; undefined for a refusal or a retry. */
   readonly sold: Omit<Sale, "number"> | undefined;
 }
 
@@ -82,7 +83,10 @@ export function sellFromShare(knowledge: StoreKnowledge, change: Change, now: nu
   return { outcome: outcomeOf(after), sold: { productId, quantity: -delta, idempotencyKey, version, time: now } };
 }
 
-/** What the key came to, here or in the cluster; undefined: it is new, or the cluster refused the same before. */
+/**
+ * The earlier outcome of a key, here or in the cluster; undefined if the key is new, or the cluster refused the same
+ * request.
+ */
 function knownUnderKey(knowledge: StoreKnowledge, change: Change, now: number): Outcome | undefined {
   const { storeId, state, sales } = knowledge;
   const { productId, idempotencyKey } = change;

@@ -10,14 +10,14 @@ export interface Product {
   readonly name: string;
   /** Never below 0. */
   readonly available: number;
-  /** For stores (Allot), beside what is available. */
+  /** The pieces allotted to stores. They are not included in `available`. */
   readonly setAside: number;
   readonly price: number;
   /** 1 or more; each change adds 1. */
   readonly version: number;
   /** ms since the epoch. */
   readonly lastUpdated: number;
-  /** undefined: it has none of them. */
+  /** undefined if the product has no optional field. */
   readonly details?: ProductDetails | undefined;
 }
 
@@ -26,70 +26,69 @@ export type EventKind = "product_created" | "product_updated" | "product_deleted
 /** One change of one product; events have consecutive offsets, from 0. */
 export interface StockEvent {
   readonly kind: EventKind;
-  /** As it is now; of one that was deleted, as it was, with the next version. */
+  /** The product after the change. For a deletion: as it was, with the next version. */
   readonly product: Product;
   /** ms since the epoch. */
   readonly time: number;
-  /** What was drawn in the same command; "": nothing. */
+  /** The number that the same command drew; "" if none. */
   readonly documentNumber: string;
-  /** Absent: a level before 5 kept it. */
+  /** Absent in events from before level 5. */
   readonly movement?: Movement | undefined;
 }
 
-/** What became of an idempotency key. */
+/** The stored outcome of an idempotency key. */
 export interface KeptOutcome {
   readonly outcome: Outcome;
-  /** By the time that never goes back, ms. */
+  /** The steady time at which the key expires, ms. */
   readonly expires: number;
-  /** What the key stands for; undefined: a level before 4 kept it, and whatever comes with the key is a repeat. */
+  /** The request that the key stands for. Keys from before level 4 have none, and treat every request as a retry. */
   readonly request: KeyedRequest | undefined;
 }
 
 /** A store as the cluster knows it. */
 export interface KnownStore {
-  /** Of the node that sells its shares; "": no node does. */
+  /** The sales journal of the node that runs the store; "" if none does. */
   readonly journal: string;
-  /** What is set aside for it, of all products. */
+  /** The total of the store's shares. */
   readonly setAside: number;
 }
 
-/** All that apply reads and changes; synchronous. What it returns is never changed in place. */
+/** The state that apply reads and changes. It is synchronous, and its results are never changed in place. */
 export interface StockState {
   product(productId: string): Product | undefined;
-  /** @param isNew there was none of this id */
   putProduct(product: Product, isNew: boolean): void;
   deleteProduct(productId: string): void;
-  /** From now on it is known that there was such a product, until there is one again. @param time ms since the epoch */
+  /** Remembers that the product was deleted, until it is created again. @param time ms since the epoch */
   markDeleted(productId: string, time: number): void;
-  /** One that has expired may or may not be there any more: apply must not care. */
+  /** Looks up an idempotency key. An expired one may or may not be returned, so apply must check `expires`. */
   keptOutcome(key: string): KeptOutcome | undefined;
-  /** @param now by which the oldest keys may be forgotten */
+  /** Stores an outcome, and deletes some keys that have expired by `now`. */
   keepOutcome(key: string, kept: KeptOutcome, now: number): void;
   addEvent(event: StockEvent): void;
-  /** What is set aside of a product for a store. */
+  /** The pieces of a product that are set aside for a store. */
   share(storeId: string, productId: string): number;
   putShare(storeId: string, productId: string, quantity: number): void;
   store(storeId: string): KnownStore;
-  /** Whether it was ever opened or given a share. */
+  /** Whether the store was ever opened or given a share. */
   hasStore(storeId: string): boolean;
   putStore(storeId: string, store: KnownStore): void;
-  /** Number of a journal's last sale that was settled; 0: none was. */
+  /** The number of a journal's last settled sale; 0 if none. */
   settledSales(journal: string): number;
   putSettledSales(journal: string, settled: number): void;
 }
 
-/** The only clock there is is the entry's. */
+/** Everything that apply knows beside the command and the state. Its only clock is the entry's. */
 export interface StockContext {
   /** ms since the epoch. */
   readonly time: number;
-  /** As `time`, but it never goes back: idempotency keys expire by it. */
+  /** Like `time`, but it never goes back. Idempotency keys expire by it. */
   readonly steadyTime: number;
-  /** What the cluster goes by (src/raft/state-machine/feature-levels.ts). */
+  /** The cluster's level (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
   /** The outputs of the command's earlier parts: the number that was drawn. */
   readonly earlierOutputs?: readonly string[];
-  /** Whose pieces they are: "order 7"; absent: no order's. */
+  /** The order that takes or returns the pieces, such as "order 7". */
   readonly order?: string | undefined;
-  /** Who asked for it and why; of a command that is applied. */
+  /** Who sent the command and why. Absent while a command is only planned. */
   readonly cause?: Omit<Movement, "kind" | "available" | "setAside">;
 }

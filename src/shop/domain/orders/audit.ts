@@ -1,17 +1,17 @@
 /** A change of a user or an order, as the journal holds it. */
 export interface AuditEntry {
-  /** From 1 on, in the order in which it happened. */
+  /** Entries are numbered chronologically, from 1. */
   readonly id: number;
-  /** Who asked for it; "": an anonymous caller. */
+  /** The caller's name; "" if anonymous. */
   readonly actor: string;
-  /** user.create */
+  /** Such as "user.create". */
   readonly action: string;
   readonly resource: "user" | "order";
   readonly resourceId: number;
   readonly description: string;
   /** ms since the epoch. */
   readonly time: number;
-  /** Where it stands in the journal. */
+  /** The command's place in the journal. */
   readonly messageId: string;
   readonly requestId: string;
 }
@@ -21,6 +21,6 @@ export interface AuditFilter {
   readonly action?: string | undefined;
   readonly resource?: string | undefined;
   readonly resourceId?: string | undefined;
-  /** A part of the description, whatever its case. */
+  /** A part of the description, in any case. */
   readonly search?: string | undefined;
 }

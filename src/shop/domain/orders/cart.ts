@@ -4,13 +4,13 @@ import type { Cart, Line } from "./state.js";
 
 export const LINES_MAX = 100;
 
-/** As the caller wrote it: amounts are decimals. */
+/** An order line as the caller sent it, with decimal amounts. */
 export interface AskedLine {
   readonly productId: string;
   readonly quantity: number;
-  /** undefined: what stock says. */
+  /** undefined to use the price in stock. */
   readonly unitPrice: number | undefined;
-  /** Off the whole line. */
+  /** An amount off the whole line. */
   readonly discount: number;
   /** Percent. */
   readonly taxRate: number;
@@ -21,18 +21,21 @@ export interface AskedCart {
   readonly currency: string;
   readonly taxesIncluded: boolean;
   readonly billingAddress: string;
-  /** undefined: the caller does not say what it comes to. */
+  /** The total that the caller expects; undefined if it sent none. */
   readonly totalPrice: number | undefined;
 }
 
-/** What is ordered, as stock has it. */
+/** An ordered product, looked up in stock. */
 export interface Ware {
   readonly productId: string;
-  /** undefined: it is sold without stock. */
+  /** undefined if the product is sold without stock. */
   readonly product: { readonly name: string; readonly price: number } | undefined;
 }
 
-/** @param wares of the lines, in their order @param request see Cart @returns an outcome: it cannot be sold like that */
+/**
+ * Prices a cart, or returns the refusal. @param wares one for each line @param request the request's hash
+ * (`Cart.request`)
+ */
 export function pricedCart(asked: AskedCart, wares: readonly Ware[], request: string): Cart | Outcome {
   const { currency, taxesIncluded, billingAddress, totalPrice } = asked;
   const lines: Line[] = [];
@@ -49,7 +52,7 @@ export function pricedCart(asked: AskedCart, wares: readonly Ware[], request: st
   return refuses("invalid", `total_price: expected ${sum}, which is what the lines come to, or nothing`).outcome;
 }
 
-/** @returns a text: what is wrong with it */
+/** Prices a line, or returns an error message. */
 function pricedLine(asked: AskedLine, ware: Ware | undefined, currency: string): Line | string {
   const { quantity, taxRate: percent } = asked;
   const { productId = asked.productId, product } = ware ?? {};

@@ -7,13 +7,13 @@ import { userChanged, userCreated, userDeleted, userRestored } from "./users.js"
 
 export type OrdersCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
-/** What the log knows beside the command. */
+/** The part of the context that comes from the log entry. */
 type Place = Omit<OrdersContext, "by">;
 
-/** The cluster's level from which on there are users and orders. */
+/** The level that introduced users and orders. */
 export const ORDERS_LEVEL = 3;
 
-/** What the command would come to; changes nothing. */
+/** Plans a command without applying it. */
 export function decideCommand(state: OrdersState, { author, body }: OrdersCommand, place: Place): Decision {
   const context = { ...place, by: author?.principal ?? "" };
   switch (body.$case) {
@@ -36,7 +36,7 @@ export function decideCommand(state: OrdersState, { author, body }: OrdersComman
   }
 }
 
-/** The domain's one way to change. */
+/** Applies a command. Nothing else changes users or orders. */
 export function applyCommand(state: OrdersState, command: OrdersCommand, place: Place): Outcome {
   const { verdict, outcome } = decideCommand(state, command, place);
   if (verdict !== "acts") return outcome;

@@ -6,7 +6,7 @@ import type { OrdersContext, OrdersState } from "./state.js";
 
 export const CREDIT_NOTES_MAX = 100;
 
-/** What was invoiced is credited piece by piece, and never more than that. */
+/** Adds a credit note to an order. No more pieces can be credited than were invoiced. */
 export function orderCredited(state: OrdersState, credit: CreditOrder, context: OrdersContext): Decision {
   const { id, revision, reason, reference, lines, restocks } = credit;
   const order = liveOrder(state, id);
@@ -35,7 +35,7 @@ export function orderCredited(state: OrdersState, credit: CreditOrder, context: 
   return acts({ order: { ...order, creditNotes, updatedAt: time, updatedBy: by, revision: revision + 1 } });
 }
 
-/** All that is left to credit. */
+/** The pieces of each line that have not been credited yet. */
 export function creditedLines({ cart, creditNotes }: Order): CreditOrder["lines"] {
   if (cart === undefined) return [];
   const pieces = creditedPieces(
@@ -55,7 +55,7 @@ function creditProblem({ id, cart, status, invoiceNumber, creditNotes }: Order, 
   if (invoiceNumber === "") return `order ${id} has no invoice yet: cancel it instead`;
   if (creditNotes.length >= CREDIT_NOTES_MAX)
     return `order ${id} has ${CREDIT_NOTES_MAX} credit notes, which is the most`;
-  // First of all: pieces are counted by line, and callers may name any.
+  // Line numbers are checked first, because they are used as indexes below.
   const unknown = lines.find(({ line }) => cart.lines[line - 1] === undefined);
   if (unknown !== undefined) return `order ${id} has no line ${unknown.line}`;
   const before = creditNotes.flatMap((note) => note.lines);

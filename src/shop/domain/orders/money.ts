@@ -1,17 +1,17 @@
 import type { Cart, CreditedLine, Line } from "./state.js";
 
 /**
- * Amounts are whole numbers of the currency's smallest unit. What invoices say is computed here each time that they are shown, so a
- * change of how something is rounded would change those that were sent long ago.
+ * Amounts are whole numbers of the currency's smallest unit. Invoices are computed here each time they are shown, so
+ * changing the rounding would change invoices that were sent long ago.
  */
 
-/** Up to 15 digits a number of JSON keeps each decimal. */
+/** A JSON number represents every decimal of up to 15 digits exactly. */
 export const AMOUNT_MAX = 999_999_999_999_999;
-/** In thousandths of a percent. */
+/** Tax rates are stored in thousandths of a percent. */
 export const TAX_RATE_UNIT = 1000;
 const WHOLE = 100 * TAX_RATE_UNIT;
 
-/** Of ISO 4217, where they are not two. */
+/** The currencies of ISO 4217 that don't have two decimals. */
 const DECIMALS: readonly (readonly [number, string])[] = [
   [0, "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF"],
   [3, "BHD IQD JOD KWD LYD OMR TND"],
@@ -22,20 +22,20 @@ export function decimalsOf(currency: string): number {
   return DECIMALS.find(([, currencies]) => currencies.split(" ").includes(currency))?.[0] ?? 2;
 }
 
-/** @returns undefined: no amount of that currency, since it has more decimals, or too many digits */
+/** Converts a decimal to the currency's smallest unit; undefined if it has too many decimals or digits. */
 export function amountOf(value: number, currency: string): number | undefined {
   const unit = 10 ** decimalsOf(currency);
   const amount = Math.round(value * unit);
-  // The quotient is the very number that JSON makes of such a decimal.
+  // The quotient is exactly the number that JSON parses such a decimal to.
   return amount / unit === value && amount <= AMOUNT_MAX ? amount : undefined;
 }
 
-/** The decimal that people write. */
+/** Converts an amount in the smallest unit to a decimal. */
 export function decimalOf(amount: number, currency: string): number {
   return amount / 10 ** decimalsOf(currency);
 }
 
-/** What is owed at one rate. */
+/** The net amount and the tax at one rate. */
 export interface TaxTotal {
   readonly taxRate: number;
   readonly net: number;
@@ -50,7 +50,7 @@ export interface Totals {
   readonly taxes: readonly TaxTotal[];
 }
 
-/** What the pieces of a line cost, or so many of them; all parts of a line add up to it. */
+/** The cost of a line, or of its first `pieces`. The differences between its parts add up to the whole line. */
 export function lineAmount({ quantity, unitPrice, discount }: Line, pieces = quantity): number {
   const whole = BigInt(quantity) * BigInt(unitPrice) - BigInt(discount);
   return Number(rounded(whole * BigInt(pieces), BigInt(quantity)));
@@ -71,7 +71,7 @@ export function totalsOf({ lines, taxesIncluded }: Cart, pieces = lines.map(({ q
   return summedUp(taxes);
 }
 
-/** What a credit note pays back: all notes of an order together never come to another amount than its invoice does. */
+/** The totals of a credit note. All notes of a fully credited order add up to exactly its invoice. */
 export function creditTotals(
   cart: Cart,
   { before, credited }: { readonly before: readonly CreditedLine[]; readonly credited: readonly CreditedLine[] },
@@ -85,7 +85,7 @@ export function creditTotals(
   return summedUp(taxes.filter(({ net, tax }) => net > 0 || tax > 0));
 }
 
-/** How many of each line were credited. */
+/** The credited pieces of each line. */
 export function creditedPieces({ lines }: Cart, credited: readonly CreditedLine[]): number[] {
   const pieces = lines.map(() => 0);
   for (const { line, quantity } of credited) pieces[line - 1] = (pieces[line - 1] ?? 0) + quantity;
@@ -98,7 +98,7 @@ function summedUp(taxes: readonly TaxTotal[]): Totals {
   return { net, tax, total: net + tax, taxes };
 }
 
-/** Half a unit and more is one more, as tax offices have it. */
+/** Divides and rounds half up, as tax offices require. */
 function rounded(dividend: bigint, divisor: bigint): bigint {
   return (2n * dividend + divisor) / (2n * divisor);
 }

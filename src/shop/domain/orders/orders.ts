@@ -7,17 +7,19 @@ export const ORDER_STATUSES = ["pending", "confirmed", "shipped", "delivered", "
 export type OrderStatus = (typeof ORDER_STATUSES)[number];
 export const CANCELLED: OrderStatus = "cancelled";
 
-/** The level from which on orders have several lines and an invoice that stays as it was. */
+/** From this level on, orders can have several lines, and their invoices never change. */
 export const INVOICES_LEVEL = 5;
-/** From this one on an order keeps why it was cancelled, and cancelling an invoice with lines is final. */
+/**
+ * From this level on, an order keeps the reason for its cancellation, and cancelling an invoice with lines is final.
+ */
 const CANCELLATIONS_LEVEL = 6;
 
-/** Its pieces are with the customer, or on their way. */
+/** Whether the order is shipped or delivered. */
 export function hasLeft({ status }: { readonly status: string }): boolean {
   return status === "shipped" || status === "delivered";
 }
 
-/** One that is there for callers. */
+/** Returns an order unless it was deleted. */
 export function liveOrder(state: OrdersState, id: number): Order | undefined {
   const order = state.order(id);
   return order === undefined || order.deleted ? undefined : order;
@@ -48,7 +50,7 @@ export function orderCreated(state: OrdersState, created: CreateOrder, context: 
   return acts({ order: { ...order, hold: { until: time + holdMs, freeAt: steadyTime + holdMs } } });
 }
 
-/** Its number, and who sells on that day. */
+/** The fields that an order gets with its invoice: number, seller and time. */
 function invoiced({ seller }: Pick<CreateOrder, "seller">, { time, earlierOutputs, level }: OrdersContext) {
   const invoiceNumber = earlierOutputs?.[0] ?? "";
   return level < INVOICES_LEVEL ? { invoiceNumber } : { invoiceNumber, seller, invoicedAt: time };
@@ -61,14 +63,14 @@ function isRepeated(known: Order, created: CreateOrder): boolean {
   return askedOf(known) === askedOf(created) && known.quantity === quantity && known.totalPrice === totalPrice;
 }
 
-/** A repeat is known by what its caller wrote, whichever product that was taken for. */
+/** The product id as the caller wrote it. Retries are recognised by this, whichever product it matched. */
 function askedOf({ productId, askedProductId }: Pick<Order, "productId" | "askedProductId">): string {
   return askedProductId || productId;
 }
 
 /**
- * The caller chose the command's other parts by the order that it saw: what an order gives back or takes again when it is
- * cancelled, or no longer, follows from how it stands. If that has changed, nothing happens.
+ * Changes an order's status. The proposer chose the command's other parts (number and stock) for the revision that it
+ * saw, so the command is refused if the order has changed since.
  */
 export function orderChanged(state: OrdersState, change: ChangeOrder, context: OrdersContext): Decision {
   const order = liveOrder(state, change.id);
@@ -88,7 +90,7 @@ export function orderChanged(state: OrdersState, change: ChangeOrder, context: O
       updatedAt: time,
       updatedBy: by,
       revision: order.revision + 1,
-      // The old number of a revived one is void for good.
+      // A reopened order gets a new number. Its old one stays void.
       ...(takesNumber(order, change.status) ? invoiced(change, context) : {}),
       hold: isHeld(change.status) ? order.hold : undefined,
       takesStock: isRevived ? change.movesStock : order.takesStock,
@@ -100,7 +102,7 @@ export function orderChanged(state: OrdersState, change: ChangeOrder, context: O
   });
 }
 
-/** Whether its invoice's number is drawn with this status: its pieces were only held so far, or had come back. */
+/** Whether changing to this status draws an invoice number: the order was only held so far, or was cancelled. */
 export function takesNumber({ status, hold }: Order, next: string): boolean {
   if (next === CANCELLED) return false;
   return status === CANCELLED || (hold !== undefined && !isHeld(next));
@@ -110,7 +112,7 @@ function isHeld(status: string): boolean {
   return status === "pending";
 }
 
-/** Orders of the older dialects may change to any status. */
+/** Explains why the status can't change. Orders without lines may change to any status. */
 function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steadyTime, level }: OrdersContext) {
   const { id, cart, hold, creditNotes } = order;
   if (endsHold === true && (hold === undefined || hold.freeAt > steadyTime))
@@ -124,7 +126,7 @@ function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steady
   return status === CANCELLED && creditNotes.length > 0 ? `order ${id} has credit notes: credit the rest` : undefined;
 }
 
-/** Its number stays taken, and its pieces stay away: to get them back, cancel it first. */
+/** Hides an order. Its number stays used, and its pieces don't return unless it was cancelled first. */
 export function orderDeleted(state: OrdersState, { id, revision }: DeleteOrder, { time, by }: OrdersContext): Decision {
   const order = liveOrder(state, id);
   if (order === undefined) return noOrder(id);

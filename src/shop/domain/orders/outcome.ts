@@ -12,7 +12,7 @@ export type Refusal =
   | "outdated"
   | "unauthorized";
 
-/** What a command comes to; nothing of it has happened. */
+/** The planned result of a command. Nothing has been applied yet. */
 export interface Decision {
   readonly verdict: "acts" | "refuses" | "repeats";
   readonly outcome: Outcome;
@@ -27,7 +27,7 @@ export function refuses(refusal: Refusal, detail: string): Decision {
   return { verdict: "refuses", outcome: { refusal, detail, user: undefined, order: undefined } };
 }
 
-/** @param what "order 7" */
+/** The refusal of a change that names an old version. @param what such as "order 7" */
 export function outdated(what: string, inForce: number): Decision {
   return refuses("outdated", `${what} has changed: its version is ${inForce} now`);
 }

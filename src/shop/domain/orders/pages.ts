@@ -1,17 +1,17 @@
-/** Which part of a list is wanted; newest first, as all of them are. */
+/** Selects a page of a list. All lists are newest first. */
 export interface Window {
   readonly limit: number;
-  /** So many newer ones are passed over. */
+  /** The number of newer items to skip. */
   readonly offset: number;
-  /** In place of the offset: the next ones older or newer than this id, wherever it stands by now. */
+  /** A cursor, instead of the offset: the items just older or newer than this id. */
   readonly beside?: { readonly id: number; readonly direction: "older" | "newer" } | undefined;
 }
 
-/** Takes all ids that match, newest first, and keeps those of one page. */
+/** Is given all matching ids, newest first, and keeps those of one page. */
 export class PageOfIds {
   readonly #window: Window;
   #ids: number[] = [];
-  /** Of the matches, those newer than the page. */
+  /** The number of matches that are newer than the page. */
   #newer = 0;
   #total = 0;
 
@@ -31,7 +31,7 @@ export class PageOfIds {
     else if (this.#ids.length < limit) this.#ids.push(id);
   }
 
-  /** Only the last ones stay: those next to the id. */
+  /** Keeps only the last ids, which are those next to the cursor. */
   #addNewer(id: number): void {
     const { limit } = this.#window;
     this.#ids.push(id);
@@ -54,32 +54,32 @@ export interface Page<Item> extends Omit<IdPage, "ids"> {
 export interface IdPage {
   /** Newest first. */
   readonly ids: readonly number[];
-  /** How many match and are newer than these. */
+  /** The number of matches that are newer than the page. */
   readonly newer: number;
-  /** Of all that match. */
+  /** The number of all matches. */
   readonly total: number;
 }
 
 export interface UserFilter {
-  /** Part of the name or the address, whatever its case and accents. */
+  /** A part of the name or email address, ignoring case and accents. */
   readonly search?: string | undefined;
   readonly active?: boolean | undefined;
-  /** Deleted ones only; else none of them. */
+  /** true lists only deleted users; otherwise they are left out. */
   readonly deleted?: boolean;
 }
 
 export interface OrderFilter {
   readonly userId?: number | undefined;
-  /** Any of them. */
+  /** Matches orders with any of these products. */
   readonly productIds?: readonly string[] | undefined;
   readonly status?: string | undefined;
-  /** Deleted ones only; else none of them. */
+  /** true lists only deleted orders; otherwise they are left out. */
   readonly deleted?: boolean;
   readonly invoiceNumber?: string | undefined;
-  /** When it was placed, ms since the epoch: from the first on, and before the second. */
+  /** When the order was placed, in ms since the epoch. `from` is inclusive and `to` exclusive. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
-  /** Both included. */
+  /** Both limits are inclusive. */
   readonly totalMin?: number | undefined;
   readonly totalMax?: number | undefined;
 }

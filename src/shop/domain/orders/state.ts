@@ -2,32 +2,30 @@ import type { Cart, CreditedLine, CreditNote, Line, Order, User } from "../../..
 
 export type { Cart, CreditedLine, CreditNote, Line, Order, User };
 
-/** All that apply reads and changes; synchronous. What it returns is never changed in place. */
+/** The state that apply reads and changes. It is synchronous, and its results are never changed in place. */
 export interface OrdersState {
-  /** Deleted ones, too. */
+  /** Returns deleted users, too. */
   user(id: number): User | undefined;
   /** The user who has or had the address, whatever its case. */
   userWithEmail(email: string): number | undefined;
-  /** @returns the next id */
   nextUserId(): number;
   putUser(user: User): void;
-  /** Deleted ones, too. */
+  /** Returns deleted orders, too. */
   order(id: number): Order | undefined;
   orderWithReference(reference: string): number | undefined;
-  /** @returns the next id */
   nextOrderId(): number;
   putOrder(order: Order): void;
 }
 
-/** The only clock there is is the entry's. */
+/** Everything that apply knows beside the command and the state. Its only clock is the entry's. */
 export interface OrdersContext {
-  /** What the cluster goes by (src/raft/state-machine/feature-levels.ts). */
+  /** The cluster's level (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
   /** ms since the epoch. */
   readonly time: number;
-  /** As `time`, but it never goes back: what is held for a while is held by it. */
+  /** Like `time`, but it never goes back. Holds expire by it. */
   readonly steadyTime: number;
-  /** Who asked for the command; "": an anonymous caller. */
+  /** The caller's name; "" if anonymous. */
   readonly by: string;
   /** The outputs of the command's earlier parts: the invoice's number comes first. */
   readonly earlierOutputs?: readonly string[];

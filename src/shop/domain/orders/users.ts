@@ -2,13 +2,13 @@ import type { ChangeUser, CreateUser, DeleteUser, RestoreUser } from "../../../g
 import { acts, type Decision, outdated, refuses } from "./outcome.js";
 import type { OrdersContext, OrdersState, User } from "./state.js";
 
-/** One that is there for callers. */
+/** Returns a user unless it was deleted. */
 export function liveUser(state: OrdersState, id: number): User | undefined {
   const user = state.user(id);
   return user === undefined || user.deleted ? undefined : user;
 }
 
-/** Another one after each change. */
+/** A user's version, for ETags. Before level 4 it is the time of the last change. */
 export function versionOf({ revision, updatedAt }: Pick<User, "revision" | "updatedAt">): number {
   return revision === 0 ? updatedAt : revision;
 }
@@ -16,7 +16,7 @@ export function versionOf({ revision, updatedAt }: Pick<User, "revision" | "upda
 /** From this level on changes of users are counted. */
 const REVISIONS_LEVEL = 4;
 
-/** From this one on deleted ones can be taken back. */
+/** From this level on, deleted users can be restored. */
 const RESTORING_LEVEL = 5;
 
 function revisionAfter({ revision }: Pick<User, "revision">, { level }: OrdersContext): number {
@@ -25,7 +25,7 @@ function revisionAfter({ revision }: Pick<User, "revision">, { level }: OrdersCo
 
 export function userCreated(state: OrdersState, { email, name, age }: CreateUser, context: OrdersContext): Decision {
   const { time, by } = context;
-  // Also of a deleted user: invoices may still go there.
+  // A deleted user keeps the address, since invoices may still go there.
   const holder = state.userWithEmail(email);
   if (holder !== undefined) {
     const isRestorable = context.level >= RESTORING_LEVEL && state.user(holder)?.deleted === true;
@@ -52,7 +52,7 @@ export function userDeleted(state: OrdersState, deletion: DeleteUser, context: O
 export function userRestored(state: OrdersState, { id }: RestoreUser, context: OrdersContext): Decision {
   const user = state.user(id);
   if (user === undefined) return noUser(id);
-  // Asked for again, it is as it should be.
+  // A retry finds the user already restored.
   if (!user.deleted) return acts({ user });
   const { time: updatedAt, by: updatedBy } = context;
   return acts({ user: { ...user, deleted: false, updatedAt, updatedBy, revision: revisionAfter(user, context) } });

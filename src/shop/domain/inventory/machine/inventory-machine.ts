@@ -13,23 +13,23 @@ import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { applying, forgoCommand, judgeCommand, refuseCommand, type StockCommand } from "../command.js";
 import { StockTables } from "./stock-tables.js";
 
-/** Tags the domain's commands in the log, for ever. */
+/** Tags stock commands in the log. It must never change. */
 export const INVENTORY_MACHINE_ID = 2;
 
-/** Stock as a machine that can be mounted; its state has the keys of keys.ts. */
+/** The state machine for stock. keys.ts lists its rows. */
 export class InventoryMachine implements Machine {
   readonly id = INVENTORY_MACHINE_ID;
   readonly name = "inventory";
   readonly localRanges = [];
-  /** For queries: always the newest applied state. */
+  /** The newest applied state, for queries. */
   readonly tables: StockTables;
-  /** Called when an entry has brought events. */
+  /** Called after an entry that added events. */
   onEvents: (() => void) | undefined;
   readonly #senderProblem: SenderCheck;
   readonly #writer = new BinaryWriter();
   #announcedEvents: number;
 
-  /** @param senderProblem default: all commands are carried out */
+  /** @param senderProblem checks a command's sender; by default everyone is allowed */
   constructor(state: StateStore, senderProblem: SenderCheck = () => undefined) {
     this.#senderProblem = senderProblem;
     this.tables = new StockTables(state);
@@ -58,7 +58,7 @@ export class InventoryMachine implements Machine {
   abort(payload: Uint8Array, context: CommandContext, why: string): Applied {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
-    // The other part was refused for the same sender, perhaps: the key may come again from another caller.
+    // The other part may have been refused for the same sender, and another caller may still use the key.
     if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
     return this.#applied(forgoCommand(this.tables, command, why, context));
   }

@@ -3,12 +3,12 @@ import { indexKey } from "../../../../raft/state-machine/journal.js";
 import type { RowRange } from "../../../../raft/state-machine/state-machine.js";
 
 /**
- * Where the rows of stock stand.
+ * The row keys of stock.
  *
  * | key | row |
  * |---|---|
  * | m2/counts | StoredCounts |
- * | m2/p/product | StoredProduct; products stand in the order of their ids, byte by byte |
+ * | m2/p/product | StoredProduct; products are sorted by id, byte by byte |
  * | m2/d/product | StoredDeletion |
  * | m2/e/offset | StoredEvent |
  * | m2/h/product/offset | nothing: the product has that event; from level 5 on |
@@ -38,7 +38,7 @@ export function journalKey(journal: string): string {
   return `m2/j/${hexOf(journal)}`;
 }
 
-/** Rows have keys of printable ASCII. */
+/** Row keys must be printable ASCII. */
 function hexOf(text: string): string {
   return Buffer.from(text, "utf8").toString("hex");
 }
@@ -47,12 +47,12 @@ function textOf(hex: string): string {
   return Buffer.from(hex, "hex").toString("utf8");
 }
 
-/** Of a product's row, or of its deletion's. */
+/** Extracts the product id from the key of a product or a deletion. */
 export function productIdOf(key: string): string {
   return textOf(key.slice(PRODUCTS.length));
 }
 
-/** Products after the given row; "": all. */
+/** The products after a row key; "" for all. */
 export function productRange(after: string): RowRange {
   return { gte: after === "" ? PRODUCTS : `${after}!`, lt: "m2/p0" };
 }
@@ -78,17 +78,17 @@ export function productEventRange(productId: string, before: number): RowRange {
   return { gte: productEventKey(productId, 0), lt: productEventKey(productId, before) };
 }
 
-/** Of an event's row, or of its entry among those of its product. */
+/** Extracts the offset from the key of an event, or of its entry in a product's index. */
 export function offsetOf(key: string): number {
   return Number(key.slice(key.lastIndexOf("/") + 1));
 }
 
-/** What is set aside for a store; "": for all of them. */
+/** The shares of one store; "" for all stores. */
 export function shareRange(storeId: string): RowRange {
   return storeId === "" ? { gte: "m2/a/", lt: "m2/a0" } : { gte: shareKey(storeId, ""), lt: `m2/a/${hexOf(storeId)}0` };
 }
 
-/** Whose share of what it is. */
+/** Extracts store and product from a share's key. */
 export function sharePlaceOf(key: string): { readonly storeId: string; readonly productId: string } {
   const [, , storeId = "", productId = ""] = key.split("/");
   return { storeId: textOf(storeId), productId: textOf(productId) };
@@ -103,7 +103,7 @@ export function eventsBefore(offset: number): RowRange {
   return { gte: eventKey(0), lt: eventKey(offset) };
 }
 
-/** Callers choose these, and LevelDB compares whole keys. */
+/** Hashes an idempotency key: callers choose its length, and LevelDB compares whole keys. */
 export function idempotencyRowKey(key: string): string {
   return `m2/k/${hash("sha256", key, "hex")}`;
 }

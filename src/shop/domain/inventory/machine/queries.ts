@@ -25,7 +25,7 @@ const ROWS_PER_SCAN = 1000;
 const HISTORY_ROWS_PER_SCAN = 200;
 const SHARES_MAX = 10_000;
 
-/** What is set aside of a product for a store. */
+/** The pieces of a product that are set aside for a store. */
 export interface Share {
   readonly storeId: string;
   readonly productId: string;
@@ -35,27 +35,27 @@ export interface Share {
 export interface ProductWindow {
   readonly offset: number;
   readonly limit: number;
-  /** Only those whose ids come after this one; undefined: all. */
+  /** The page starts after this product id; undefined to start at the first. */
   readonly behind?: string | undefined;
 }
 
 export interface ProductPage {
   readonly products: readonly Product[];
-  /** Of all products. */
+  /** The number of all products. */
   readonly total: number;
 }
 
 export interface EventPage {
   /** Offsets are consecutive, from the one that was asked for. */
   readonly events: readonly StockEvent[];
-  /** The offset of the next event that there will be. */
+  /** The offset that the next event will get. */
   readonly end: number;
 }
 
-/** Which product a caller means who writes its id as people do. */
+/** The result of a lookup that ignores case, spaces and hyphens in a product id. */
 export type MeantProduct =
   | { readonly kind: "known"; readonly productId: string }
-  /** Several would do, and none has this very id. */
+  /** Several products match, and none exactly. */
   | { readonly kind: "ambiguous"; readonly productIds: readonly string[] }
   | { readonly kind: "deleted"; readonly productId: string }
   | { readonly kind: "unknown" };
@@ -65,10 +65,10 @@ export class InventoryQueries {
   readonly #state: StateStore;
   readonly #machine: InventoryMachine;
   readonly #pause: () => Promise<void>;
-  /** Built when a caller first names a product that is not there by this very id, and kept up from then on. */
+  /** Built at the first lookup without an exact match, and kept up to date from then on. */
   #spellings: Promise<ProductSpellings> | undefined;
 
-  /** @param pause lets the node do whatever else is due */
+  /** @param pause yields to the event loop */
   constructor(state: StateStore, machine: InventoryMachine, pause: () => Promise<void>) {
     this.#state = state;
     this.#machine = machine;
@@ -79,7 +79,10 @@ export class InventoryQueries {
     return this.#machine.tables.product(productId);
   }
 
-  /** The product of this very id, or else the only one whose id differs just in case, blanks or hyphens. @throws StorageFailure */
+  /**
+   * Finds the product with this id, or else the only one whose id differs in case, spaces or hyphens. @throws
+   * StorageFailure
+   */
   async meant(productId: string): Promise<MeantProduct> {
     const { tables } = this.#machine;
     if (tables.product(productId) !== undefined) return { kind: "known", productId };
@@ -113,7 +116,7 @@ export class InventoryQueries {
         this.#spellings = undefined;
       },
     };
-    // What was changed last are rows only then.
+    // A scan only sees cached changes after a flush.
     tables.flush();
     for (const range of [productRange(""), ALL_DELETIONS]) {
       const rows = eachRow(this.#state, { ...range, limit: ROWS_PER_SCAN }, this.#pause);
@@ -122,11 +125,11 @@ export class InventoryQueries {
     return spellings;
   }
 
-  /** In the order of their ids. @throws StorageFailure */
+  /** A page of products, by id. @throws StorageFailure */
   async products({ offset, limit, behind }: ProductWindow): Promise<ProductPage> {
     const { tables } = this.#machine;
     const total = tables.productCount;
-    // What was changed last are rows only then.
+    // A scan only sees cached changes after a flush.
     tables.flush();
     let after = behind === undefined ? "" : productKey(behind);
     for (let skipped = 0; skipped < Math.min(offset, total); ) {
@@ -146,17 +149,17 @@ export class InventoryQueries {
     return { products, total };
   }
 
-  /** In the order of their ids. @param storeId "": of all stores @throws StorageFailure */
+  /** The shares of a store, or of all stores if `storeId` is "". @throws StorageFailure */
   async shares(storeId: string): Promise<readonly Share[]> {
     const rows = await scanRows(this.#state, { ...shareRange(storeId), limit: SHARES_MAX });
     return rows.map(({ key, value }) => ({ ...sharePlaceOf(key), quantity: StoredShare.decode(value).quantity }));
   }
 
-  /** Newest first. @throws StorageFailure */
+  /** A page of stock changes, newest first. @throws StorageFailure */
   async history({ from, to, limit, ...place }: HistoryFilter): Promise<HistoryPage> {
     const found: PastChange[] = [];
     for await (const change of this.#changesBefore(place)) {
-      // Time goes back only where an operator set the clock: what stands behind such a place happened before.
+      // Times ascend unless an operator set the clock back, and even then the rest happened earlier.
       if (change.time < from) break;
       if (change.time >= to) continue;
       if (found.length === limit) return { changes: found, next: found.at(-1)?.offset };
@@ -193,6 +196,6 @@ export class InventoryQueries {
 
 function eventOf({ kind, productId, product, time, documentNumber, movement }: StoredEvent): StockEvent {
   invariant(product !== undefined, "an event has a product");
-  // Only the domain writes them.
+  // Only the domain writes events, so the kind is valid.
   return { kind: kind as EventKind, product: productOf(productId, product), time, documentNumber, movement };
 }

@@ -27,17 +27,16 @@ import {
   storeKey,
 } from "./keys.js";
 
-/** Of rows whose keys say everything. */
+/** The value of index rows, whose keys say everything. */
 const NOTHING = new Uint8Array();
 const PRODUCTS_KEPT = 20_000;
-/** Of the oldest keys, so many are looked at for each new one: so those whose time has passed become fewer. */
+/** Each new idempotency key removes up to this many expired ones, so they never pile up. */
 const FORGOTTEN_PER_KEY = 2;
 
-/** Called from apply. No result depends on it. */
+/** Is told about new products during apply. No result depends on it. */
 export interface ProductObserver {
-  /** There is one of that id from now on. */
   created(productId: string): void;
-  /** All rows were replaced. */
+  /** The store's content was replaced. */
   reloaded(): void;
 }
 
@@ -45,13 +44,13 @@ export interface ProductObserver {
 export class StockTables implements StockState {
   readonly #state: Pick<StateStore, "get" | "put" | "delete">;
   readonly #products: Table<Product>;
-  /** Used again and again: empty between two rows. */
+  /** Reused for every row. */
   readonly #writer = new BinaryWriter();
   #counts: StoredCounts;
-  /** Nodes of earlier versions have no such row: there is none before there is stock. */
+  /** The counts are only written once stock is used, because nodes of earlier versions have no such row. */
   #countsAreDirty = false;
   observer: ProductObserver | undefined;
-  /** What stands at the first place, where it was found to be remembered still: every new key asks. */
+  /** Caches the oldest idempotency key while it is still valid, since every new key checks it. */
   #oldestKey: { readonly key: string; readonly expires: number } | undefined;
 
   constructor(state: Pick<StateStore, "get" | "put" | "delete">) {
@@ -89,7 +88,7 @@ export class StockTables implements StockState {
     this.#state.put(COUNTS_KEY, StoredCounts.encode(this.#counts, this.#writer).finish());
   }
 
-  /** The store's content was replaced. */
+  /** Drops all caches, after the store's content was replaced. */
   reload(): void {
     this.#products.clear();
     this.#counts = this.#readCounts();
@@ -100,7 +99,7 @@ export class StockTables implements StockState {
     this.observer?.reloaded();
   }
 
-  /** Changing a count marks its row for the next flush. */
+  /** Returns the counts for a change, and marks their row for the next flush. */
   #counted(): StoredCounts {
     this.#countsAreDirty = true;
     return this.#counts;
@@ -131,7 +130,7 @@ export class StockTables implements StockState {
     this.#state.put(deletionKey(productId), StoredDeletion.encode({ time }, this.#writer).finish());
   }
 
-  /** There was such a product, and there is none now. */
+  /** Whether the product was deleted and not created again. */
   isDeleted(productId: string): boolean {
     return this.#state.get(deletionKey(productId)) !== undefined;
   }
@@ -152,7 +151,7 @@ export class StockTables implements StockState {
     this.#state.put(keyPlaceKey(place), StoredKeyPlace.encode({ key }, this.#writer).finish());
   }
 
-  /** Unless its time has yet to come; one that was used again meanwhile stands at a later place. */
+  /** Deletes the oldest key if it has expired. A key that was used again has a later place in the queue. */
   #forgetOldest(now: number): void {
     const { firstKey, nextKey } = this.#counts;
     if (firstKey === nextKey || (this.#oldestKey !== undefined && this.#oldestKey.expires > now)) return;

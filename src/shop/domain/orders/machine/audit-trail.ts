@@ -16,7 +16,7 @@ import { ORDERS_MACHINE_ID } from "./orders-machine.js";
 interface Kind {
   readonly resource: "user" | "order";
   readonly action: string;
-  /** Goes on behind "Order 7 ". */
+  /** Completes a description that starts with "Order 7 ". */
   readonly phrase: string;
 }
 
@@ -42,24 +42,24 @@ const ACTIONS = {
 } as const;
 
 const ROWS_PER_SCAN = 500;
-/** Between two looks at whatever else the node has to do. */
+/** A search yields to the event loop after this many entries. */
 const ENTRIES_PER_TURN = 50_000;
 
 /**
- * Finds in the journal what became of users and orders. The first call reads the journal once, later ones what has come since; where each
- * change stands, and what lists go by, is kept in memory: some 25 MB for a million.
+ * Indexes the changes of users and orders in the journal. The first call reads the whole journal, later ones only what
+ * is new. Each change's place and filter fields stay in memory: about 25 MB for a million.
  */
 export class AuditTrail {
   readonly #state: StateStore;
   readonly #pause: () => Promise<void>;
-  /** By id. */
+  /** This column and the following ones are indexed by the entry's id. */
   readonly #entries = new GrowingColumn((length) => new Float64Array(length));
   readonly #ordinals = new GrowingColumn((length) => new Uint32Array(length));
   readonly #kinds = new GrowingColumn((length) => new Uint8Array(length));
   readonly #resources = new GrowingColumn((length) => new Float64Array(length));
   readonly #actors = new GrowingColumn((length) => new Uint32Array(length));
   readonly #actorPlaces = new Map<string, number>();
-  /** What a cancellation adds to its description. */
+  /** The reasons of cancellations, which their descriptions end with. */
   readonly #remarks = new Map<number, string>();
   #newest = 0;
   #newestOrder = 0;
@@ -71,7 +71,7 @@ export class AuditTrail {
     this.#pause = pause;
   }
 
-  /** Newest first. @throws StorageFailure */
+  /** A page of entries, newest first. @throws StorageFailure */
   async page(filter: AuditFilter, window: Window): Promise<Page<AuditEntry>> {
     await this.#catchUp();
     const actor = filter.actor === undefined ? undefined : (this.#actorPlaces.get(filter.actor) ?? Number.NaN);
@@ -101,7 +101,7 @@ export class AuditTrail {
   }
 
   #catchUp(): Promise<void> {
-    // One after the other, and each to the end as it is then; who comes after a failure tries again.
+    // Reads run one at a time, each to the journal's current end. After a failure, the next call tries again.
     this.#reading = this.#reading.catch(() => undefined).then(() => this.#follow());
     return this.#reading;
   }

@@ -2,7 +2,7 @@ const FIRST_CAPACITY = 1024;
 
 type Values = Uint8Array | Uint32Array | Float64Array;
 
-/** Whole numbers by id, in as little memory as they take; 0 where none was set. */
+/** A typed array of whole numbers that grows as needed. Unset ids read as 0. */
 export class GrowingColumn<Kind extends Values> {
   readonly #create: (length: number) => Kind;
   #values: Kind;
@@ -12,7 +12,7 @@ export class GrowingColumn<Kind extends Values> {
     this.#values = create(FIRST_CAPACITY);
   }
 
-  /** To look through many: good until the next `set`. At least as many as were set. */
+  /** The underlying array, for scans. It is valid until the next `set`, and may be longer than the highest id. */
   get values(): Kind {
     return this.#values;
   }

@@ -3,7 +3,7 @@ import { indexKey } from "../../../../raft/state-machine/journal.js";
 import type { RowRange } from "../../../../raft/state-machine/state-machine.js";
 
 /**
- * Where the rows of users and orders stand.
+ * The row keys of users and orders.
  *
  * | key | row |
  * |---|---|
@@ -28,22 +28,25 @@ export function orderKey(id: number): string {
 
 export const ALL_ORDERS: RowRange = { gte: "m3/o/", lt: "m3/o0" };
 
-/** @param freeAt by the time that never goes back */
+/** @param freeAt the steady time at which the hold expires */
 export function holdKey(freeAt: number, id: number): string {
   return `m3/h/${indexKey(freeAt)}/${indexKey(id)}`;
 }
 
-/** Whose time is over by then. */
+/** The holds that have expired by `now`. */
 export function endedHolds(now: number): RowRange {
   return { gte: "m3/h/", lt: holdKey(now + 1, 0) };
 }
 
-/** Callers choose both texts, and LevelDB compares whole keys. */
+/** Hashes an email address or a reference: callers choose their length, and LevelDB compares whole keys. */
 function hashOf(text: string): string {
   return hash("sha256", text, "hex");
 }
 
-/** Mail servers tell no case apart, whatever they may. ASCII only: other letters are folded by tables that differ between versions. */
+/**
+ * Email addresses ignore case, as mail servers do. Only ASCII is folded: the tables for other letters differ between
+ * versions of Node.
+ */
 export function emailKey(email: string): string {
   return `m3/e/${hashOf(email.replace(/[A-Z]/g, (letter) => letter.toLowerCase()))}`;
 }

@@ -6,25 +6,25 @@ import { GrowingColumn } from "./growing-column.js";
 
 const ALL_STATUSES: readonly string[] = ORDER_STATUSES;
 const UNKNOWN = 0;
-/** Added to the place of its status. */
+/** Added to the status code of a deleted order. */
 const DELETED = 128;
 
 /**
- * What lists of orders go by, in memory: a million orders take some 33 MB and are looked through in a few milliseconds, whatever
- * is asked for together.
+ * An in-memory index for listing orders. A million take about 33 MB, and any combination of filters scans them in a few
+ * milliseconds.
  */
 export class OrderList {
-  /** The place of the status from 1 on. */
+  /** Each order's position in ORDER_STATUSES, from 1. */
   readonly #statuses = new GrowingColumn((length) => new Uint8Array(length));
   readonly #users = new GrowingColumn((length) => new Float64Array(length));
   readonly #products = new GrowingColumn((length) => new Uint32Array(length));
   readonly #productPlaces = new Map<string, number>();
-  /** Of orders with several lines. */
+  /** The products of each order's second and later lines. */
   readonly #moreProducts = new Map<number, readonly number[]>();
   readonly #times = new GrowingColumn((length) => new Float64Array(length));
   readonly #totals = new GrowingColumn((length) => new Float64Array(length));
   readonly #invoices = new GrowingColumn((length) => new Uint32Array(length));
-  /** Hashes of their numbers, by order. */
+  /** The hashes of each order's credit note numbers. */
   readonly #creditNotes = new Map<number, readonly number[]>();
   /** Pieces that have left stock but not the shelf, by product and order. */
   readonly #unshipped = new Map<string, Map<number, number>>();
@@ -32,7 +32,7 @@ export class OrderList {
   readonly #held = new Set<number>();
   /** How many orders with lines are shipped or delivered. */
   #shipped = 0;
-  /** Orders whose user is still to be asked for. */
+  /** Orders whose user has not been checked with the user service yet. */
   readonly #unchecked = new Set<number>();
   #newest = 0;
 
@@ -40,7 +40,7 @@ export class OrderList {
     return [...this.#unchecked];
   }
 
-  /** As it now stands. */
+  /** Adds or updates an order. */
   put(order: Order): void {
     const { id, userId, productId, status, deleted, uncheckedUser } = order;
     if (uncheckedUser && !deleted) this.#unchecked.add(id);
@@ -67,7 +67,7 @@ export class OrderList {
     this.#putUnshipped(order);
   }
 
-  /** Only orders with lines: callers of the older services may never report a shipment. */
+  /** Tracks the unshipped pieces of orders with lines. Callers of the older services may never report a shipment. */
   #putUnshipped(order: Order): void {
     const { id, cart, status, deleted } = order;
     for (const { productId } of cart?.lines ?? []) this.#unshipped.get(productId)?.delete(id);
@@ -96,12 +96,12 @@ export class OrderList {
     return place;
   }
 
-  /** From a row that may be older than what `put` has stored meanwhile. */
+  /** Adds an order from a scan, unless `put` has stored a newer state meanwhile. */
   putOlder(order: Order): void {
     if (!this.#statuses.values[order.id]) this.put(order);
   }
 
-  /** Another invoice's number may have the same hash: the query checks each match. */
+  /** The ids on one page. Invoice numbers are compared by hash, so the caller must check each match. */
   page(filter: OrderFilter, window: Window): IdPage {
     const { userId, productIds, status, deleted = false, invoiceNumber } = filter;
     const { from = 0, to = Number.POSITIVE_INFINITY, totalMin = 0, totalMax = Number.POSITIVE_INFINITY } = filter;

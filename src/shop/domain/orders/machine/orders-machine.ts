@@ -13,20 +13,20 @@ import { INVOICES_LEVEL } from "../orders.js";
 import { type Decision, refuses } from "../outcome.js";
 import { OrdersTables } from "./orders-tables.js";
 
-/** Tags the domain's commands in the log, for ever. */
+/** Tags commands for users and orders in the log. It must never change. */
 export const ORDERS_MACHINE_ID = 3;
 
-/** Users and orders as a machine that can be mounted; its state has the keys of keys.ts. */
+/** The state machine for users and orders. keys.ts lists its rows. */
 export class OrdersMachine implements Machine {
   readonly id = ORDERS_MACHINE_ID;
   readonly name = "orders";
   readonly localRanges = [];
-  /** For queries: always the newest applied state. */
+  /** The newest applied state, for queries. */
   readonly tables: OrdersTables;
 
   readonly #senderProblem: SenderCheck;
 
-  /** @param senderProblem default: all commands are carried out */
+  /** @param senderProblem checks a command's sender; by default everyone is allowed */
   constructor(state: StateStore, senderProblem: SenderCheck = () => undefined) {
     this.#senderProblem = senderProblem;
     this.tables = new OrdersTables(state);
@@ -42,7 +42,7 @@ export class OrdersMachine implements Machine {
     const command = decodeCommand(payload);
     const { verdict, outcome } = this.#refusalOf(command, context) ?? decideCommand(this.tables, command, context);
     const { order, detail } = outcome;
-    // Stock keeps whose pieces they are.
+    // The stock's history records which order took the pieces.
     const namesOrder = verdict === "acts" && order !== undefined && context.level >= INVOICES_LEVEL;
     return { verdict, output: namesOrder ? `order ${order.id}` : detail };
   }

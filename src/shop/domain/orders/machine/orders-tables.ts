@@ -6,11 +6,11 @@ import { COUNTS_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "
 
 const ROWS_KEPT = 20_000;
 
-/** Called with every user and order as it now stands, from apply. No result depends on it. */
+/** Is told about every changed user and order during apply. No result depends on it. */
 export interface OrdersObserver {
   user(user: User): void;
   order(order: Order): void;
-  /** All rows were replaced. */
+  /** The store's content was replaced. */
   reloaded(): void;
 }
 
@@ -20,7 +20,9 @@ export class OrdersTables implements OrdersState {
   readonly #users: Table<User>;
   readonly #orders: Table<Order>;
   #counts: StoredCounts;
-  /** Nodes of earlier versions have no such row: there is none before there is a user or an order. */
+  /**
+   * The counts are only written once there is a user or an order, because nodes of earlier versions have no such row.
+   */
   #countsAreDirty = false;
   observer: OrdersObserver | undefined;
 
@@ -43,7 +45,7 @@ export class OrdersTables implements OrdersState {
     return decoded(this.#state.get(COUNTS_KEY), StoredCounts) ?? { users: 0, orders: 0 };
   }
 
-  /** Of all that ever were, which are the ids. */
+  /** The number of users ever created, which is also the highest id. */
   get userCount(): number {
     return this.#counts.users;
   }
@@ -112,7 +114,7 @@ export class OrdersTables implements OrdersState {
     this.#state.put(COUNTS_KEY, StoredCounts.encode(this.#counts).finish());
   }
 
-  /** The store's content was replaced. */
+  /** Drops all caches, after the store's content was replaced. */
   reload(): void {
     this.#users.clear();
     this.#orders.clear();

@@ -11,7 +11,7 @@ import type { OrdersMachine } from "./orders-machine.js";
 import { UserList } from "./user-list.js";
 
 const ROWS_PER_SCAN = 5000;
-/** An invoice's number is one order's, unless a forced reset repeated it. */
+/** The window for a search by invoice number, which matches one order unless a forced reset repeated it. */
 const FEW: Window = { offset: 0, limit: 100 };
 
 interface Lists {
@@ -24,10 +24,10 @@ export class OrdersQueries {
   readonly #state: StateStore;
   readonly #machine: OrdersMachine;
   readonly #pause: () => Promise<void>;
-  /** Built when a caller first asks for a list, and kept up from then on. */
+  /** Built for the first list, and kept up to date from then on. */
   #lists: Promise<Lists> | undefined;
 
-  /** @param pause lets the node do whatever else is due */
+  /** @param pause yields to the event loop */
   constructor(state: StateStore, machine: OrdersMachine, pause: () => Promise<void>) {
     this.#state = state;
     this.#machine = machine;
@@ -42,7 +42,7 @@ export class OrdersQueries {
     return liveOrder(this.#machine.tables, id);
   }
 
-  /** Deleted ones, too. */
+  /** Returns an order even if it was deleted. */
   placedOrder(id: number): Order | undefined {
     return this.#machine.tables.order(id);
   }
@@ -78,13 +78,13 @@ export class OrdersQueries {
     return (await this.#readLists()).orders.unshipped(productId, withSold);
   }
 
-  /** Orders whose user is still to be asked for. @throws StorageFailure */
+  /** Orders whose user has not been checked with the user service yet. @throws StorageFailure */
   async ordersToCheck(): Promise<readonly Order[]> {
     const { orders } = await this.#readLists();
     return orders.unchecked.flatMap((id) => this.order(id) ?? []);
   }
 
-  /** Orders whose pieces were held for a time that is over by now, the oldest first. @param now the time that never goes back */
+  /** Orders whose hold has expired, oldest first. @param now the steady time */
   async heldTooLong(now: number): Promise<readonly Order[]> {
     const rows = await scanRows(this.#state, { ...endedHolds(now), limit: ROWS_PER_SCAN });
     return rows.flatMap(({ value }) => this.order(StoredPlace.decode(value).id) ?? []);
@@ -112,7 +112,7 @@ export class OrdersQueries {
         this.#lists = undefined;
       },
     };
-    // What was changed last are rows only then.
+    // A scan only sees cached changes after a flush.
     tables.flush();
     for await (const { value } of this.#rows(ALL_USERS)) lists.users.putOlder(User.decode(value));
     for await (const { value } of this.#rows(ALL_ORDERS)) lists.orders.putOlder(Order.decode(value));

@@ -7,21 +7,21 @@ interface Listed {
   readonly deleted: boolean;
 }
 
-/** Between two looks at whatever else the node has to do. */
+/** A search yields to the event loop after this many users. */
 const USERS_PER_TURN = 50_000;
 
-/** What lists of users go by, in memory. */
+/** An in-memory index for listing users. */
 export class UserList {
-  /** By id. */
+  /** Indexed by user id. */
   readonly #users: (Listed | undefined)[] = [];
 
-  /** As it now stands. */
+  /** Adds or updates a user. */
   put({ id, name, email, active, deleted }: User): void {
-    // Neither of the two has a line break that a search could meet.
+    // The line break keeps a search from matching across name and address.
     this.#users[id] = { text: plain(`${name}\n${email}`), active, deleted };
   }
 
-  /** From a row that may be older than what `put` has stored meanwhile. */
+  /** Adds a user from a scan, unless `put` has stored a newer state meanwhile. */
   putOlder(user: User): void {
     if (this.#users[user.id] === undefined) this.put(user);
   }
@@ -44,11 +44,11 @@ export class UserList {
   }
 }
 
-/** As typed on a keyboard without those letters: Soren for Søren. */
+/** Removes case and accents, so that Soren finds Søren. */
 function plain(text: string): string {
   const letters = text.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "");
   return letters.replaceAll("ß", "ss").replace(/[łøđæœı]/g, (letter) => PLAIN_LETTERS[letter] ?? letter);
 }
 
-/** Those that Unicode takes for letters of their own. */
+/** Letters that Unicode doesn't decompose into a base letter and an accent. */
 const PLAIN_LETTERS: Readonly<Record<string, string>> = { ł: "l", ø: "o", đ: "d", æ: "ae", œ: "oe", ı: "i" };
