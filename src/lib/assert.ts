@@ -1,14 +1,14 @@
 /**
- * A broken invariant: the state of this process can no longer be trusted. Never caught to go on;
- * the process logs it and ends, because a node that is down is safe and a node that is wrong is not.
+ * A broken invariant. The process logs it and ends, because a node that is down is safe and a node that is wrong is
+ * not. The one exception is a machine's rules, whose command is undone instead (raft/state-machine/command-failure.ts).
  */
 export class InvariantViolation extends Error {
   override readonly name = "InvariantViolation";
 }
 
 /**
- * Asserts what must be true, in production too. The message is a sentence that says what should
- * have held; pass a function where building it costs something, since this sits on hot paths.
+ * Asserts a condition, in production too. The message says what should have held. On hot paths, pass a function if
+ * building the message costs anything.
  */
 export function invariant(condition: boolean, message: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantViolation(typeof message === "string" ? message : message());

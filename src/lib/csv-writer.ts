@@ -1,11 +1,11 @@
-/** Tables for spreadsheets (RFC 4180). */
+/** Writes CSV for spreadsheets (RFC 4180). */
 
-/** By it a spreadsheet knows that the file is in UTF-8. */
+/** Tells a spreadsheet that the file is UTF-8. */
 export const BYTE_ORDER_MARK = "\ufeff";
 
 /**
- * What a spreadsheet would take for the beginning of a formula; full-width forms count as well. Where commas separate decimals, files are
- * split at semicolons instead, so a cell may also begin behind one.
+ * Matches where a spreadsheet would see the start of a formula, including full-width forms. In locales with a decimal
+ * comma, files are split at semicolons, so a cell may also start after one.
  */
 const FORMULA = /(?=[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])(?<=^|[;\t\r\n]"*)/g;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is replaced
@@ -15,7 +15,7 @@ export function csvLine(values: readonly unknown[]): string {
   return `${values.map(csvField).join(",")}\r\n`;
 }
 
-/** Texts stay texts, with an apostrophe before what would be calculated; numbers are numbers. */
+/** Formats one cell. Text that would be calculated gets a leading apostrophe; numbers stay numbers. */
 export function csvField(value: unknown): string {
   if (value === undefined || value === null) return "";
   if (typeof value === "number" || typeof value === "boolean") return String(value);

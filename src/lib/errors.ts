@@ -1,11 +1,11 @@
 /**
- * An operating error: the request did not fail because of what it says but because of where and
- * when it arrived. Domain refusals are replicated values (src/sequence/result.ts), not errors.
+ * The codes of operating errors: the request failed because of where and when it arrived, not because of its content.
+ * Domain refusals are replicated values (src/sequence/result.ts), not errors.
  */
 export type FailureCode =
-  /** Certainly not executed: retry freely. */
+  /** The request was not executed, so it is safe to retry. */
   | "NOT_EXECUTED"
-  /** The fate was not known when the deadline passed: retry with the same idempotency key. */
+  /** The outcome was unknown at the deadline. Retry with the same idempotency key. */
   | "OUTCOME_UNKNOWN"
   | "INTERNAL_ERROR";
 
@@ -26,7 +26,7 @@ export class ListenFailure extends Error {
   override readonly name = "ListenFailure";
 }
 
-/** What the system said, without what the gRPC library wraps around it. */
+/** Builds a ListenFailure from the system's error, without the gRPC library's wrapping. */
 export function listenFailure(what: string, address: string, cause: Error): ListenFailure {
   return new ListenFailure(`${what} cannot listen on ${address}: ${reasonOf(cause.message)}`, { cause });
 }

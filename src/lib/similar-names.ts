@@ -1,7 +1,7 @@
-/** Names of up to this many letters are words: one letter changed gives another word (HOST, POST), and is no typo. */
+/** In names this short, a changed letter gives another word (HOST, POST), not a typo. */
 const WORD_LENGTH_MAX = 5;
 
-/** Whether a name is another one with a letter too many, too few, changed or swapped. */
+/** Whether `given` differs from `name` by one added, missing, changed or swapped letter. */
 export function isNearly(given: string, name: string, wordLengthMax = WORD_LENGTH_MAX): boolean {
   if (given === name) return true;
   const [shorter, longer] = given.length < name.length ? [given, name] : [name, given];

@@ -11,7 +11,7 @@ const NUMBER_MAX = 1e15 - 1;
 
 type Row = readonly unknown[];
 
-/** An Excel workbook, piece by piece. Texts stay texts: nothing is calculated, and no zero gets lost. */
+/** Streams an Excel workbook. Text stays text: nothing is calculated, and leading zeros are kept. */
 export class WorkbookWriter {
   readonly #names: Row;
   readonly #rowsMax: number;
@@ -24,7 +24,7 @@ export class WorkbookWriter {
   #sheet: ZipDeflate;
   #rows = 0;
 
-  /** @param names of the columns. A full sheet continues on another one, under the same names. */
+  /** @param names the column names. A full sheet continues on a new one with the same header. */
   constructor(names: Row, rowsMax = SHEET_ROWS_MAX) {
     this.#names = names;
     this.#rowsMax = rowsMax;
@@ -82,7 +82,7 @@ export class WorkbookWriter {
   }
 }
 
-/** The first row has the names of the columns. */
+/** Builds a whole workbook. The first row has the column names. */
 export function workbookOf([names = [], ...rows]: readonly Row[]): Uint8Array {
   const workbook = new WorkbookWriter(names);
   for (const row of rows) workbook.add(row);

@@ -1,7 +1,7 @@
 import { getHeapStatistics } from "node:v8";
 import { SEQUENCES_KEPT } from "../sequence/machine/tables/tables.js";
 
-/** What a sequence takes with its series and the head of its audit trail. */
+/** The memory of one cached sequence, with its series and the head of its audit chain. */
 const SEQUENCE_BYTES = 2048;
 const HEAP_SHARE = 1 / 8;
 

@@ -2,7 +2,7 @@ import type { ClusterKeys } from "../api/auth/api-keys.js";
 import { type KeyRing, keyIdOf } from "../sequence/state/api-keys.js";
 
 /**
- * The keys that the cluster holds, for this node's edges. If this copy is stale, apply still rejects a revoked key
+ * Looks up the cluster's API keys for this node's servers. If this copy is stale, apply still rejects a revoked key
  * (sequence/state/api-keys.ts).
  */
 export class HeldKeys implements ClusterKeys {
@@ -24,7 +24,7 @@ export class HeldKeys implements ClusterKeys {
 
   find(digest: string): ReturnType<ClusterKeys["find"]> {
     const held = this.findById(keyIdOf(digest));
-    // The id is but the digest's beginning.
+    // The id is only the start of the digest, so the whole digest is compared.
     return held?.key.digest === digest ? held : undefined;
   }
 

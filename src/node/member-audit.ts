@@ -5,7 +5,7 @@ import type { NodeBackend } from "./backend.js";
 /** The journal's name for changes that a node makes without a caller. */
 const NODE = "node";
 
-/** Puts into the audit trail who changes the membership: at the leader, through which every change goes. */
+/** Records who changed the membership in the audit trail. It runs at the leader, which handles every change. */
 export function noteMemberChange(
   { action, nodeId, address, by }: BegunMemberChange,
   backend: Pick<NodeBackend, "proposeOwn">,

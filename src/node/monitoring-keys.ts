@@ -1,7 +1,7 @@
 import { ApiKeys } from "../api/auth/api-keys.js";
 import type { Config } from "./config/config.js";
 
-/** Who may read metrics and details of health; undefined: any caller. */
+/** The keys that may read metrics and health details; undefined if everyone may. */
 export function monitorsOf({ monitoringKeys }: Pick<Config, "monitoringKeys">): ApiKeys | undefined {
   return monitoringKeys.length === 0 ? undefined : new ApiKeys({ clients: monitoringKeys, admins: [] });
 }

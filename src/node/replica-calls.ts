@@ -5,18 +5,21 @@ import { LEVEL_NEEDED } from "../sequence/command.js";
 
 type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
 
-/** For a command that needs a higher level than the node has reached. */
+/** The error for a command that needs a higher level than the node has reached. */
 function levelFailure({ isStarting }: Levelled): OperatingFailure {
   return isStarting === true
     ? new OperatingFailure("NOT_EXECUTED", "The node is still starting.", 1000)
     : new OperatingFailure("NOT_EXECUTED", LEVEL_NEEDED, 10_000);
 }
 
-/** What the machines made of the command; the replica carries it unread. Rejects with OperatingFailure only. */
+/** Proposes a command, and resolves to its machine's result. Rejects with OperatingFailure only. */
 export function proposed(
   replica: Pick<Replica, "propose"> & Levelled,
   command: ProposedCommand,
-  { level, deadlineMs }: { /** That it came with. */ readonly level: number; readonly deadlineMs: number },
+  {
+    level,
+    deadlineMs,
+  }: { /** The lowest level that supports the command. */ readonly level: number; readonly deadlineMs: number },
 ): Promise<unknown> {
   if (replica.level < level) return Promise.reject(levelFailure(replica));
   return new Promise((resolve, reject) => {
@@ -27,7 +30,10 @@ export function proposed(
   });
 }
 
-/** Resolves when this node's state is at least as new as everything committed before the call. Rejects with OperatingFailure only. */
+/**
+ * Resolves when this node has applied everything that was committed before the call. Rejects with OperatingFailure
+ * only.
+ */
 export function caughtUp(replica: Pick<Replica, "read">, deadlineMs: number): Promise<void> {
   return new Promise((resolve, reject) => {
     replica.read(deadlineMs, {

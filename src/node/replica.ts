@@ -23,23 +23,26 @@ const UINT32_RANGE = 0x1_0000_0000;
 
 export interface NodeOptions {
   readonly config: NodeConfig;
-  /** The store that the data directory must hold, or is made with; undefined: any. */
+  /** The store that the data directory must hold, or is created with; undefined for any. */
   readonly store?: ClaimedStore | undefined;
   readonly version: string;
   readonly logger: Logger;
-  /** What becomes of the logger's lines, for the metrics. */
+  /** Counts written and dropped log lines, for the metrics. */
   readonly logLines?: LineCounts;
-  /** Which of its ports it opens; default: all. A node without ports runs alone, embedded in a program. */
+  /** The ports to open; default: all. A node without ports runs alone, embedded in a program. */
   readonly opens?: { readonly rest: boolean; readonly grpc: boolean; readonly peers: boolean };
   /** Default: those of plugins/registry.ts. */
   readonly plugins?: readonly Plugin[];
-  /** Its front processes, which run the program that this process runs. Default: none. */
+  /** Creates the worker processes, which run the same program as this one. Default: none. */
   readonly workers?: ((desk: WorkerHost) => WorkerPool) | undefined;
-  /** How long a founder that is alone listens before it founds, and a lone voter before it serves, ms; for tests. */
+  /**
+   * For tests: how long a single initial member listens before it creates a cluster, and a single voter before it
+   * serves, ms.
+   */
   readonly loneFounderMs?: number;
   /** Aborted if the node is stopped during startup, which ends its attempts to join. */
   readonly stopping?: AbortSignal;
-  /** The process must end now: this node can no longer be trusted. Called at most once. */
+  /** Ends the process, because this node can no longer be trusted. Called at most once. */
   readonly fatal: (failure: Error) => void;
 }
 
@@ -68,9 +71,9 @@ export function buildReplica(
     readonly machines: readonly Machine[];
     readonly transport: GrpcTransport;
     readonly metrics: NodeMetrics;
-    /** Whom a node that joins keeps streams with until it is a member. */
+    /** The peers that a joining node stays connected to until it is a member. */
     readonly contacts: readonly PeerAddress[];
-    /** Says which sequences this founder begins with. */
+    /** The hash of the sequences that this node would create a cluster with. */
     readonly sequencesHash: string;
     readonly memberChangeBegun: (change: BegunMemberChange) => void;
   },

@@ -35,21 +35,21 @@ interface ServerParts extends Pick<Host, "stores" | "replica" | "numbers"> {
   readonly mounted: readonly MountedPlugin[];
 }
 
-/** Everything that callers reach. */
+/** All of a node's client-facing servers. */
 export interface Servers {
   readonly rest: RestApp;
   readonly grpc: GrpcServer;
-  /** Undefined: callers reach the two above by themselves. */
+  /** undefined if clients connect to the servers above directly. */
   readonly workers: WorkerPool | undefined;
   readonly plugins: OpenPlugins;
   readonly access: ApiKeys;
   readonly safety: () => readonly SecurityWarning[];
 }
 
-/** Binds no port. */
+/** Builds the servers without binding any port. */
 export async function buildServers(options: SecuredOptions, parts: ServerParts): Promise<Servers> {
   const { config, version, logger, security, workers, plugins = PLUGINS, fatal } = options;
-  // Few have an identity provider, and each start would load what only they need.
+  // The JWT library is loaded on demand, since few nodes have an identity provider.
   const ofProvider = config.tokens && new (await import("../api/auth/jwt.js")).Tokens(config.tokens);
   const keyTokens = await keyTokensOf(config, ofProvider);
   const keys = { clients: config.apiKeys, admins: config.adminApiKeys };

@@ -12,7 +12,7 @@ function keyIn(pem: string): KeyObject | undefined {
   try {
     return createPrivateKey(pem);
   } catch {
-    // OpenSSL's reasons say nothing to an operator.
+    // OpenSSL's error messages mean nothing to an operator.
     return undefined;
   }
 }
@@ -23,8 +23,8 @@ export function signedWith(key: KeyObject, text: string): { readonly publicKey: 
 }
 
 /**
- * The Ed25519 key that this node signs checkpoints with: a file in its data directory, made when it is needed first. An operator may put
- * the same one there for all nodes.
+ * The Ed25519 key that this node signs checkpoints with. It is a file in the data directory, created on first use. An
+ * operator may put the same key on all nodes.
  */
 export class CheckpointKey implements CheckpointSigner {
   readonly #dataDir: string;
@@ -37,7 +37,7 @@ export class CheckpointKey implements CheckpointSigner {
   async sign(text: string): Promise<{ readonly publicKey: string; readonly signature: string }> {
     const reading = this.#key ?? this.#readOrMake();
     this.#key = reading;
-    // What an operator has repaired is read anew.
+    // A failure isn't cached, so a repaired file is picked up.
     const key = await reading.catch((error: unknown) => {
       this.#key = undefined;
       throw error;

@@ -11,7 +11,7 @@ interface TracedParts {
   readonly replica: Pick<Replica, "view">;
 }
 
-/** @returns undefined where no collector is configured: then none of OpenTelemetry's code is loaded */
+/** Starts tracing. Without a configured collector it returns undefined, and loads none of OpenTelemetry's code. */
 export async function startTracing(
   { config, version, logger }: Pick<NodeOptions, "config" | "version" | "logger">,
   { metrics, machine, replica }: TracedParts,
@@ -25,7 +25,7 @@ export async function startTracing(
   return tracing;
 }
 
-/** Commands carry their trace to the leader: it adds how long they took there, from the entry's making until it was applied. */
+/** Adds the leader's span to each traced command, from the creation of its entry until it was applied. */
 function traceAtLeader(machine: SequenceMachine, tracing: Tracing, leads: () => boolean): void {
   machine.onTraced = ({ kind, provenance }, { index, ordinal, time }) => {
     const { traceparent, requestId } = provenance;

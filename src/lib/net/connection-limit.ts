@@ -7,43 +7,43 @@ const SAY_EVERY_MS = 60_000;
 const NEWCOMERS_SHARE = 1 / 16;
 
 export interface ConnectionCapOptions {
-  /** What connects there, for the log: REST or gRPC. */
+  /** The server's name in the log, such as REST or gRPC. */
   readonly edge: string;
   readonly connectionsMax: number;
   readonly logger: Logger;
   /** Another process accepts the connections. It would keep handing over any that Node's own limit refuses. */
   readonly isHandedOver?: boolean | undefined;
-  /** How long the log says nothing more of what is dropped, ms; default one minute. */
+  /** The minimum time between two log lines about dropped connections, ms; default one minute. */
   readonly sayEveryMs?: number;
 }
 
-/** Since when a connection has had no call, by `performance.now()`; undefined while it has one. */
+/** Returns the `performance.now()` since which a connection has been idle; undefined while it has a request. */
 export type IdleSince = () => number | undefined;
 
 /**
- * Keeps an edge at `connectionsMax` connections over all its addresses. The connection that was idle for longest makes room
- * for a new one; if all are busy, the new one is closed. The log says now and then how many were closed.
+ * Limits a server to `connectionsMax` connections over all its addresses. The longest-idle connection makes room for a
+ * new one; if all are busy, the new one is closed. The log periodically says how many were closed.
  */
 export class ConnectionCap {
   readonly #options: ConnectionCapOptions;
   readonly #open = new Map<Socket, IdleSince>();
-  /** Since the last log line. */
+  /** The connections dropped since the last log line. */
   #dropped = 0;
-  /** While the log says nothing more of them. */
+  /** Runs while the next log line is held back. */
   #silence: NodeJS.Timeout | undefined;
 
   constructor(options: ConnectionCapOptions) {
     this.#options = options;
   }
 
-  /** Node drops what exceeds the limit at one address by itself, before it costs anything. */
+  /** Also sets Node's own limit, which drops excess connections at one address before they cost anything. */
   watch(server: Server): void {
     const { isHandedOver, connectionsMax } = this.#options;
     if (isHandedOver !== true) server.maxConnections = connectionsMax + Math.ceil(connectionsMax * NEWCOMERS_SHARE);
     server.on("drop", () => this.#drop());
   }
 
-  /** To be asked about every connection. @returns false: it was one too many, and is gone */
+  /** Must be called for every connection. @returns false if it exceeded the limit and was closed */
   admits(socket: Socket, idleSince: IdleSince = () => undefined): boolean {
     if (this.#open.size >= this.#options.connectionsMax) {
       const closed = this.#longestIdle() ?? socket;
@@ -57,7 +57,9 @@ export class ConnectionCap {
     return true;
   }
 
-  /** Searched only at the limit, so that calls pay nothing for keeping an order. */
+  /**
+   * Searches for the longest-idle connection. This only runs at the limit, so requests pay nothing to keep an order.
+   */
   #longestIdle(): Socket | undefined {
     let longest: Socket | undefined;
     let earliest = Number.POSITIVE_INFINITY;
@@ -68,7 +70,7 @@ export class ConnectionCap {
     return longest;
   }
 
-  /** No connection comes any more. */
+  /** Called when the server stops accepting connections. */
   close(): void {
     clearTimeout(this.#silence);
     this.#logRest();

@@ -1,27 +1,24 @@
 import { lookup } from "node:dns/promises";
 
-/** The addresses that a host name stands for. */
+/** Resolves a host name to its addresses. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
 
 const systemLookup: Lookup = async (host) => (await lookup(host, { all: true })).map(({ address }) => address);
 
 export interface Bindings {
   readonly host: string;
-  /** 0: a free one, the same at all addresses. */
+  /** 0 picks a free port, the same at all addresses. */
   readonly port: number;
-  /** undefined: as the system does it. */
+  /** undefined for the system's resolver. */
   readonly lookup: Lookup | undefined;
   /** Listens at one address. @returns the port @throws the system's own error */
   readonly bind: (address: string, port: number) => Promise<number>;
 }
 
 /**
- * Listens at every address of a host name that this machine can listen at. A name may stand for addresses that it does not
- * have (localhost for ::1 where there is no IPv6), or that need more than themselves (a link-local one its link): those are
- * left out. An address at which another process has the port is an error: clients using it would reach that process.
- *
- * @returns the port
- * @throws the system's own error, the first one where no address is left
+ * Listens at every address of a host name that this machine has. Others are skipped, such as ::1 without IPv6, or a
+ * link-local address without its link. If another process has the port at any address, that is an error: clients using
+ * the name would reach that process.
  */
 export async function bindEverywhere(bindings: Bindings): Promise<number> {
   const { host, port, bind } = bindings;

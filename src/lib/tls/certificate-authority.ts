@@ -19,7 +19,7 @@ import {
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3650;
-/** Clocks differ. */
+/** Certificates are backdated by this much, since clocks differ. */
 const LEEWAY_MS = 3_600_000;
 /** RFC 5280 §4.1.2.2: at most 20 bytes, and positive. */
 const SERIAL_BYTES = 16;
@@ -30,7 +30,7 @@ export interface Issued {
   readonly key: string;
 }
 
-/** What certifies the nodes of one cluster. */
+/** The certificate authority of one cluster. */
 export class Authority {
   readonly #certificate: X509Certificate;
   readonly #key: webcrypto.CryptoKey;
@@ -61,7 +61,7 @@ export class Authority {
     return { authority: new Authority(certificate, keys.privateKey), files };
   }
 
-  /** @throws Error where the texts are no certificate and key of this kind */
+  /** @throws Error if the texts aren't a certificate and key of the kind that Folio creates */
   static async read({ cert, key }: Issued): Promise<Authority> {
     const [bytes] = PemConverter.decode(key);
     if (bytes === undefined) throw new Error("there is no key");
@@ -69,7 +69,7 @@ export class Authority {
     return new Authority(new X509Certificate(cert), privateKey);
   }
 
-  /** @param options.hosts names and addresses that it is good for */
+  /** Issues a certificate. @param options.hosts the names and addresses that it is valid for */
   async certify(options: {
     readonly subject: string;
     readonly hosts: readonly string[];
@@ -105,7 +105,7 @@ export class Authority {
 
 function serial(): string {
   const bytes = randomBytes(SERIAL_BYTES);
-  // Neither negative nor with a zero at its beginning.
+  // A serial number must be positive, and have no leading zero byte.
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40;
   return bytes.toString("hex");
 }

@@ -1,7 +1,7 @@
 import { CertificateFault, type Certificates, readCertificates } from "./certificates.js";
 import { holderOf, isNodes, JOINER_NAME, nodeName } from "./node-names.js";
 
-/** Secrets that are replaced in their files are in force within that time. */
+/** Replaced certificate files take effect within this time. */
 const REREAD_MS = 60_000;
 
 /** Certificates that can be replaced at runtime. */
@@ -11,13 +11,13 @@ export interface CertificateSource {
   onChange(listener: (certificates: Certificates, before: Certificates) => void): void;
 }
 
-/** A node's certificates in force. New files take their place without a restart. */
+/** A node's current certificates. New files replace them without a restart. */
 export class CertificateWatch implements CertificateSource {
   readonly #options: WatchOptions;
   readonly #listeners: ((certificates: Certificates, before: Certificates) => void)[] = [];
   readonly #timer: NodeJS.Timeout;
   #current: Certificates;
-  /** Logged once, until it changes. */
+  /** The last error, which is logged only once. */
   #fault = "";
 
   private constructor(options: WatchOptions, current: Certificates) {
@@ -39,7 +39,7 @@ export class CertificateWatch implements CertificateSource {
     this.#listeners.push(listener);
   }
 
-  /** Half-written files, or a certificate whose key has yet to come, leave the ones before in force. */
+  /** Reads the files again. If they are half-written or don't match yet, the current certificates stay. */
   async reread(): Promise<void> {
     const { folder, notice } = this.#options;
     try {
@@ -65,9 +65,9 @@ export class CertificateWatch implements CertificateSource {
 }
 
 export interface WatchOptions {
-  /** Holds tls.crt, tls.key and ca.crt. */
+  /** The folder with tls.crt, tls.key and ca.crt. */
   readonly folder: string;
-  /** For the log. */
+  /** Writes to the log. */
   readonly notice: (level: "info" | "warn", message: string) => void;
   /** How often the files are read; default one minute. */
   readonly rereadMs?: number;

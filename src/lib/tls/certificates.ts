@@ -3,30 +3,30 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
 
-/** A node's certificate with all that belongs to it, in PEM. */
+/** A node's certificate, key and authorities, in PEM. */
 export interface Certificates {
-  /** The node's own first, then those between it and its authority. */
+  /** The node's certificate, followed by any intermediate ones. */
   readonly cert: string;
   readonly key: string;
-  /** Authorities that others' certificates may come from. */
+  /** The authorities that peers' certificates may come from. */
   readonly ca: string;
-  /** Whom it names, as `PeerCertificate` has it. */
+  /** The certificate's names, in the format of `PeerCertificate`. */
   readonly subjectaltname: string;
   /** When the first certificate of its chain expires, in ms since the epoch. */
   readonly expiresAt: number;
 }
 
-/** Names as cert-manager and Kubernetes' secrets have them. */
+/** The file names that cert-manager and Kubernetes secrets use. */
 const FILES = { cert: "tls.crt", key: "tls.key", ca: "ca.crt" } as const;
 
-/** Files that cannot serve; the message is a sentence that names the file and shows nothing of it. */
+/** The certificate files are unusable. The message names the file, and never shows its content. */
 export class CertificateFault extends Error {
   override readonly name = "CertificateFault";
 }
 
 /** @throws CertificateFault */
 export async function readCertificates(folder: string): Promise<Certificates> {
-  // One after the other: of several that are missing, always the same one is named.
+  // The files are read in turn, so that the error always names the same missing one.
   const cert = await read(folder, FILES.cert);
   const key = await read(folder, FILES.key);
   const ca = await read(folder, FILES.ca);
@@ -72,14 +72,14 @@ function parsed<Value>(path: string, what: string, parse: () => Value): Value {
   try {
     return parse();
   } catch {
-    // OpenSSL's reasons say nothing to an operator.
+    // OpenSSL's error messages mean nothing to an operator.
     throw new CertificateFault(`${path} holds no ${what} in PEM`);
   }
 }
 
 const BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
 
-/** Each certificate of a file; the whole text where there is none, which then is no certificate. */
+/** Splits a PEM file into its certificates. Without any it returns the whole text, which then fails to parse. */
 export function blocksOf(pem: string): readonly string[] {
   return pem.match(BLOCK) ?? [pem];
 }

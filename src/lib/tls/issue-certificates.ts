@@ -6,7 +6,10 @@ import { JOINER_NAME, nodeName } from "./node-names.js";
 
 const KEY_MODE = 0o600;
 
-/** A node, or with "auto" all those whose ids the cluster assigns, and names and addresses that callers reach it by. */
+/**
+ * A node to issue a certificate for, with the names and addresses that clients use. "auto" stands for all nodes with
+ * automatic ids.
+ */
 export interface NodeToCertify {
   readonly id: number | "auto";
   readonly hosts: readonly string[];
@@ -58,7 +61,7 @@ async function authorityIn(
     const [there, missing] = cert === undefined ? [keyPath, certPath] : [certPath, keyPath];
     throw new CertificateFault(`${there} is there, but ${missing} is not: without both no node can be certified`);
   }
-  // It may have been copied here, and be another user's.
+  // The key may have been copied here, and belong to another user.
   await chmod(keyPath, KEY_MODE).catch(() => undefined);
   return { authority: await read({ cert, key }, certPath, keyPath), cert, isNew: false };
 }
@@ -80,11 +83,11 @@ async function textIn(path: string): Promise<string | undefined> {
   }
 }
 
-/** A node that reads just then finds the old file or the new one. */
+/** Writes a file atomically, so a node that reads it meanwhile finds the old or the new one. */
 async function put(path: string, text: string, mode = 0o644): Promise<void> {
   const partial = `${path}.partial`;
   await writeFile(partial, text, { mode });
-  // An interrupted run may have left it, with other rights.
+  // An interrupted run may have left this file with other permissions.
   await chmod(partial, mode);
   await rename(partial, path);
 }

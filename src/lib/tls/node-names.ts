@@ -1,19 +1,19 @@
 import type { PeerCertificate } from "node:tls";
 
 const NODE = /^DNS:node-(?<id>[1-9]\d{0,9})\.folio$/;
-/** The DNS name that all nodes share whose ids the cluster assigns. */
+/** The DNS name shared by all nodes with automatic ids. */
 export const JOINER_NAME = "joiner.folio";
 /** Joiners' ids start here, so that a joiner can't claim the id of a node with its own certificate. */
 export const FIRST_JOINER_ID = 10_000;
 
 type Names = Pick<PeerCertificate, "subjectaltname">;
 
-/** The DNS name that makes a certificate this node's. */
+/** The DNS name that identifies a node in its certificate. */
 export function nodeName(id: number): string {
   return `node-${id}.folio`;
 }
 
-/** Names with a comma in them stand in quotes, and match nothing. */
+/** The DNS names of a certificate. Names that contain a comma are quoted, and so match nothing. */
 function namesOf({ subjectaltname = "" }: Names): readonly string[] {
   return subjectaltname.split(", ");
 }
@@ -22,13 +22,13 @@ function isJoiners(certificate: Names): boolean {
   return namesOf(certificate).includes(`DNS:${JOINER_NAME}`);
 }
 
-/** Whether its holder may speak as this node; "auto": as one whose id the cluster has yet to assign. */
+/** Whether a certificate belongs to this node; "auto" for a node that has no id yet. */
 export function isNodes(certificate: Names, id: number | "auto"): boolean {
   if (id === "auto" || (id >= FIRST_JOINER_ID && isJoiners(certificate))) return isJoiners(certificate);
   return namesOf(certificate).includes(`DNS:${nodeName(id)}`);
 }
 
-/** Whose it is, as the rest of a sentence; undefined: it isn't a node's. */
+/** Describes a certificate's owner for an error message; undefined if it isn't a node. */
 export function holderOf(certificate: Names): string | undefined {
   if (isJoiners(certificate)) return "that of nodes with NODE_ID=auto";
   const ids = namesOf(certificate).flatMap((name) => NODE.exec(name)?.groups?.["id"] ?? []);

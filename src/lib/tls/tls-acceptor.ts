@@ -10,12 +10,12 @@ const HANDSHAKE = 0x16;
 
 export interface SecurePortOptions {
   readonly certificates: CertificateSource;
-  /** What is spoken within (ALPN): h2 or http/1.1. */
+  /** The application protocol (ALPN). */
   readonly protocol: "h2" | "http/1.1";
   readonly minVersion: SecureVersion;
-  /** Whether a secure connection may stay; undefined: no client certificate is requested. */
+  /** Decides whether to accept a client's certificate; undefined to request none. */
   readonly admits?: (socket: TLSSocket) => boolean;
-  /** Connections without TLS are taken, too: as long as a cluster or its callers change over. */
+  /** Also accept plain connections, while a cluster or its clients switch to TLS. */
   readonly isPlainTaken: boolean;
   /** Sent to a client that connects without the required TLS; default: nothing. */
   readonly plainAnswer?: string;
@@ -23,14 +23,14 @@ export interface SecurePortOptions {
 }
 
 /**
- * Makes connections secure that another server has taken, and hands them on. The servers behind it stay plain ones: so all
- * their limits and times hold with TLS as without, and a port can speak both.
+ * Terminates TLS for connections that another server has accepted, and hands them on. The servers behind it stay plain,
+ * so their limits and timeouts are the same with TLS, and one port can serve both.
  */
 export class SecurePort {
   readonly #options: SecurePortOptions;
   readonly #handOn: (socket: Socket) => void;
   readonly #server: Server;
-  /** Not handed on yet, by where they come from: Node does not tell whose connection has become secure. */
+  /** Connections in their handshake, by remote address: Node doesn't say which socket has become secure. */
   readonly #waiting = new Map<string, Socket>();
   #isClosed = false;
 
@@ -51,7 +51,7 @@ export class SecurePort {
       else this.#handOn(socket);
     });
     this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
-    // What is not passed again would fall back to Node's defaults.
+    // Options that aren't passed again would fall back to Node's defaults.
     certificates.onChange((current) => this.#server.setSecureContext(this.#context(current)));
   }
 
@@ -60,7 +60,7 @@ export class SecurePort {
     return { cert, key, minVersion, ...(admits === undefined ? {} : { ca }) };
   }
 
-  /** @param socket has just connected, and nothing has been read from it */
+  /** Accepts a new connection. Nothing may have been read from it yet. */
   take(socket: Socket): void {
     if (this.#isClosed) {
       socket.destroy();

@@ -1,10 +1,10 @@
 import type { Server, Socket } from "node:net";
 import { SecurePort, type SecurePortOptions } from "./tls-acceptor.js";
 
-/** What the ports for callers have in common. */
+/** The TLS settings that all client-facing ports share. */
 export type CallerSecurity = Pick<SecurePortOptions, "certificates" | "isPlainTaken">;
 
-/** From now on an HTTP server, plain by itself, has its connections when they are secure. */
+/** Puts TLS in front of a plain HTTP server. */
 export function secureServer(server: Server, security: CallerSecurity): SecurePort {
   const emit = server.emit.bind(server);
   const options = { ...security, protocol: "http/1.1", minVersion: "TLSv1.2", plainAnswer: USE_HTTPS } as const;

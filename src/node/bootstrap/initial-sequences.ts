@@ -14,11 +14,11 @@ import { ConfigError } from "../config/parsers.js";
 import { type FileSequence, readSequencesFile } from "./sequences-file.js";
 import { SequencesFileFault } from "./sequences-file-error.js";
 
-/** What a new cluster begins with. */
+/** The sequences that a new cluster starts with. */
 export interface InitialSequences {
-  /** Each founds a sequence, and leaves one alone that is there. */
+  /** Each command creates a sequence, unless it already exists. */
   readonly definitions: readonly Configure[];
-  /** Equal for all founders, or they do not found; "": no sequences. */
+  /** All initial members must have the same hash to create a cluster; "" if there are no sequences. */
   readonly hash: string;
 }
 
@@ -27,7 +27,7 @@ const NODE = { principal: "node", requestId: "" };
 export const NOTHING_DEFINED: InitialSequences = { definitions: [], hash: "" };
 
 /**
- * Reads SEQUENCES_FILE, and tries its definitions out: what is refused now could not be mended once the cluster is founded.
+ * Reads SEQUENCES_FILE and dry-runs its definitions, because an invalid one can't be fixed once the cluster exists.
  * @throws ConfigError
  */
 export async function readBeginning(

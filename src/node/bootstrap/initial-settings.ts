@@ -11,8 +11,8 @@ const HOUR_MS = 3_600_000;
 type Seeds = Pick<NodeConfig, "autoCreate" | "idempotencyRetentionHours" | "idempotencyKeysMax" | "timeZone">;
 
 /**
- * The environment only seeds what apply reads; the first seed that is applied counts for ever.
- * @param isSeeded by now nothing of it counts, and an unknown time zone doesn't keep the node from starting
+ * Builds the command that seeds the replicated settings from the environment. Only a cluster's first seed takes effect.
+ * @param isSeeded if true the result is unused, so an unknown time zone doesn't stop the node
  * @throws ConfigError
  */
 export function seedOf(config: Seeds, isSeeded: boolean): SeedSettings {
@@ -20,7 +20,7 @@ export function seedOf(config: Seeds, isSeeded: boolean): SeedSettings {
     kind: "seedSettings",
     provenance: { principal: "node", clientId: "", generatedBy: "", correlationId: "", requestId: "" },
     autoCreate: config.autoCreate,
-    // More would be refused, and the cluster would never have settings.
+    // Apply would refuse a longer retention, and the cluster would never get its settings.
     idempotencyRetentionMs: Math.min(config.idempotencyRetentionHours * HOUR_MS, RETENTION_MS_MAX),
     idempotencyKeysMax: config.idempotencyKeysMax,
     ...(config.timeZone === "" || isSeeded ? {} : zoneOf(config.timeZone)),
@@ -38,8 +38,8 @@ function zoneOf(name: string): ExpandedZone {
 }
 
 /**
- * Which time zone rules where a sequence has none of its own: the one that the cluster was founded with.
- * @param configured this node's TIME_ZONE, which counts only in a new cluster
+ * Logs the cluster's default time zone, which was fixed when the cluster was created.
+ * @param configured this node's TIME_ZONE, which only applies to a new cluster
  */
 export function logZone(configured: string, cluster: { readonly timeZone: string }, logger: Logger): void {
   const { timeZone } = cluster;

@@ -5,15 +5,15 @@ import { SequencesFileFault } from "./sequences-file-error.js";
 export const FILE_BYTES_MAX = 1_048_576;
 const NEWLINE = 0x0a;
 
-/** What a file begins with that was saved as UTF-16: by Notepad, or by `>` in older PowerShells. */
+/** The byte-order marks of UTF-16, which Notepad and `>` in older PowerShells write. */
 const UTF16_MARKS = [
   { encoding: "utf-16le", mark: [0xff, 0xfe] },
   { encoding: "utf-16be", mark: [0xfe, 0xff] },
 ] as const;
 
 /**
- * The text of a file that people write, without its byte-order mark.
- * @throws SequencesFileFault if it cannot be read, is too large, or is not text
+ * Reads a text file that people edit, without its byte-order mark.
+ * @throws SequencesFileFault if it is unreadable, too large, or not text
  */
 export async function textOfFile(path: string): Promise<string> {
   const bytes = await bytesOf(path);
@@ -23,11 +23,11 @@ export async function textOfFile(path: string): Promise<string> {
   }
   const text = new TextDecoder(utf16?.encoding ?? "utf-8").decode(bytes);
   if (text.includes("\0")) throw new SequencesFileFault("it must be text in UTF-8: it holds zero bytes");
-  // YAML ends a line by a single carriage return, too; its library does not.
+  // YAML also ends a line at a lone carriage return, but the library doesn't.
   return text.replace(/\r\n?/g, "\n");
 }
 
-/** Never more than the limit, whatever the path leads to. */
+/** Reads at most the size limit, whatever the path points to. */
 async function bytesOf(path: string): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let length = 0;
@@ -49,7 +49,7 @@ function reasonOf({ code, message }: NodeJS.ErrnoException): string {
   return `it cannot be read: ${message}`;
 }
 
-/** No character of several bytes holds a newline. */
+/** Finds the first line with invalid UTF-8. No multi-byte character contains a newline byte. */
 function brokenLine(bytes: Uint8Array): number {
   let line = 1;
   let begin = 0;

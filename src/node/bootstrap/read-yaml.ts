@@ -1,18 +1,18 @@
 import { isMap, isScalar, LineCounter, type ParsedNode, parseDocument, type ScalarTag, type YAMLError } from "yaml";
 import { SequencesFileFault } from "./sequences-file-error.js";
 
-/** What was read, with the way back to its lines. */
+/** A parsed YAML document that can locate its values' lines. */
 export interface YamlText {
   /**
-   * Maps, lists and texts: nothing is taken for a number, a date or a flag, so a prefix 007 and a description 2026 stay what
-   * they are. A `null` that is written out is null, as in JSON; where nothing was written, undefined.
+   * Maps, lists and strings only, so that a prefix 007 and a description 2026 stay as written. An explicit `null` is
+   * null, and an empty value undefined.
    */
   readonly value: unknown;
-  /** Of the innermost of these nested names that stands where it is looked for; what came by an alias does not. */
+  /** The line of the deepest of these nested keys that is written in place, not through an alias. */
   lineOf(...names: readonly string[]): number;
 }
 
-/** References may be followed that often: more would be a way to make a small file huge. */
+/** Limits alias expansion, which could make a small file huge. */
 const ALIASES_MAX = 1000;
 
 const ABSENT: ScalarTag = {
@@ -24,7 +24,7 @@ const ABSENT: ScalarTag = {
 
 const IN_QUOTES = "a text with any of { } [ ] % : # & * ! in it goes in quotes";
 
-/** YAML, and so JSON. @throws SequencesFileFault */
+/** Parses YAML, which includes JSON. @throws SequencesFileFault */
 export function readYaml(text: string): YamlText {
   const lines = new LineCounter();
   const parse = () =>
@@ -55,7 +55,7 @@ export function readYaml(text: string): YamlText {
   return { value, lineOf };
 }
 
-/** The library tells by exceptions of all kinds what is wrong with references, and what is nested too deeply. */
+/** Converts the library's various exceptions about aliases and deep nesting. */
 function withinStack<Result>(read: () => Result): Result {
   try {
     return read();

@@ -6,13 +6,13 @@ import type { CommandResult } from "../../sequence/result.js";
 import type { NodeBackend } from "../backend.js";
 import type { InitialSequences } from "./initial-sequences.js";
 
-/** How many definitions are on their way at a time. */
+/** This many definitions are proposed at a time. */
 const DEFINITIONS_AT_ONCE = 100;
 const RETRY_MS = 500;
 
 /**
- * Seeds a new cluster: definitions first, then the settings, which mark the seeding as complete. Every founder does
- * this, and repeats change nothing.
+ * Seeds a new cluster: definitions first, then the settings, which mark the seeding as complete. Every initial member
+ * does this, and repeats change nothing.
  */
 export class Seeder {
   readonly #beginning: InitialSequences;
@@ -34,7 +34,7 @@ export class Seeder {
     this.#logger = options.logger;
   }
 
-  /** Resolves once the cluster has them, whichever node proposed them, or this was stopped. */
+  /** Resolves when the cluster is seeded, by whichever node, or when the seeder is stopped. */
   async run(): Promise<void> {
     while (!this.#isOver) {
       const obstacle = await this.#bring();
@@ -53,11 +53,11 @@ export class Seeder {
     return this.#stopping.signal.aborted || this.#seed.isApplied();
   }
 
-  /** @returns what keeps the cluster from having them, in a sentence; undefined: nothing does */
+  /** Makes one attempt. @returns why it failed; undefined on success */
   async #bring(): Promise<string | undefined> {
     const { definitions } = this.#beginning;
     try {
-      // A founder that was let into a cluster later must not take it for one that has nothing yet.
+      // An initial member that joined an existing cluster must not mistake it for an empty one.
       await this.#backend.caughtUp();
       for (let place = 0; place < definitions.length && !this.#isOver; place += DEFINITIONS_AT_ONCE) {
         const some = definitions.slice(place, place + DEFINITIONS_AT_ONCE);
@@ -68,7 +68,7 @@ export class Seeder {
       if (this.#isOver) return undefined;
       return refusedSentence("the settings", await this.#backend.proposeOwn(this.#seed.command));
     } catch (error) {
-      // No leader, or an older version among the members: it is tried again, and what has happened already happens once.
+      // There is no leader yet, or a member runs an older version. Trying again is safe.
       if (error instanceof OperatingFailure) return `The cluster cannot begin yet: ${error.message}`;
       throw error;
     }

@@ -1,8 +1,8 @@
-/** A file of sequences that cannot be used. The message is a sentence without the file's name: the caller adds that. */
+/** An unusable sequences file. The message doesn't name the file: the caller adds that. */
 export class SequencesFileFault extends Error {
   override readonly name = "SequencesFileFault";
 
-  /** @param line 1 for the first; undefined: it is about the file as a whole */
+  /** @param line counted from 1; undefined if the error is about the whole file */
   constructor(what: string, line?: number) {
     super(line === undefined ? what : `line ${line}: ${what}`);
   }

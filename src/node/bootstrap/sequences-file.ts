@@ -17,7 +17,7 @@ import { SequencesFileFault } from "./sequences-file-error.js";
 
 export interface FileSequence {
   readonly prefix: string;
-  /** By REST's names, and only those that the file gives. */
+  /** The settings that the file gives, by their REST names. */
   readonly settings: Readonly<Record<string, unknown>>;
   readonly change: SettingChange;
   readonly line: number;
@@ -26,7 +26,7 @@ export interface FileSequence {
 export interface SequencesFile {
   /** In the order of the file. */
   readonly sequences: readonly FileSequence[];
-  /** Equal for files that say the same, however they are written. */
+  /** The same for files with the same content, however they are formatted. */
   readonly hash: string;
 }
 
@@ -35,14 +35,14 @@ const HASH_LENGTH = 12;
 
 type Kind = (typeof DEFINITION_SETTINGS)[SettingName]["kind"];
 
-/** What may stand below a prefix: all that POST /sequences/:prefix takes for it. */
+/** The settings allowed under a prefix: those of POST /sequences/:prefix. */
 const kinds: ReadonlyMap<string, Kind> = new Map<string, Kind>([
   ...SETTING_NAMES.map((name) => [EDGE_NAMES[name].rest, DEFINITION_SETTINGS[name].kind] as const),
   ["allow_overlap", "flag"],
 ]);
 const checkSettings = fieldCheck(Type.Object({ ...settingProperties, allow_overlap: Type.Optional(flagField) }));
 const WHOLE_NUMBER = /^-?\d{1,16}$/;
-/** As YAML has them. */
+/** YAML's spellings of booleans. */
 const FLAG = /^(?:true|True|TRUE|false|False|FALSE)$/;
 
 /** @throws SequencesFileFault */
@@ -51,8 +51,8 @@ export async function readSequencesFile(path: string): Promise<SequencesFile> {
 }
 
 /**
- * Reads `sequences:`, a map of prefixes to their settings, which are called as REST calls them.
- * @throws SequencesFileFault for the first thing that is wrong: it names line, sequence, field and what was expected
+ * Parses `sequences:`, a map from prefixes to settings with their REST names.
+ * @throws SequencesFileFault for the first error; it names the line, sequence and field, and what was expected
  */
 export function parseSequences(text: string): SequencesFile {
   const yaml = readYaml(text);
@@ -100,7 +100,7 @@ function sequenceOf(prefix: unknown, given: unknown, { lineOf }: YamlText): File
   return { prefix, settings, change: changeOf(settings), line };
 }
 
-/** What was written, as the setting's type has it; what does not fit stays as it is, and is refused with what is expected. */
+/** Converts a string to its setting's type. A value that doesn't fit is left for validation to reject. */
 function typed(kind: Kind, value: unknown): unknown {
   if (typeof value !== "string") return {};
   if (kind === "integer" && WHOLE_NUMBER.test(value)) return Number(value);

@@ -18,7 +18,7 @@ export class OpenPlugins {
     for (const work of this.#work) work.start();
   }
 
-  /** Calls under way are answered, as the last ones of their connections. @returns whether this node may leave its cluster */
+  /** Ends keep-alive on the plugins' ports, and retires their work. @returns whether this node may leave its cluster */
   async retire(): Promise<boolean> {
     await Promise.all(this.ports.map(({ app }) => app.endKeepAlive()));
     return !this.#leavesCluster || (await Promise.all(this.#work.map((work) => work.retire()))).every(Boolean);

@@ -20,9 +20,9 @@ import type { PortOptions } from "./port-options.js";
  * commands (commander's `Command`, in cli/commands.ts) and pages (`Page`, in console/app.tsx).
  */
 export interface Plugin {
-  /** Its gRPC services, which front processes relay without mounting the plugin. */
+  /** The plugin's gRPC services, which worker processes relay without mounting the plugin. */
   readonly protocols: readonly PluginProtocol[];
-  /** What its settings leave open, for `folio doctor`. */
+  /** The security risks of the plugin's settings, for `folio doctor`. */
   risks(config: Config, exposure: Exposure): readonly Risk[];
   /** Called before the replica exists, which needs all machines to replay the log. */
   mount(state: StateStore, senderProblem: SenderCheck): MountedPlugin;
@@ -33,7 +33,7 @@ export interface MountedPlugin {
   open(host: Host): Promise<OpenPlugin>;
 }
 
-/** What a node offers its plugins. */
+/** The parts of a node that its plugins may use. */
 export interface Host {
   readonly config: Config;
   readonly logger: Logger;
@@ -43,38 +43,38 @@ export interface Host {
   readonly access: ApiKeys;
   /** A plugin registers its metrics here. */
   readonly metrics: Registry;
-  /** @param name of one of the plugin's ports, for the log */
+  /** The options for one of the plugin's ports. @param name the port's name in the log */
   portOptions(name: string): PortOptions;
 }
 
 export interface OpenPlugin {
-  /** At the node's REST port. */
+  /** Routes to add to the node's REST port. */
   readonly routes: readonly PluginRoutes[];
-  /** At the node's gRPC port. */
+  /** Services to add to the node's gRPC port. */
   readonly services: readonly PluginService[];
-  /** The node binds, drains and closes them. */
+  /** The plugin's own ports. The node binds, drains and closes them. */
   readonly ports: readonly PluginPort[];
   readonly work?: BackgroundWork | undefined;
 }
 
 export interface PluginPort {
-  /** Its field in the log line that says where the node listens. */
+  /** The port's field in the log line that says where the node listens. */
   readonly name: string;
   readonly port: number;
   readonly app: RestApp;
 }
 
 interface BackgroundWork {
-  /** All ports listen. */
+  /** Called once all ports listen. */
   start(): void;
-  /** The node is about to leave its cluster, and can still propose. @returns whether its data may be deleted */
+  /** Called before the node leaves its cluster, while it can still propose. @returns whether its data may be deleted */
   retire(): Promise<boolean>;
-  /** All ports are closed. */
+  /** Called once all ports are closed. */
   stop(): Promise<void>;
 }
 
 export interface Exposure {
-  /** Draws need no key. */
+  /** Whether draws need no key. */
   readonly isOpen: boolean;
   /** Who can reach the node, as the subject of a sentence. */
   readonly anyone: string;

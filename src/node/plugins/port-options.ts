@@ -10,7 +10,7 @@ import { connectionsMax } from "../config/connection-limits.js";
 import type { NodeSecurity } from "../join/tls.js";
 import { monitorsOf } from "../monitoring-keys.js";
 
-/** Of the connections that REST may have. */
+/** A plugin's port gets this share of the REST port's connection limit. */
 const CONNECTIONS_SHARE = 1 / 3;
 
 interface NodeFacts {
@@ -23,7 +23,10 @@ interface NodeFacts {
 
 export type PortOptions = ReturnType<typeof portOptions>;
 
-/** What a plugin's port shares with the node's own: TLS, limits, logs and callers. @param edge the port's name in the log */
+/**
+ * The options that a plugin's port shares with the node's own: TLS, limits, logs and keys. @param edge the port's name
+ * in the log
+ */
 export function portOptions({ config, logger, security, version, fatal }: NodeFacts, access: ApiKeys, edge: string) {
   const { trustedProxies, logRequests } = config;
   const most = Math.max(1, Math.floor(connectionsMax().rest * CONNECTIONS_SHARE));

@@ -7,11 +7,11 @@ const INTERVAL_MS = 1000;
 const ROWS_PER_RUN = 1000;
 
 export interface BackgroundTask {
-  /** Resolves when nothing runs any more: before the state store is closed. */
+  /** Resolves when the task has stopped. Call it before closing the state store. */
   stop(): Promise<void>;
 }
 
-/** Deletes idempotency keys whose time has passed, a portion now and then; no result depends on it. */
+/** Periodically deletes a batch of expired idempotency keys. No result depends on it. */
 export function startUpkeep(
   machine: Pick<SequenceMachine, "sweep">,
   replica: Pick<Replica, "appliedIndex">,
@@ -34,7 +34,7 @@ export function startUpkeep(
     timer.refresh();
   };
   const timer = setTimeout(() => {
-    // Keys expire by the time of entries: without a new one, another round finds nothing.
+    // Keys expire by the entries' time, so without a new entry another round would find nothing.
     if (replica.appliedIndex === sweptAt) timer.refresh();
     else running = sweep();
   }, INTERVAL_MS);

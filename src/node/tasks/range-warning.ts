@@ -8,14 +8,14 @@ import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
 const REPORTED_MAX = 1000;
 
 /**
- * Warns before a sequence runs out of numbers: once in the log for each counter, and by a metric all the time.
- * @returns what is to hear of each draw
+ * Warns before a sequence runs out of numbers: once per counter in the log, and continuously in a metric.
+ * @returns the listener for draws
  */
 export function watchRanges(metrics: Pick<RangeMetrics, "record">, logger: Logger): (drawn: Drawn) => void {
   const reported = new Set<string>();
   return ({ definition, ranges, prefix, period, scope, reused }) => {
     const last = ranges.at(-1)?.last;
-    // A number that was released says nothing of where the counter is.
+    // A reused number says nothing about the counter's position.
     const use = last === undefined || reused !== undefined ? undefined : rangeUse(definition, last);
     if (use === undefined) return;
     if (definition.explicit) metrics.record(prefix, use.usedShare);

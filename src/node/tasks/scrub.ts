@@ -3,28 +3,28 @@ import type { Logger } from "pino";
 import { verifyTables } from "../../raft/storage/leveldb/verify/verify.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 
-/** Between two slices of half a MiB: about 20 MiB/s, so that draws go on. */
+/** The pause between two reads of half a MiB. That limits the scrub to about 20 MiB/s, so draws aren't slowed. */
 const PAUSE_MS = 25;
 
 export interface Scrub {
-  /** Resolves when nothing is read any more: before the stores are closed. */
+  /** Resolves when the scrub has stopped. Call it before closing the stores. */
   stop(): Promise<void>;
 }
 
 export interface ScrubOptions {
-  /** The LevelDB directories in force now. */
+  /** The current LevelDB directories. */
   readonly directories: () => readonly string[];
-  /** From the end of one run to the begin of the next; 0: never. */
+  /** The time between two runs; 0 for never. */
   readonly intervalMs: number;
   readonly logger: Logger;
   readonly finished: (verified: { readonly tables: number; readonly bytes: number }) => void;
-  /** A table is damaged: what is served from it may be wrong, so the node must end. */
+  /** Ends the node when a table is damaged, since its responses could be wrong. */
   readonly fatal: (failure: StorageFailure) => void;
 }
 
 /**
- * Checks the tables on disk again and again while the node runs. They are checked before a store is
- * opened, but a disk may lose bits at any time, and LevelDB would not say.
+ * Periodically verifies the tables on disk. They are also checked when a store is opened, but a disk may lose bits at
+ * any time, and LevelDB wouldn't notice.
  */
 export function startScrub({ directories, intervalMs, logger, finished, fatal }: ScrubOptions): Scrub {
   const stopping = new AbortController();
@@ -37,7 +37,7 @@ export function startScrub({ directories, intervalMs, logger, finished, fatal }:
       } catch (error) {
         if (signal.aborted) return;
         if (error instanceof StorageFailure && error.code === "DAMAGED") return fatal(error);
-        // A state that was replaced meanwhile is gone with its directory.
+        // The directory is gone if a snapshot replaced the state meanwhile.
         logger.warn({ err: error, directory }, "the tables could not be checked; the next run will");
       }
     }

@@ -5,14 +5,13 @@ import { type ExpandedZone, expandZone } from "../../api/sequences/zone-transiti
 import type { Definition } from "../../sequence/definition/definition.js";
 
 const PAGE_LIMIT = 100;
-/** A log line is to be read. */
+/** A warning names at most this many sequences, to stay readable. */
 const NAMED_MAX = 20;
 
 /**
- * Definitions carry the table of their time zone as it was known where they were configured. When governments change their
- * clocks, a newer Node.js knows it, and they do not: that is logged once per start, since no process gets other tables.
- * @param pause lets the node do whatever else is due: to expand a zone takes some 30 ms
- * @returns the sequences whose table is not this node's
+ * Warns about definitions whose stored time zone rules differ from this Node's, as happens when a country changes its
+ * rules. It runs once per start, since a process's rules never change.
+ * @param pause yields to the event loop: expanding a zone takes about 30 ms
  */
 export async function compareZones(
   backend: Pick<Backend, "query">,
@@ -47,7 +46,7 @@ export async function* definitionsOf(backend: Pick<Backend, "query">): AsyncGene
   }
 }
 
-/** undefined: another node knows the zone, and this one does not. */
+/** This Node's transitions for a zone; undefined if it doesn't know the zone. */
 function tableOf(timeZone: string): ExpandedZone["zoneTransitions"] | undefined {
   try {
     return expandZone(timeZone).zoneTransitions;

@@ -5,9 +5,9 @@ import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from 
 import type { Drawn } from "../../sequence/result.js";
 import { definitionsOf } from "./time-zone-check.js";
 
-/** A caller that creates thousands of sequences causes one check of this many per pause. */
+/** One check covers at most this many new sequences, however many a caller creates. */
 const SUSPECTS_MAX = 100;
-/** After the longest check; shorter ones pause less. */
+/** The pause after the longest check. Shorter checks pause less. */
 const PAUSE_MS = 10_000;
 
 /**

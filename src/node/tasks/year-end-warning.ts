@@ -6,7 +6,7 @@ import { zoneDoubt } from "../../sequence/definition/zone-warning.js";
 import { definitionsOf } from "./time-zone-check.js";
 
 const DAY_MS = 86_400_000;
-/** A log line is to be read. */
+/** A warning names at most this many sequences, to stay readable. */
 const NAMED_MAX = 20;
 
 /** Warns each day in the month before a year ends in the default time zone, or before the last day of a range. */
@@ -21,7 +21,7 @@ export async function watchYearEnd(
   }
 }
 
-/** @returns the sequences that it warns of */
+/** Logs one day's warnings. @returns the sequences that it warned about */
 export async function warnOfYearEnd(
   backend: Pick<Backend, "query">,
   logger: Logger,

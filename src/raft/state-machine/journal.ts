@@ -6,9 +6,8 @@ import type { StateStore } from "../storage/state-store.js";
 import { WireWriter } from "./protobuf-writer.js";
 
 /**
- * The journal: audit trail and event stream at once. Append-only, one block per log entry that
- * carried commands: the entry's own payload and a compact record of each outcome, linked by
- * SHA-256 to the block before it.
+ * The journal is both the audit trail and the event stream. It is append-only, with one block per log entry that
+ * carried commands: the entry's payload and a compact record of each outcome, linked by SHA-256 to the previous block.
  */
 export interface JournaledCommand {
   /** 0-based place in the entry; `<index>-<ordinal>` is the command's message id. */
@@ -17,9 +16,9 @@ export interface JournaledCommand {
   readonly request: number;
   readonly machine: number;
   readonly payload: Uint8Array;
-  /** Empty: the command did not act. */
+  /** Empty if the command did not act. */
   readonly record: Uint8Array;
-  /** A further part of the command before it. */
+  /** Whether this is a further part of the previous command. */
   readonly joined: boolean;
   /** Describes the command if its rules threw (command-failure.ts). */
   readonly failure: string | undefined;
@@ -35,7 +34,7 @@ export interface JournalEntry {
 const INDEX_DIGITS = 16;
 const JOURNAL = "j/";
 
-/** Fixed-width, so that the order of keys is the order of entries. */
+/** Formats an index with a fixed width, so that keys sort like entries. */
 export function indexKey(index: LogIndex): string {
   return String(index).padStart(INDEX_DIGITS, "0");
 }
@@ -45,7 +44,7 @@ export function journalKey(index: LogIndex): string {
 }
 
 /**
- * The progress of a scan of all rows, 0 to 1: by the journal, which is most of them and comes first.
+ * Estimates the progress of a scan of all rows, from 0 to 1. The journal comes first and is most of the rows.
  * @param newest the last entry that the rows reflect
  */
 export function shareRead(key: string, newest: LogIndex): number {
@@ -63,7 +62,7 @@ export function readJournal(state: StateStore, index: LogIndex): JournalEntry | 
   return entry;
 }
 
-/** @param bytes a journal row */
+/** Decodes a journal row. */
 export function journalEntryOf(bytes: Uint8Array): JournalEntry {
   const block = JournalBlock.decode(bytes);
   const commands: JournaledCommand[] = [];
@@ -80,10 +79,10 @@ export function journalEntryOf(bytes: Uint8Array): JournalEntry {
   return { index: block.index, time: block.time, commands };
 }
 
-/** A block's place in the chain of all, in hexadecimal digits. */
+/** A block's hash and that of its predecessor, in hex. */
 export interface BlockLinks {
   readonly index: LogIndex;
-  /** "": it is the first. */
+  /** "" for the first block. */
   readonly previous: string;
   readonly link: string;
 }
@@ -92,13 +91,13 @@ export function isJournalKey(key: string): boolean {
   return key.startsWith(JOURNAL);
 }
 
-/** @param bytes a journal row */
+/** Computes the hashes of a journal row. */
 export function linksOfBlock(bytes: Uint8Array): BlockLinks {
   const { index, previousHash } = JournalBlock.decode(bytes);
   return { index, previous: Buffer.from(previousHash).toString("hex"), link: hash("sha256", bytes, "hex") };
 }
 
-/** The link of one block, which stands for all up to there; undefined if the entry left none. */
+/** The hash of an entry's block, which covers all earlier blocks; undefined if the entry left none. */
 export function journalLink(state: StateStore, index: LogIndex): string | undefined {
   const bytes = state.get(journalKey(index));
   return bytes && hash("sha256", bytes, "hex");

@@ -1,19 +1,19 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 
-/** What the first four bytes of a varint hold. */
+/** The first four bytes of a varint hold values below this. */
 const LOW_VALUES = 2 ** 28;
 const UINT32_VALUES = 2 ** 32;
 
 /**
- * Writes what the library's writer writes, byte for byte. That one takes every 64-bit number through a BigInt, which is half the
- * work of a row.
+ * A faster BinaryWriter with identical output. The library converts every 64-bit number to a BigInt, which is half the
+ * cost of encoding a row.
  */
 export class WireWriter extends BinaryWriter {
   override uint64(value: string | number | bigint): this {
     if (!isSafeInteger(value) || value < 0) return super.uint64(value);
     if (value < UINT32_VALUES) return this.uint32(value);
     const low = value % LOW_VALUES;
-    // Seven bits a byte, each with the mark that another one follows.
+    // Each byte has seven bits of the value, and the continuation bit.
     const bytes =
       (low & 0x7f) | ((low & 0x3f80) << 1) | ((low & 0x1fc000) << 2) | ((low & 0xfe00000) << 3) | 0x80808080;
     return this.fixed32(bytes >>> 0).uint32((value - low) / LOW_VALUES);
@@ -25,7 +25,7 @@ export class WireWriter extends BinaryWriter {
 
   override sint64(value: string | number | bigint): this {
     if (!isSafeInteger(value) || Math.abs(value) >= LOW_VALUES) return super.sint64(value);
-    // The sign is the lowest bit.
+    // ZigZag encoding puts the sign in the lowest bit.
     return this.uint32(value < 0 ? -2 * value - 1 : 2 * value);
   }
 }

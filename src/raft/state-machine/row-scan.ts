@@ -1,6 +1,6 @@
 import type { StateRange, StateRow, StateStore } from "../storage/state-store.js";
 
-/** A page of rows as of this very moment. Rejects with StorageFailure. */
+/** Reads a page of rows as of this moment. Rejects with StorageFailure. */
 export function scanRows(state: StateStore, range: StateRange): Promise<StateRow[]> {
   return new Promise((resolve, reject) => {
     state.scan(range, (failure, rows) => {
@@ -10,7 +10,7 @@ export function scanRows(state: StateStore, range: StateRange): Promise<StateRow
   });
 }
 
-/** All rows of a range, a page at a time; the node does whatever else is due in between. */
+/** Yields all rows of a range, a page at a time, and pauses between pages. */
 export async function* eachRow(
   state: StateStore,
   { gte, lt, limit }: StateRange,
@@ -22,7 +22,7 @@ export async function* eachRow(
     await pause();
     const last = rows.at(-1);
     if (last === undefined || rows.length < limit) return;
-    // "!" sorts before everything that a key may go on with.
+    // "!" is the lowest character that can follow a key.
     from = `${last.key}!`;
   }
 }

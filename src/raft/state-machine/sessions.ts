@@ -2,7 +2,7 @@ import type { Session as StoredSession } from "../../generated/folio/log/v1/log.
 import { invariant } from "../../lib/assert.js";
 import type { LogIndex, Member, NodeId } from "../core/types.js";
 
-/** Where a command stands in the journal. */
+/** A command's position in the journal. */
 export interface JournalPlace {
   readonly index: LogIndex;
   readonly ordinal: number;
@@ -10,11 +10,11 @@ export interface JournalPlace {
 
 export type Admission =
   | { readonly kind: "execute" }
-  /** It acted before, there. */
+  /** The request has already acted, at this place. */
   | { readonly kind: "repeated"; readonly place: JournalPlace }
-  /** Below the mark: its origin gave it up or was answered. */
+  /** The request is below the low-water mark: its origin has responded to it or given up. */
   | { readonly kind: "finished" }
-  /** The session was closed, or never was. */
+  /** The session is closed or unknown. */
   | { readonly kind: "closed" };
 
 interface Session {
@@ -22,7 +22,7 @@ interface Session {
   readonly nodeId: NodeId;
   readonly storeId: string;
   readonly nonce: string;
-  /** Requests below never act (again). Never goes back. */
+  /** Requests below this mark never act again. It never decreases. */
   lowWater: number;
   /** Requests at or above the mark that acted. */
   acted: Map<number, JournalPlace>;
@@ -33,8 +33,8 @@ const FINISHED: Admission = { kind: "finished" };
 const CLOSED: Admission = { kind: "closed" };
 
 /**
- * Exactly-once: part of the replicated state (dissertation §6.3). A tag (session, request) acts at
- * most once, whatever was forwarded, repeated, reordered or proposed again to the next leader.
+ * Makes commands exactly-once (dissertation §6.3). A tag (session, request) acts at most once, however it was
+ * forwarded, repeated, reordered or proposed again to the next leader. The table is part of the replicated state.
  */
 export class SessionTable {
   readonly #sessions = new Map<number, Session>();
@@ -70,14 +70,14 @@ export class SessionTable {
     return index;
   }
 
-  /** Closes the sessions of a node: their commands act no more. */
+  /** Closes a node's sessions, so that their commands no longer act. */
   closeOf(nodeId: NodeId): void {
     for (const session of this.#sessions.values()) {
       if (session.nodeId === nodeId) this.#sessions.delete(session.id);
     }
   }
 
-  /** Closes the sessions of every store that is none of the members: of nodes that left, or lost their directory. */
+  /** Closes the sessions of stores that aren't members: of nodes that left, or lost their directory. */
   closeStrangers(members: readonly Pick<Member, "id" | "storeId">[]): void {
     for (const session of this.#sessions.values()) {
       if (!isMemberStore(members, session)) this.#sessions.delete(session.id);
@@ -88,13 +88,13 @@ export class SessionTable {
     return this.#sessions.has(id);
   }
 
-  /** Every request below `lowWater` is finished at its origin: what is known of it is forgotten. */
+  /** Forgets the requests below `lowWater`, which are finished at their origin. */
   raiseLowWater(id: number, lowWater: number): void {
     const session = this.#sessions.get(id);
     if (session === undefined || lowWater <= session.lowWater) return;
     const { acted } = session;
     if (acted.size <= 2 * (lowWater - session.lowWater)) {
-      // Mostly nothing is left, and a new map holds on to no garbage as one does that things come to and leave for long.
+      // Usually nothing is left. A long-lived map with constant turnover would hold on to garbage, so it is replaced.
       session.acted = new Map([...acted].filter(([request]) => request >= lowWater));
     } else {
       for (let request = session.lowWater; request < lowWater; request++) acted.delete(request);
@@ -110,7 +110,7 @@ export class SessionTable {
     return place === undefined ? EXECUTE : { kind: "repeated", place };
   }
 
-  /** The admitted request acts, there. */
+  /** Records that an admitted request acted at this place. */
   acted(id: number, request: number, place: JournalPlace): void {
     const session = this.#sessions.get(id);
     invariant(session !== undefined && !session.acted.has(request), "only an admitted request acts, and once");
@@ -127,7 +127,7 @@ export class SessionTable {
   }
 }
 
-/** Whether this very store is a member: an id belongs to one store. */
+/** Whether this exact store is a member. A node id belongs to one store. */
 export function isMemberStore(
   members: readonly Pick<Member, "id" | "storeId">[],
   { nodeId, storeId }: { readonly nodeId: NodeId; readonly storeId: string },

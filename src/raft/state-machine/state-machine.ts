@@ -2,24 +2,24 @@ import type { LogIndex } from "../core/types.js";
 import type { CommandFailure } from "./command-failure.js";
 import type { Steps } from "./steps.js";
 
-/** Where a command stands in the log, and its entry's time. */
+/** A command's position in the log, and its entry's time. */
 export interface CommandPlace {
   readonly index: LogIndex;
   /** 0-based place among all commands of the entry. */
   readonly ordinal: number;
-  /** The entry's, in milliseconds since the epoch: never less than that of an earlier one, but where a command set it back. */
+  /** The entry's time in ms since the epoch. It never decreases, unless a command set it back. */
   readonly time: number;
 }
 
-/** All that apply knows beside the command and the state: no other clock, and no other version. */
+/** Everything that apply knows beside the command and the state. It has no other clock or version. */
 export interface CommandContext extends CommandPlace {
-  /** What the cluster goes by at this entry: apply decides by it (feature-levels.ts). */
+  /** The cluster's level at this entry, which selects apply's rules (feature-levels.ts). */
   readonly level: number;
-  /** As `time`, without what it was set back by, so that it never goes back: what lasts for a while ends by it. */
+  /** Like `time`, but it never goes back. Keys, holds and reservations expire by it. */
   readonly steadyTime: number;
-  /** What the leader's clock said: less than `time` while the cluster's time is ahead of it. */
+  /** The leader's clock. It is less than `time` while the cluster's time is ahead. */
   readonly stamp: number;
-  /** The outputs of the parts before this one (Judgement), in their order; absent: the command has one part. */
+  /** The outputs of a transaction's earlier parts, in order (PrepareResult); absent outside a transaction. */
   readonly earlierOutputs?: readonly string[];
 }
 
@@ -28,65 +28,63 @@ export interface Applied {
   readonly result: unknown;
   /** The compact form for the journal; never empty. */
   readonly record: Uint8Array;
-  /** Of a command that sets the cluster's time back: what it goes on from in the next entry. At most the time of this one. */
+  /** Sets the cluster's time back to this, from the next entry on. It may not be later than this entry's time. */
   readonly nextTime?: number;
 }
 
-/** What one machine is asked for. */
+/** One machine's part of a command. */
 export interface CommandPart {
   readonly machine: number;
   readonly payload: Uint8Array;
 }
 
-/** What a part of a command would come to; nothing of it has happened (transaction.ts). */
+/** The planned result of one part of a transaction (transaction.ts). Nothing has been applied yet. */
 export interface PrepareResult {
-  /** A repeat of an earlier command comes to what that one came to, whatever the other parts say. */
+  /** "repeats" means a retry, which gets its first result whatever the other parts say. */
   readonly verdict: "acts" | "refuses" | "repeats";
-  /** For the machines of the other parts, who know no more of it: what it hands out (`SG000001`), or why it refuses. */
+  /** The only thing that other parts learn about this one: what it issues (`SG000001`), or why it refuses. */
   readonly output: string;
 }
 
-/** Who sent a command, as far as it matters whether it is carried out. */
+/** The identity that a command is authorized by. */
 export interface Sender {
   readonly principal: string;
   readonly keyId?: string | undefined;
 }
 
 /**
- * Why nothing of a sender is carried out (any more), in a sentence; undefined: it is. The node that took the command may not have
- * known yet. Deterministic, like all that apply asks.
- * @param steadyTime the entry's
+ * Explains why a sender is not authorized; undefined if it is. The node that accepted the command may not have known of
+ * a revocation yet. Like everything in apply, it must be deterministic.
+ * @param steadyTime the entry's steady time
  */
 export type SenderCheck = (sender: Sender, steadyTime: number) => string | undefined;
 
-/** Rows of the state from `gte` on and before `lt`. */
+/** A range of row keys, from `gte` inclusive to `lt` exclusive. */
 export interface RowRange {
   readonly gte: string;
   readonly lt: string;
 }
 
 /**
- * A replicated state machine: that of sequences, or one of a plugin (node/plugins/plugin.ts).
+ * A replicated state machine: that of sequences, or a plugin's (node/plugins/plugin.ts).
  *
- * `apply` is deterministic and synchronous: the same commands in the same order give the same
- * state and the same records on every node. No clock, randomness, locale, time-zone data,
- * environment. A domain refusal is a result, not an exception; an exception ends the process.
+ * `apply` is deterministic and synchronous: the same commands in the same order give the same state and records on
+ * every node. It uses no clock, randomness, locale, time zone data or environment. A refusal is a result. An exception
+ * is a bug, and fails the command (command-failure.ts).
  */
 export interface Machine {
-  /** The number that tags its commands in the log; 1 or more, for ever. */
+  /** Tags the machine's commands in the log. It is 1 or more, and must never change. */
   readonly id: number;
   readonly name: string;
   apply(payload: Uint8Array, context: CommandContext): Applied;
-  /** As `apply`, for a machine whose commands may take long: it pauses where others may read its rows. */
+  /** Like `apply`, for commands that may take long. It pauses at points where its rows may be read. */
   applying?(payload: Uint8Array, context: CommandContext): Steps<Applied>;
-  /**
-   * What `apply` would come to here and now; changes nothing. A machine without it takes part in no command of several parts.
-   */
+  /** Plans a command without changing anything. A machine needs this to take part in transactions. */
   prepare?(payload: Uint8Array, context: CommandContext): PrepareResult;
   /**
-   * The command was refused for another part's sake, so this one changes nothing, save that a machine may keep the refusal under
-   * the command's idempotency key. Without it, or undefined: nothing is kept.
-   * @param why in the other part's words
+   * Called instead of `apply` if another part of the transaction refused. The machine may store that refusal under the
+   * command's idempotency key; otherwise it returns undefined.
+   * @param why the other part's message
    */
   abort?(payload: Uint8Array, context: CommandContext, why: string): Applied | undefined;
   /**
@@ -96,19 +94,14 @@ export interface Machine {
   describe?(payload: Uint8Array): string | undefined;
   /** A command of any machine failed. @param error undefined if the entry is being applied again, after a rollback */
   commandFailed?(failure: CommandFailure, error: Error | undefined): void;
-  /** All commands of an entry were applied: what is made once for an entry is made now. */
+  /** Called after an entry's last command, for work that is done once per entry. */
   endEntry?(): void;
-  /** Puts everything that apply changed and that is still only in caches into the state store. */
+  /** Moves all changes that are only in caches into the state store. */
   flush(): void;
-  /** The store's content was replaced (a snapshot was installed): drops everything that was read from it. */
+  /** Drops all caches, because a snapshot or a rollback replaced the store's content. */
   reload(): void;
-  /**
-   * The very result that `apply` returned, rebuilt from what the journal keeps of the command; at
-   * any later time, whatever was applied since.
-   * @param record of that command, as `apply` returned it
-   * @param place of that command
-   */
+  /** Rebuilds exactly the result that `apply` returned from the journal's record, whatever was applied since. */
   outcomeOf(payload: Uint8Array, record: Uint8Array, place: CommandPlace): unknown;
-  /** Rows that may differ between nodes at one index without any harm: comparisons leave them out. */
+  /** Rows that may harmlessly differ between nodes at one index. Consistency checks skip them. */
   readonly localRanges: readonly RowRange[];
 }

@@ -1,4 +1,4 @@
-/** Long work: the caller may yield after each step. */
+/** Long work that its caller can pause after each step. */
 export type Steps<Result> = Generator<void, Result, void>;
 
 export function atOnce<Result>(steps: Steps<Result>): Result {

@@ -1,16 +1,18 @@
 /**
- * Decoded rows in memory, changed in place: what was put is encoded only by `flush`, so a busy row
- * costs one record per flush. Bounded to `capacity` rows, save for those not flushed yet, which are
- * never dropped. Beyond it, rows go one by one that were not asked for in the last round.
+ * A write-back cache of decoded rows, which are changed in place. Only `flush` encodes them, so a busy row costs one
+ * write per flush. It holds `capacity` rows plus any dirty ones, and evicts those that weren't used in the last
+ * generation.
  */
 export class Table<Row extends object> {
   readonly #load: (key: string) => Row | undefined;
   readonly #store: (key: string, row: Row) => void;
   readonly #capacity: number;
-  /** Asked for in this round, which lasts until `#old` is empty. */
+  /** The rows used in this generation, which lasts until `#old` is empty. */
   #young = new Map<string, Row>();
   #old = new Map<string, Row>();
-  /** What goes next of `#old`. One iterator for all of them: a new one would pass over every row that went before. */
+  /**
+   * The next row to evict from `#old`. The iterator is kept, since a new one would skip over every evicted row again.
+   */
   #leaving = this.#old.keys();
   #dirty = new Map<string, Row>();
 
@@ -32,14 +34,14 @@ export class Table<Row extends object> {
     return row;
   }
 
-  /** The row was changed, or is new. */
+  /** Marks a new or changed row as dirty. */
   put(key: string, row: Row): void {
     if (this.#dirty.get(key) === row) return;
     this.#dirty.set(key, row);
     if (this.#young.get(key) !== row) this.#keep(key, row);
   }
 
-  /** There is no such row any more; deleting what is stored is the caller's affair. */
+  /** Drops a row from the cache. The caller must delete the stored one. */
   remove(key: string): void {
     this.#young.delete(key);
     this.#old.delete(key);
@@ -48,11 +50,11 @@ export class Table<Row extends object> {
 
   flush(): void {
     for (const [key, row] of this.#dirty) this.#store(key, row);
-    // A cleared one would hold on to its old tables until the next whole garbage collection.
+    // A cleared map would hold on to its old tables until the next full garbage collection.
     this.#dirty = new Map();
   }
 
-  /** Everything is forgotten, changed or not: what `load` finds from now on counts. */
+  /** Drops all rows, including dirty ones. */
   clear(): void {
     this.#young.clear();
     this.#old.clear();

@@ -4,7 +4,7 @@ import type { Applied, CommandContext, Machine, PrepareResult } from "./state-ma
 /** From this level on a command may have several parts. */
 export const JOINT_LEVEL = 3;
 
-/** What became of a command of several parts, by machine; of a part that did nothing there is none. */
+/** A transaction's results by machine id. A part that did nothing has none. */
 export type JointResults = ReadonlyMap<number, unknown>;
 
 interface Part {
@@ -17,13 +17,13 @@ interface Judged extends Part, PrepareResult {
 }
 
 /**
- * Applies the parts of one command, each by a machine of its own: all of them act, or none. Machines change their rows in place and
- * have no way back, so all parts are judged before the first is applied. As each machine has one part at most, none depends on
- * rows that another one is about to change; a part's output reaches the later ones as text.
+ * Applies the parts of a transaction, each by a different machine: all of them act, or none. Every part is prepared
+ * before the first is applied. That is enough because each machine has at most one part, so none depends on rows that
+ * another will change. A part's output reaches the later ones as text.
  *
- * Where a part repeats an earlier command, or else refuses, it alone is applied, for its result and its record.
- * @param context of the first part; the others have the ordinals that follow
- * @returns one for each part, undefined where it did nothing
+ * If a part is a retry, or else refuses, only that part is applied, for its result and its record.
+ * @param context that of the first part; the others have the following ordinals
+ * @returns one result per part; undefined for a part that did nothing
  */
 export function applyJointly(parts: readonly Part[], context: CommandContext): readonly (Applied | undefined)[] {
   invariant(new Set(parts.map(({ machine }) => machine)).size === parts.length, "a machine has one part of a command");

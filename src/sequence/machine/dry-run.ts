@@ -10,13 +10,13 @@ import { SequenceTables } from "./tables/tables.js";
 
 type Rows = Pick<StateStore, "get" | "put" | "delete">;
 
-/** No state at all: what definitions come to in a new cluster. */
+/** An empty state, for dry runs of a new cluster's definitions. */
 export const NO_ROWS: Pick<Rows, "get"> = { get: () => undefined };
 
 /**
- * What the commands would come to, one after the other, by the very rules of apply; nothing of it stays.
- * @param state what is there already, flushed
- * @param nextNumbers what a sequence would hand out next, as it stands after a command
+ * Applies the commands in order to scratch rows, by the same rules as apply, and discards the changes.
+ * @param state the current state, flushed
+ * @param nextNumbers previews a sequence's next numbers after a command
  */
 export function dryRun(
   state: Pick<Rows, "get">,
@@ -35,7 +35,7 @@ export function dryRun(
   });
 }
 
-/** The same of numbers that another system issued. */
+/** Dry-runs import commands. */
 export function rehearseTakeOver(
   state: Pick<Rows, "get">,
   commands: readonly TakeOver[],
@@ -49,7 +49,7 @@ export function rehearseTakeOver(
 
 interface Moment {
   readonly time: number;
-  /** What reservations run out by; absent: the same. */
+  /** The time by which reservations expire; default: `time`. */
   readonly steadyTime?: number;
   readonly level: number;
 }
@@ -58,12 +58,12 @@ function entryOf({ time, level, steadyTime = time }: Moment): Omit<CommandContex
   return { time, level, steadyTime, stamp: time, index: 0 };
 }
 
-/** What is written there is forgotten with it. */
+/** A scratch layer over the state. Its writes never reach the state. */
 export function scratchOver(state: Pick<Rows, "get">): Rows {
   const written = new Map<string, Uint8Array | undefined>();
   return {
     get: (key) => (written.has(key) ? written.get(key) : state.get(key)),
-    // The bytes may be a writer's that is used again.
+    // The bytes may belong to a writer that is reused.
     put: (key, value) => written.set(key, value.slice()),
     delete: (key) => written.set(key, undefined),
   };
