@@ -51,7 +51,7 @@ export async function* gapsOf(client: Reader, prefix: string): AsyncGenerator<ob
 }
 
 /** Events up to now, each with the numbers that it handed out. */
-export async function* namedEvents(
+export async function* eventsWithNumbers(
   client: Reader,
   filters: Readonly<Record<string, QueryValue>>,
 ): AsyncGenerator<object> {

@@ -12,21 +12,23 @@ import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";
 import { property } from "./json.js";
 
-/**
- * The definitions that a sequence has had, newest first, each way to write its numbers once. Their time zones are left out:
- * numbers do not show them.
- */
-export async function sequenceForms(client: Reader, prefix: string): Promise<readonly Definition[]> {
+export interface SequenceFormats {
+  /** One definition for each format that the sequence has had, newest first. They lack time zones, which numbers don't show. */
+  readonly formats: readonly [Definition, ...Definition[]];
+  readonly timeZone: string;
+}
+
+export async function readFormats(client: Reader, prefix: string): Promise<SequenceFormats> {
   const config = await client.call({ method: "GET", path: `/config/${segment(prefix)}`, repeatability: "read" });
   const current = definitionOf(prefix, config);
-  const forms = [current];
-  if (current.version > 1) forms.push(...(await earlierDefinitions(client, prefix)).reverse());
-  const looks = new Set<string>();
-  return forms.filter((form) => {
-    const { template, padding, separator, resetRule, fiscalYearStart, scope } = form;
-    const look = JSON.stringify([template, padding, separator, resetRule, fiscalYearStart, scope]);
-    return !looks.has(look) && looks.add(look);
-  });
+  const earlier = current.version > 1 ? (await earlierDefinitions(client, prefix)).reverse() : [];
+  const seen = new Set([formatKey(current)]);
+  const distinct = earlier.filter((one) => !seen.has(formatKey(one)) && seen.add(formatKey(one)));
+  return { formats: [current, ...distinct], timeZone: String(property(config, "time_zone")) };
+}
+
+function formatKey({ template, padding, separator, resetRule, fiscalYearStart, scope }: Definition): string {
+  return JSON.stringify([template, padding, separator, resetRule, fiscalYearStart, scope]);
 }
 
 export function definitionOf(prefix: string, config: unknown): Definition {
@@ -39,7 +41,7 @@ export function definitionOf(prefix: string, config: unknown): Definition {
   );
 }
 
-/** As the audit trail tells them. */
+/** Rebuilds the sequence's definitions from its audit trail, oldest first. */
 async function earlierDefinitions(client: Reader, prefix: string): Promise<Definition[]> {
   const definitions: Definition[] = [];
   const deletedVersions = new Set<number>();
@@ -51,8 +53,8 @@ async function earlierDefinitions(client: Reader, prefix: string): Promise<Defin
     const version = Number(property(record, "version"));
     const before = last !== undefined && !deletedVersions.has(version - 1) ? last : undefined;
     // A version without a configure record was created by a draw, with the defaults.
-    const isFounded = version === 1 || deletedVersions.has(version - 1);
-    const base = before ?? (isFounded ? undefined : { ...defaultDefinition(prefix, 0), version: version - 1 });
+    const isCreated = version === 1 || deletedVersions.has(version - 1);
+    const base = before ?? (isCreated ? undefined : { ...defaultDefinition(prefix, 0), version: version - 1 });
     if (base !== undefined && before === undefined) definitions.push(base);
     const next = changeDefinition(prefix, base, settingsOf(property(record, "change")), 0);
     if ("kind" in next) continue;

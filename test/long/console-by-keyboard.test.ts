@@ -128,6 +128,13 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await close(page, "Import");
     await page.getByText("4 numbers imported").waitFor();
     await open(page, "Compare a list");
+    await choose("Invoice;Paid;Sent\nINV2019-0001;2019-03-04;2019-02-03\n");
+    await page.getByRole("group", { name: "Which column holds the dates?" }).waitFor();
+    await requireAccessible(t, page, "a question");
+    await press(page, "Sent (2019-02-03)");
+    await page.getByText("With another date: 2019-02-03 in the list, 2019-12-31 in Folio").waitFor();
+    await close(page, "Close");
+    await open(page, "Compare a list");
     await choose("Invoice\nINV2019-0001\nINV2019-0002\nINV2019-0003\n");
     const rows = page.getByRole("table", { name: "Differences" }).getByRole("row");
     await rows.filter({ hasText: "INV2019-0003" }).getByText("Never handed out").waitFor();

@@ -11,6 +11,8 @@ export interface SeriesList {
   readonly twice: readonly Repeated[];
   /** Numbers listed for several documents, so their document is ambiguous. */
   readonly disputed: readonly Repeated[];
+  /** Numbers listed with several dates, as when a payment's row names its invoice. */
+  readonly dateConflicts: readonly Repeated[];
   /** Between its first and its last number. */
   readonly missing: number;
   /** The first ones that are missing. */
@@ -40,28 +42,39 @@ export function seriesLists(numbers: readonly PlacedNumber[], step: number): rea
 function seriesList(listed: readonly PlacedNumber[], step: number): SeriesList {
   const sorted = [...listed].sort((one, other) => one.counter - other.counter);
   const numbers: PlacedNumber[] = [];
-  const twice: Repeated[] = [];
-  const disputed: Repeated[] = [];
+  const repeated: Record<"twice" | Clash, Repeated[]> = { twice: [], disputed: [], dateConflicts: [] };
   const missingCounters: number[] = [];
   let missing = 0;
   for (let begin = 0, end = 0; begin < sorted.length; begin = end) {
     const first = sorted[begin] as PlacedNumber;
     while (sorted[end]?.counter === first.counter) end++;
     const rows = sorted.slice(begin, end);
-    const documents = new Set(rows.map(({ documentRef }) => documentRef).filter((document) => document !== ""));
-    const repeated = { fullNumber: first.fullNumber, lines: rows.map(({ line }) => line) };
-    if (documents.size > 1) disputed.push(repeated);
-    else if (rows.length > 1) twice.push(repeated);
+    const { number, clash } = mergeRows(first, rows);
+    if (rows.length > 1)
+      repeated[clash ?? "twice"].push({ fullNumber: first.fullNumber, lines: rows.map(({ line }) => line) });
     const before = numbers.at(-1)?.counter ?? first.counter - step;
     for (let counter = before + step; counter < first.counter && missingCounters.length < SHOWN_MAX; counter += step) {
       missingCounters.push(counter);
     }
     missing += Math.max(0, Math.ceil((first.counter - before) / step) - 1);
-    const [documentRef = ""] = documents;
-    // A cancelled row beside a valid one leaves the number in use.
-    const valid = rows.find(({ isVoid }) => !isVoid) ?? first;
-    numbers.push(valid.documentRef === documentRef ? valid : { ...valid, documentRef });
+    numbers.push(number);
   }
   const { period = "", scopeKey = "" } = numbers[0]?.place ?? {};
-  return { period, scopeKey, numbers, twice, disputed, missing, missingCounters };
+  return { period, scopeKey, numbers, ...repeated, missing, missingCounters };
+}
+
+type Clash = "disputed" | "dateConflicts";
+
+/** Merges the rows of one number, and says whether they disagree on its document or its date. */
+function mergeRows(first: PlacedNumber, rows: readonly PlacedNumber[]): { number: PlacedNumber; clash?: Clash } {
+  if (rows.length === 1) return { number: first };
+  // A cancelled row beside a valid one leaves the number in use.
+  const valid = rows.some(({ isVoid }) => !isVoid) ? rows.filter(({ isVoid }) => !isVoid) : rows;
+  const distinct = (texts: readonly string[]) => [...new Set(texts)].filter((text) => text !== "");
+  const [documentRef = "", otherDocument] = distinct(valid.map((row) => row.documentRef));
+  // In Folio's own export, a later row corrects the date.
+  const documentDate = valid.findLast((row) => row.documentDate !== "")?.documentDate ?? "";
+  const number = { ...(valid[0] ?? first), documentRef, documentDate };
+  if (otherDocument !== undefined) return { number, clash: "disputed" };
+  return distinct(valid.map((row) => row.listedDate)).length > 1 ? { number, clash: "dateConflicts" } : { number };
 }

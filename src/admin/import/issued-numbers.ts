@@ -1,39 +1,100 @@
 import { segment } from "../../client/rest/path-segment.js";
-import { daysFromCivil, parseCivilDate } from "../../sequence/definition/civil-date.js";
-import { auditRecords, gapsOf, namedEvents, type Reader } from "../audit-reader.js";
+import { auditRecords, eventsWithNumbers, gapsOf, type Reader } from "../audit-reader.js";
 import { list, property } from "../json.js";
-import { localDayReader } from "../number-lists/local-day.js";
-import type { Ended, Finding, Issue, Reconciliation } from "./reconcile.js";
+import { localDayReader } from "../number-lists/date-column.js";
+import type { ImportPlan } from "./plan.js";
+import type { JoinedList, ListedSequence } from "./read-files.js";
+import { type Ended, type Finding, type Issue, Reconciliation } from "./reconcile.js";
 
-/** What is said of each kind of finding. */
-export const FOUND: Readonly<Record<Finding["kind"], string>> = {
-  absent: "absent in the list",
-  unknown: "never handed out",
-  ended: "given up, but in the list",
-  twice: "for several documents in the list",
-  document: "for another document",
-  void: "void in the list, but not in Folio",
-};
-
-export async function timeZoneOf(client: Reader, prefix: string): Promise<string> {
-  const config = await client.call({ method: "GET", path: `/config/${segment(prefix)}`, repeatability: "read" });
-  return String(property(config, "time_zone"));
+/** Whether any of the sequence's latest draws names a document. false if the caller may not read the audit trail. */
+export async function usesDocuments(client: Reader, prefix: string): Promise<boolean> {
+  const query = { kind: "drawn", order: "desc", limit: 100 };
+  const page = await client
+    .call({ method: "GET", path: `/audit/${segment(prefix)}`, query, repeatability: "read" })
+    .catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
+  return list(page, "records").some((record) => property(record, "document_ref"));
 }
 
-/** A document's date, which defaults to the day of the draw. */
-type DayOf = (record: object) => number | undefined;
+export function isForbidden(error: unknown): boolean {
+  return ["UNAUTHENTICATED", "FORBIDDEN"].includes(String(property(error, "code")));
+}
 
-function dayReader(timeZone: string): DayOf {
+/**
+ * Streams every number that the sequence has issued or given up into the reconciliation.
+ * @param asOf when the list was made, in RFC 3339; later numbers need not be in it
+ */
+export async function addIssuedNumbers(
+  client: Reader,
+  { formats: [{ prefix }], timeZone }: ListedSequence,
+  reconciliation: Reconciliation,
+  asOf?: string,
+): Promise<void> {
   const localDay = localDayReader(timeZone);
-  return (record) => {
-    const text = String(property(record, "document_date") ?? "");
-    const isOld = property(record, "kind") === "takenOver";
-    const date = parseCivilDate(text || (isOld ? "" : localDay(Date.parse(String(property(record, "time"))))));
-    return date && daysFromCivil(date);
+  const toIssue = (record: object): Issue => {
+    const issue = parseIssue(record);
+    if (!reconciliation.needsDates) return issue;
+    const date = String(property(record, "document_date") ?? "");
+    const isUndated = date === "" && property(record, "kind") === "takenOver";
+    return { ...issue, date: date || localDay(Date.parse(issue.time)), isUndated };
   };
+  for await (const gap of gapsOf(client, prefix)) {
+    const ended = parseEnded(gap);
+    const isLater = asOf !== undefined && Date.parse(ended.time) >= Date.parse(asOf);
+    if (property(gap, "state") !== "skipped" && !isLater) reconciliation.end(ended);
+  }
+  if (reconciliation.needsDates) await addCorrections(client, prefix, reconciliation, asOf);
+  // A reservation's audit record doesn't name its numbers, but its event does.
+  for (const kind of ["reserved", "confirmed"]) {
+    for await (const event of eventsWithNumbers(client, { prefix, kind, to: asOf })) {
+      for (const number of list(event, "numbers")) {
+        const counter = Number(property(number, "counter"));
+        const fullNumber = String(property(number, "full_number"));
+        const single = {
+          ranges: [{ first: counter, last: counter }],
+          firstFullNumber: fullNumber,
+          lastFullNumber: fullNumber,
+        };
+        reconciliation.issue({ ...toIssue(event), ...single, count: 1, isConfirmation: kind === "confirmed" });
+      }
+    }
+  }
+  for (const kind of ["drawn", "takenOver"]) {
+    for await (const record of auditRecords(client, prefix, { kind, to: asOf })) reconciliation.issue(toIssue(record));
+  }
 }
 
-function issueOf(record: object): Issue {
+async function addCorrections(client: Reader, prefix: string, reconciliation: Reconciliation, asOf?: string) {
+  try {
+    for await (const record of auditRecords(client, prefix, { kind: "dateCorrected", to: asOf })) {
+      const text = (name: string) => String(property(record, name));
+      reconciliation.correct(text("first_full_number"), { date: text("document_date"), time: text("time") });
+    }
+  } catch (error) {
+    // An older node doesn't know this kind of record, and so has none.
+    if (property(error, "code") !== "VALIDATION_ERROR") throw error;
+  }
+}
+
+/** Finds the numbers that Folio already has under another date than the list, where the list's date fits the number. */
+export async function findCorrections(
+  client: Reader,
+  sequence: ListedSequence,
+  numbers: JoinedList,
+  { series }: ImportPlan,
+): Promise<readonly Finding[]> {
+  const dated = series.flatMap((one) =>
+    one.numbers.filter(({ documentDate, isVoid }) => documentDate !== "" && !isVoid),
+  );
+  if (dated.length === 0) return [];
+  const reconciliation = new Reconciliation(sequence.formats, numbers, { skipsOthers: true });
+  await addIssuedNumbers(client, sequence, reconciliation);
+  const correctable = new Set(dated.map(({ fullNumber }) => fullNumber));
+  return reconciliation
+    .findings()
+    .filter(({ kind, firstFullNumber }) => kind === "date" && correctable.has(firstFullNumber));
+}
+
+function parseIssue(record: object): Issue {
   const text = (name: string) => String(property(record, name) ?? "");
   return {
     period: text("period"),
@@ -50,50 +111,7 @@ function issueOf(record: object): Issue {
   };
 }
 
-interface ReadingOptions {
-  /** When the list was made, RFC 3339: what was handed out later need not be there. */
-  readonly asOf?: string | undefined;
-  /** Whether it matters on which day each number's document is dated. */
-  readonly needsDays?: boolean;
-}
-
-/** Tells the reconciliation every number that the sequence has handed out, and those that were given up. */
-export async function addIssuedNumbers(
-  client: Reader,
-  prefix: string,
-  reconciliation: Reconciliation,
-  { asOf, needsDays = false }: ReadingOptions = {},
-): Promise<void> {
-  const dayOf: DayOf = needsDays ? dayReader(await timeZoneOf(client, prefix)) : () => undefined;
-  for await (const gap of gapsOf(client, prefix)) {
-    const ended = endedOf(gap);
-    const isLater = asOf !== undefined && Date.parse(ended.time) >= Date.parse(asOf);
-    if (property(gap, "state") !== "skipped" && !isLater) reconciliation.end(ended);
-  }
-  for (const kind of ["reserved", "confirmed"]) {
-    for await (const event of namedEvents(client, { prefix, kind, to: asOf })) {
-      const day = dayOf(event);
-      for (const number of list(event, "numbers")) {
-        reconciliation.issue({ ...issueOfNumber(event, Object(number)), day });
-      }
-    }
-  }
-  for (const kind of ["drawn", "takenOver"]) {
-    for await (const record of auditRecords(client, prefix, { kind, to: asOf })) {
-      reconciliation.issue({ ...issueOf(record), day: dayOf(record) });
-    }
-  }
-}
-
-/** Records of reservations do not name their numbers, events do. */
-function issueOfNumber(event: object, number: object): Issue {
-  const counter = Number(property(number, "counter"));
-  const fullNumber = String(property(number, "full_number"));
-  const ranges = [{ first: counter, last: counter }];
-  return { ...issueOf(event), ranges, firstFullNumber: fullNumber, lastFullNumber: fullNumber, count: 1 };
-}
-
-function endedOf(gap: object): Ended {
+function parseEnded(gap: object): Ended {
   const text = (name: string) => String(property(gap, name) ?? "");
   return {
     period: text("period"),

@@ -11,9 +11,9 @@ import {
 } from "../../sequence/draws/locate-number.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
-import type { OwnRow } from "../number-lists/folio-export.js";
-import { damageOf } from "../number-lists/mangled-number.js";
+import type { ExportedRow } from "../number-lists/folio-export.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
+import { explainDamage } from "../number-lists/number-text.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
 
@@ -24,6 +24,8 @@ export interface PlacedNumber extends PlacedCounter {
   readonly documentRef: string;
   /** YYYY-MM-DD, as the list has it; "" where it has none, or none that the number can be of. */
   readonly documentDate: string;
+  /** The row's date even if it doesn't fit the number. "" in Folio's own exports, whose rows are events. */
+  readonly listedDate: string;
   readonly isVoid: boolean;
 }
 
@@ -44,8 +46,8 @@ export interface Placing {
 const HAS_DIGIT = /\p{N}/u;
 
 /** Others are sums below the list, or remarks. */
-export function namesNumber({ text, own }: ListedNumber): boolean {
-  return HAS_DIGIT.test(text) || (own !== undefined && own.ranges !== "");
+export function hasNumber({ text, exported }: ListedNumber): boolean {
+  return HAS_DIGIT.test(text) || (exported !== undefined && exported.ranges !== "");
 }
 
 /** Finds out which number of the sequence each one of the list is. @throws ListError */
@@ -58,16 +60,17 @@ export function placeNumbers(
   let count = 0;
   list.each((listed) => {
     const { line, text, isVoid = false } = listed;
-    const found = namesNumber(listed) ? place(listed) : undefined;
+    const found = hasNumber(listed) ? place(listed) : undefined;
     if (found === undefined) return to.empty(line);
     if (typeof found === "string") return to.misfit({ line, text, reason: found });
     count += found.length;
-    if (count > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
+    if (count > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} numbers: split it`, line);
     // The document of a cancelled invoice often has another one.
     const documentRef = isVoid ? "" : equalText(listed.documentRef);
     const [first] = found;
     const documentDate = first !== undefined && isDayOf(definition, first, listed.date) ? listed.date : "";
-    for (const one of found) to.placed({ ...one, line, documentRef, documentDate, isVoid });
+    const listedDate = listed.exported === undefined ? listed.date : "";
+    for (const one of found) to.placed({ ...one, line, documentRef, documentDate, listedDate, isVoid });
   });
 }
 
@@ -79,7 +82,7 @@ export type Placer = (listed: ListedNumber) => readonly Found[] | string;
 export function placerOf(definition: Definition, hasCounters: boolean): Placer {
   const place = hasCounters ? counterPlacer(definition) : fullNumberPlacer(definition);
   return (listed) => {
-    if (listed.own !== undefined) return ownNumbers(definition, listed, listed.own);
+    if (listed.exported !== undefined) return exportedNumbers(definition, listed, listed.exported);
     const first = place(listed);
     if (typeof first === "string") return first;
     if (listed.count !== undefined) return following(definition, first, listed.count);
@@ -90,10 +93,10 @@ export function placerOf(definition: Definition, hasCounters: boolean): Placer {
 }
 
 /** As one of Folio's records tells them: by their counters, which need not follow each other. */
-function ownNumbers(
+function exportedNumbers(
   definition: Definition,
   listed: ListedNumber,
-  { prefix, ranges, period, time }: OwnRow,
+  { prefix, ranges, period, time }: ExportedRow,
 ): readonly Found[] | string {
   if (listed.text === "" && prefix !== "" && prefix !== definition.prefix) return `it is one of ${prefix}`;
   const days = [listed.date, time.slice(0, "YYYY-MM-DD".length)].map(parseCivilDate);
@@ -174,7 +177,8 @@ function fullNumberPlacer(definition: Definition): PlaceOne {
   const read = placeReader(definition);
   return ({ text }) => {
     const found = read(text);
-    if (found === undefined) return damageOf(text, (one) => read(one) !== undefined) ?? "it does not fit the format";
+    if (found === undefined)
+      return explainDamage(text, (one) => read(one) !== undefined) ?? "it does not fit the format";
     if (found.counter > definition.maximum) return `it is above the maximum, ${definition.maximum}`;
     return { ...found, fullNumber: text };
   };
@@ -187,7 +191,7 @@ function counterPlacer(definition: Definition): PlaceOne {
   return ({ text, date, site, partition, documentType }) => {
     const digits = text.normalize("NFKC");
     const counter = COUNTER.test(digits) ? Number(digits) : Number.NaN;
-    if (!Number.isSafeInteger(counter)) return damageOf(text, () => false) ?? "it is no whole number";
+    if (!Number.isSafeInteger(counter)) return explainDamage(text, () => false) ?? "it is no whole number";
     if (counter > definition.maximum) return `it is above the maximum, ${definition.maximum}`;
     if (date === "" && template.dateTokens.size > 0) return "it has no date";
     const place = placeOfCounter(definition, template, {

@@ -1,7 +1,7 @@
 import type { Definition } from "../../sequence/definition/definition.js";
 import { plainName } from "../number-lists/column-names.js";
 import type { NumberList } from "../number-lists/number-list.js";
-import type { Line } from "../spreadsheet/rows.js";
+import { abridge, type Line } from "../spreadsheet/rows.js";
 import { type SeriesList, seriesLists } from "./group-by-series.js";
 import { type Misfit, type PlacedNumber, placeNumbers } from "./match-numbers.js";
 
@@ -40,17 +40,15 @@ export interface ScatteredDocument {
 }
 
 interface PlanOptions {
-  /** false: numbers are taken over without what they were used for. */
-  readonly withDocuments: boolean;
-  /** They are surely ids, so one of them may have several numbers. */
-  readonly areDocumentsNamed: boolean;
+  /** The documents are certainly ids, so one of them may have several numbers. */
+  readonly hasDocumentIds: boolean;
 }
 
 /** @throws ListError */
 export function planImport(
   definition: Definition,
   list: Pick<NumberList, "each" | "hasCounters">,
-  { withDocuments, areDocumentsNamed }: PlanOptions,
+  { hasDocumentIds }: PlanOptions,
 ): ImportPlan {
   const numbers: PlacedNumber[] = [];
   const misfits: Misfit[] = [];
@@ -60,9 +58,9 @@ export function planImport(
     misfit: (misfit) => misfits.push(misfit),
     empty: (line) => emptyLines.push(line),
   });
-  const shared = withDocuments && !areDocumentsNamed ? sharedDocument(numbers) : undefined;
-  const isLinked = withDocuments && shared === undefined;
-  const series = seriesLists(isLinked ? numbers : numbers.map((one) => ({ ...one, documentRef: "" })), definition.step);
+  const shared = hasDocumentIds ? undefined : sharedDocument(numbers);
+  const kept = shared === undefined ? numbers : numbers.map((one) => ({ ...one, documentRef: "" }));
+  const series = seriesLists(kept, definition.step);
   const runs = series.flatMap((one) => runsOf(one, definition.step));
   const voids = series.flatMap((one) => one.numbers.filter(({ isVoid }) => isVoid).map(({ fullNumber }) => fullNumber));
   return {
@@ -125,28 +123,31 @@ function scattered(runs: readonly ImportRun[]): readonly ScatteredDocument[] {
 }
 
 function similarScopes(series: readonly SeriesList[]): readonly (readonly string[])[] {
-  const bySound = new Map<string, Set<string>>();
+  const byPlainName = new Map<string, Set<string>>();
   for (const { scopeKey } of series) {
-    const scope = scopeOf(scopeKey);
-    const sound = plainName(scope);
-    bySound.set(sound, (bySound.get(sound) ?? new Set()).add(scope));
+    const scope = scopeName(scopeKey);
+    const plain = plainName(scope);
+    byPlainName.set(plain, (byPlainName.get(plain) ?? new Set()).add(scope));
   }
-  return [...bySound.values()].filter(({ size }) => size > 1).map((scopes) => [...scopes]);
+  return [...byPlainName.values()].filter(({ size }) => size > 1).map((scopes) => [...scopes]);
 }
 
 /** The site's name in "site=SIN". */
-function scopeOf(scopeKey: string): string {
+export function scopeName(scopeKey: string): string {
   return scopeKey.slice(scopeKey.indexOf("=") + 1);
 }
 
-/** "347 numbers of 2025, 2 twice, 1 missing" */
-export function summaryOf({ period, scopeKey, numbers, twice, disputed, missing }: SeriesList): string {
-  const series = [period, scopeOf(scopeKey)].filter((text) => text !== "").join(", ");
-  const counts = [
-    { count: twice.length, what: "twice" },
-    { count: disputed.length, what: "for several documents" },
-    { count: missing, what: "missing" },
-  ];
-  const phrases = counts.filter(({ count }) => count > 0).map(({ count, what }) => `, ${count} ${what}`);
-  return `${numbers.length} ${numbers.length === 1 ? "number" : "numbers"}${series === "" ? "" : ` of ${series}`}${phrases.join("")}`;
+/** Says why the list can't be imported as it is. */
+export function findProblem({ series, scattered }: ImportPlan): string | undefined {
+  const [disputed] = series.flatMap((one) => one.disputed);
+  if (disputed !== undefined) {
+    return `${disputed.fullNumber} is listed for several documents: correct the list, or give --no-documents`;
+  }
+  const [conflict] = series.flatMap((one) => one.dateConflicts);
+  if (conflict !== undefined) {
+    return `${conflict.fullNumber} has several dates, in lines ${abridge(conflict.lines)}: leave out rows such as payments with --skip COLUMN=VALUE, or give --no-dates`;
+  }
+  const [split] = scattered;
+  if (split === undefined) return undefined;
+  return `${split.documentRef} has several numbers that aren't consecutive (${split.fullNumbers.slice(0, 3).join(", ")}): give --no-documents, or choose another --document-column`;
 }

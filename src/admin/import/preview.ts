@@ -1,51 +1,87 @@
 import type { Definition } from "../../sequence/definition/definition.js";
-import type { NumberList } from "../number-lists/number-list.js";
+import type { ListRole, NumberList } from "../number-lists/number-list.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
-import { shownOf } from "../spreadsheet/rows.js";
-import type { JoinedList } from "./merge-files.js";
-import { type ImportPlan, summaryOf } from "./plan.js";
+import { abridge } from "../spreadsheet/rows.js";
+import type { Repeated, SeriesList } from "./group-by-series.js";
+import { type ImportPlan, scopeName } from "./plan.js";
+import type { JoinedList } from "./read-files.js";
+import type { Finding } from "./reconcile.js";
 
-/** Of each kind of remark. */
+/** The most lines for each kind of remark. */
 const SHOWN_MAX = 10;
 
-/** What people check before they take a list over. */
-export function previewLines(plan: ImportPlan, list: JoinedList, withDocuments: boolean): readonly string[] {
+/**
+ * The lines that a user checks before importing a list.
+ * @param today YYYY-MM-DD, in the sequence's time zone
+ */
+export function previewLines(plan: ImportPlan, list: JoinedList, today: string): readonly string[] {
   const { series, misfits, emptyLines, similarScopes } = plan;
-  const lines = [...sourceLines(list), ...(withDocuments ? documentLines(plan, list) : [])];
+  const lines = [...sourceLines(list), ...undatedLines(plan, today), ...documentLines(plan, list)];
+  const remarks = (all: readonly Repeated[], what: string) =>
+    firstFew(all, ({ fullNumber, lines: at }) => `  ${fullNumber} ${what} lines ${abridge(at)}`);
   for (const one of series) {
-    const { numbers, twice, disputed, missing, missingCounters } = one;
-    lines.push(`${summaryOf(one)}: ${numbers[0]?.fullNumber} to ${numbers.at(-1)?.fullNumber}`);
-    lines.push(...firstOf(twice, ({ fullNumber, lines: at }) => `  ${fullNumber} stands in lines ${shownOf(at)}`));
+    const { numbers, missing, missingCounters } = one;
     lines.push(
-      ...firstOf(
-        disputed,
-        ({ fullNumber, lines: at }) => `  ${fullNumber} has several documents: lines ${shownOf(at)}`,
-      ),
+      `${summarize(one)}: ${numbers[0]?.fullNumber} to ${numbers.at(-1)?.fullNumber}`,
+      ...remarks(one.twice, "is in"),
+      ...remarks(one.disputed, "has several documents:"),
+      ...remarks(one.dateConflicts, "has several dates:"),
     );
     if (missing > 0)
       lines.push(`  missing: ${missingCounters.join(", ")}${missing > missingCounters.length ? ", …" : ""}`);
   }
-  for (const scopes of similarScopes) lines.push(`${scopes.join(" and ")} get numbers of their own: is it one?`);
-  if (emptyLines.length > 0) lines.push(`without a number: lines ${shownOf(emptyLines)}`);
-  lines.push(...firstOf(misfits, ({ line, text, reason }) => `line ${line}: ${text}: ${reason}`));
+  for (const scopes of similarScopes)
+    lines.push(`${scopes.join(" and ")} each get their own numbers: are they the same?`);
+  if (emptyLines.length > 0) lines.push(`without a number: lines ${abridge(emptyLines)}`);
+  lines.push(...firstFew(misfits, ({ line, text, reason }) => `line ${line}: ${text}: ${reason}`));
   return lines;
 }
 
+/** "347 numbers of 2025, 2 twice, 1 missing" */
+function summarize({ period, scopeKey, numbers, twice, disputed, dateConflicts, missing }: SeriesList): string {
+  const series = [period, scopeName(scopeKey)].filter((text) => text !== "").join(", ");
+  const counts = [
+    { count: twice.length, what: "twice" },
+    { count: disputed.length, what: "for several documents" },
+    { count: dateConflicts.length, what: "with several dates" },
+    { count: missing, what: "missing" },
+  ];
+  const phrases = counts.filter(({ count }) => count > 0).map(({ count, what }) => `, ${count} ${what}`);
+  return `${numbers.length} ${numbers.length === 1 ? "number" : "numbers"}${series === "" ? "" : ` of ${series}`}${phrases.join("")}`;
+}
+
+/** Says which months the numbers without a date will count for: the last one that each can be of, but not a future one. */
+export function undatedLines({ series }: ImportPlan, today: string): readonly string[] {
+  const numbers = series.flatMap((one) => one.numbers);
+  const undated = numbers.filter(({ documentDate }) => documentDate === "");
+  if (undated.length === 0) return [];
+  const months = new Set(
+    undated.map(({ place: { date, period } }) => {
+      const isAhead = date === "" || (date > today && period.slice(0, 4) <= today.slice(0, 4));
+      return (isAhead ? today : date).slice(0, "YYYY-MM".length);
+    }),
+  );
+  const format = new Intl.DateTimeFormat("en-GB", { month: "long", year: "numeric", timeZone: "UTC" });
+  const names = abridge([...months].sort().map((month) => format.format(new Date(month))));
+  if (undated.length === numbers.length) return [`no dates: all count for ${names}`];
+  const lines = abridge([...new Set(undated.map(({ line }) => line))]);
+  return [`no date, or one outside the number's period: lines ${lines} count for ${names}`];
+}
+
+/** Says what importing the documents means, or why they are left out. */
 export function documentLines({ shared }: ImportPlan, { files }: JoinedList): readonly string[] {
-  const linked = files.filter(({ columns }) => columns.document !== undefined);
-  if (linked.length === 0) return [];
+  const names = [...new Set(files.flatMap(({ columns }) => columns.document ?? []))].join(", ");
+  if (names === "") return [];
   if (shared === undefined) {
-    const effect = "A later draw for one of them returns its old number; --no-documents leaves them out.";
-    return [`documents: ${linked.map((file) => columnShown(file, "document")).join(", ")}. ${effect}`];
+    return ["A later draw for one of these documents returns its old number; --no-documents leaves them out."];
   }
-  const names = [...new Set(linked.map(({ columns }) => columns.document))].join(", ");
   return [
     `documents are left out: column ${names} is not unique (${shared.documentRef} has ${shared.fullNumbers.join(" and ")}); --document-column chooses`,
   ];
 }
 
 /**
- * The numbers before the list that an import would skip.
+ * Names the numbers before the list that an import would skip.
  * @param missing how many a dry run skipped in all, by "period/scope key"; undefined without a dry run
  */
 export function skippedLines(
@@ -67,15 +103,28 @@ export function skippedLines(
       `before ${fullNumber}, ${range} would count as skipped${unless}: import older lists first, or all together`,
     ];
   });
-  return firstOf(lines, String);
+  return firstFew(lines, String);
 }
 
-function firstOf<One>(all: readonly One[], show: (one: One) => string): readonly string[] {
+/** The dates that a finding is about; "" for other findings. */
+export function describeDates({ kind, date, listedDates }: Finding): string {
+  if (kind === "date") return `${listedDates[0]} in the list, ${date} in Folio`;
+  return listedDates.length > 1 ? `dated ${abridge(listedDates)}` : "";
+}
+
+export function correctionLines(corrections: readonly Finding[]): readonly string[] {
+  return firstFew(
+    corrections,
+    ({ firstFullNumber, date, listedDates }) => `date of ${firstFullNumber}: ${date} becomes ${listedDates[0]}`,
+  );
+}
+
+function firstFew<Item>(all: readonly Item[], show: (item: Item) => string): readonly string[] {
   const shown = all.slice(0, SHOWN_MAX).map(show);
   return all.length > SHOWN_MAX ? [...shown, `  … and ${all.length - SHOWN_MAX} more: see -o json`] : shown;
 }
 
-/** Where the numbers come from. */
+/** Says how each file was read: the column of every role, the roles without one, and the columns that could have served. */
 export function sourceLines({ files, notes }: JoinedList): readonly string[] {
   const lines = files.flatMap((file) =>
     fileLines(file).map((line) => (files.length > 1 ? `${file.name}: ${line}` : line)),
@@ -84,24 +133,30 @@ export function sourceLines({ files, notes }: JoinedList): readonly string[] {
 }
 
 function fileLines(list: NumberList): readonly string[] {
-  const { assumedEncoding, sheets, dateFault, hasCounters } = list;
-  const lines = [`numbers: ${columnShown(list, hasCounters ? "counter" : "number")}`];
-  if (assumedEncoding !== undefined) {
-    lines.unshift(encodingHint(assumedEncoding));
-  }
+  const { assumedEncoding, sheets, dateFault, hasCounters, columns } = list;
   const read = sheets
     .filter(({ isRead }) => isRead)
-    .map(({ name, isHidden }) => `${name}${isHidden ? " (hidden)" : ""}`);
-  const others = sheets.filter(({ isRead }) => !isRead).map(({ name }) => name);
-  if (read.length > 0) lines.push(`sheets: ${read.join(", ")}`);
-  if (others.length > 0) lines.push(`sheets left out: ${others.join(", ")}; --sheet chooses`);
-  if (dateFault !== undefined) lines.push(`dates are left out: ${dateFault}`);
-  return lines;
+    .map(({ name, isHidden }) => (isHidden ? `${name} (hidden)` : name));
+  const unread = sheets.filter(({ isRead }) => !isRead).map(({ name }) => name);
+  const scopes = (["site", "partition", "type"] as const).filter((role) => hasCounters && role in columns);
+  return [
+    assumedEncoding !== undefined && encodingHint(assumedEncoding),
+    roleLine(list, hasCounters ? "counter" : "number", "numbers"),
+    roleLine(list, "date", "dates"),
+    dateFault !== undefined && `dates are left out: ${dateFault}`,
+    roleLine(list, "document", "documents"),
+    list.needsSeries ? roleLine(list, "series", "series") : "series: part of each number",
+    ...scopes.map((role) => `${role}s: column ${columns[role]}`),
+    read.length > 0 && `sheets: ${read.join(", ")}`,
+    unread.length > 0 && `sheets left out: ${unread.join(", ")}; --sheet chooses`,
+  ].filter((line) => line !== false);
 }
 
-/** "Invoice no. (INV2025-0001, INV2025-0002, INV2025-0003)" */
-function columnShown({ columns, examples }: NumberList, role: keyof NumberList["columns"]): string {
-  const { last: to } = columns;
-  const range = role !== "document" && to !== undefined ? ` to ${to}` : "";
-  return `column ${columns[role]}${range} (${examples[role]?.join(", ")})`;
+/** "dates: column Date (2025-01-07, 2025-01-09); --date-column can choose Due date" */
+function roleLine({ columns, examples, alternatives }: NumberList, role: ListRole, label: string): string {
+  const range = label === "numbers" && columns.last !== undefined ? ` to ${columns.last}` : "";
+  const found =
+    role in columns ? `column ${columns[role]}${range} (${examples[role]?.join(", ") || "empty"})` : "no column";
+  const others = alternatives[role];
+  return `${label}: ${found}${others === undefined ? "" : `; --${role}-column can choose ${abridge(others)}`}`;
 }

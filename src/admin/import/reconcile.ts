@@ -1,10 +1,10 @@
-import type { Days } from "../../sequence/definition/closed-periods.js";
+import { type Days, dayText } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
-import { equalText, namesNumber, placerOf, rendererAt } from "./match-numbers.js";
+import { equalText, hasNumber, placerOf, rendererAt } from "./match-numbers.js";
 
 /** Numbers that were handed out at once. */
 export interface Issue {
@@ -18,8 +18,12 @@ export interface Issue {
   readonly documentRef: string;
   /** RFC 3339. */
   readonly time: string;
-  /** The document's, in days since 1970-01-01; undefined if unknown. */
-  readonly day?: number | undefined;
+  /** The document's date as YYYY-MM-DD, which defaults to the day of the record. Absent if dates don't matter. */
+  readonly date?: string;
+  /** The numbers were imported without a date, so no period's list is expected to have them. */
+  readonly isUndated?: boolean;
+  /** The numbers keep the date of their reservation. */
+  readonly isConfirmation?: boolean;
 }
 
 /** Numbers that no document carries: released, void, or only reserved. */
@@ -33,17 +37,34 @@ export interface Ended {
   readonly time: string;
 }
 
-export const FINDING_KINDS = ["absent", "unknown", "ended", "twice", "document", "void"] as const;
+/** The kinds of findings, with the phrase for each. */
+export const FINDING_TEXTS = {
+  absent: "absent in the list",
+  unknown: "never handed out",
+  ended: "given up, but in the list",
+  twice: "for several documents in the list",
+  document: "for another document",
+  void: "void in the list, but not in Folio",
+  date: "with another date",
+} as const;
+
+/** A document's date, and when it was recorded. */
+interface Dating {
+  readonly date: string;
+  readonly time: string;
+}
 
 export interface Finding {
-  /** Absent in the list, unknown to Folio, there although its number was given up, there for several documents, for another one, or void only there. */
-  readonly kind: (typeof FINDING_KINDS)[number];
+  readonly kind: keyof typeof FINDING_TEXTS;
   readonly firstFullNumber: string;
   readonly lastFullNumber: string;
   readonly count: number;
   /** Of the list; none for what is absent there. */
   readonly lines: readonly Line[];
   readonly listedDocuments: readonly string[];
+  readonly listedDates: readonly string[];
+  /** The document's date in Folio; "" unless the finding is about the date. */
+  readonly date: string;
   readonly documentRef: string;
   /** When it was handed out; "" for what never was. */
   readonly time: string;
@@ -52,8 +73,8 @@ export interface Finding {
 }
 
 export interface ReconciliationOptions {
-  /** Whether the list's documents are compared: where the column clearly has them if absent. */
-  readonly documents?: "always" | "never" | undefined;
+  /** Always compare the documents. Otherwise they are only compared if most of them match Folio's. */
+  readonly hasDocumentIds?: boolean;
   /** Leaves out numbers that the sequence would never write. */
   readonly skipsOthers?: boolean;
   /** Numbers of other days need not be in the list. */
@@ -70,6 +91,8 @@ interface Listed {
   /** In all of its rows. */
   isVoid: boolean;
   ended: Ended | undefined;
+  /** The date of the number's latest issue. */
+  dating?: Dating;
   /** Where none of its documents is the one that it was handed out for. */
   other: Pick<Issue, "documentRef" | "time"> | undefined;
 }
@@ -96,6 +119,7 @@ export class Reconciliation {
   readonly #absent: Absent[] = [];
   /** By series, ascending in each. */
   readonly #ended = new Map<string, Ended[]>();
+  readonly #corrections = new Map<string, Dating>();
   readonly #options: ReconciliationOptions;
   /** Of the list's dates. */
   readonly #dates = { first: "\uffff", last: "" };
@@ -139,15 +163,19 @@ export class Reconciliation {
     return first === last ? first : undefined;
   }
 
+  /** Whether issues need their `date`. */
+  get needsDates(): boolean {
+    return this.#options.days !== undefined || this.#dates.last !== "";
+  }
+
   /** The list names documents, but hardly ever those that Folio knows: a column called Reference may have anything in it. */
   get hasOtherDocuments(): boolean {
-    return this.#options.documents === undefined && !this.#comparesDocuments;
+    return !this.#comparesDocuments;
   }
 
   get #comparesDocuments(): boolean {
     const { agreeing, differing } = this.#documents;
-    const { documents } = this.#options;
-    return documents === undefined ? agreeing >= differing : documents === "always";
+    return this.#options.hasDocumentIds === true || agreeing >= differing;
   }
 
   /** Call this before adding any issued number, in ascending order per series. */
@@ -158,8 +186,12 @@ export class Reconciliation {
     else known.push(ended);
   }
 
+  /** Records a corrected date. Call this before adding any issued number, oldest first. */
+  correct(fullNumber: string, correction: Dating): void {
+    this.#corrections.set(fullNumber, correction);
+  }
+
   issue(issue: Issue): void {
-    const isExpected = this.#expects(issue);
     const step = stepOf(issue);
     const textOf = this.#textsOf(issue);
     const allEnded = this.#ended.get(`${issue.period}/${issue.scopeKey}`) ?? [];
@@ -168,24 +200,26 @@ export class Reconciliation {
         const fullNumber = textOf(counter);
         const listed = this.#byNumber.get(fullNumber);
         const ended = endedAt(allEnded, counter);
-        if (ended === undefined) this.#compare(issue, { counter, fullNumber, isExpected }, listed);
+        if (ended === undefined) this.#compare(issue, counter, fullNumber, listed);
         else if (listed !== undefined) Object.assign(listed, { isIssued: true, ended });
       }
     }
   }
 
-  #compare(
-    issue: Issue,
-    { counter, fullNumber, isExpected }: Readonly<{ counter: number; fullNumber: string; isExpected: boolean }>,
-    listed: Listed | undefined,
-  ): void {
-    if (listed !== undefined) this.#meet(listed, issue);
-    else if (isExpected) this.#miss(issue, counter, fullNumber);
-    if (listed !== undefined || isExpected) this.#issued += 1;
+  #compare(drawn: Issue, counter: number, fullNumber: string, listed: Listed | undefined): void {
+    const correction = this.#corrections.get(fullNumber);
+    // An earlier correction was for the document that had the number before it was released.
+    const isCorrected = correction !== undefined && correction.time >= drawn.time;
+    const issue = isCorrected ? { ...drawn, date: correction.date, isUndated: false } : drawn;
+    if (listed === undefined && !this.#expects(issue)) return;
+    this.#issued += 1;
+    if (listed === undefined) this.#addAbsent(issue, counter, fullNumber);
+    else this.#match(listed, issue);
   }
 
   /** A number that a forced reset handed out again is right with either document. */
-  #meet(listed: Listed, { documentRef, time }: Issue): void {
+  #match(listed: Listed, { documentRef, time, date, isConfirmation }: Issue): void {
+    if (date !== undefined && !isConfirmation && time >= (listed.dating?.time ?? "")) listed.dating = { date, time };
     const isFirst = !listed.isIssued;
     listed.isIssued = true;
     const isCompared = documentRef !== "" && listed.documents.size > 0;
@@ -201,28 +235,41 @@ export class Reconciliation {
     const absent = this.#absent.map(({ issue, firstFullNumber, lastFullNumber, count }): Finding => {
       const { documentRef, time } = issue;
       const range = { firstFullNumber, lastFullNumber, count };
-      return { kind: "absent", ...range, lines: [], listedDocuments: [], documentRef, time, reason: "" };
+      return {
+        kind: "absent",
+        ...range,
+        lines: [],
+        listedDocuments: [],
+        listedDates: [],
+        date: "",
+        documentRef,
+        time,
+        reason: "",
+      };
     });
     return [
       ...absent,
-      ...this.#listed.filter(({ isIssued }) => !isIssued).map((one) => findingOf("unknown", one)),
+      ...this.#listed.filter(({ isIssued }) => !isIssued).map((one) => toFinding("unknown", one)),
       ...this.#listed
         .filter(({ ended, isVoid }) => ended !== undefined && !isVoid)
-        .map((one) => findingOf("ended", one)),
+        .map((one) => toFinding("ended", one)),
       ...this.#listed
         .filter(({ isVoid, isIssued, ended }) => isVoid && isIssued && ended === undefined)
-        .map((one) => findingOf("void", one)),
-      ...this.#listed.filter(isTwice).map((one) => findingOf("twice", one)),
+        .map((one) => toFinding("void", one)),
+      ...this.#listed.filter(isTwice).map((one) => toFinding("twice", one)),
       ...this.#listed
         .filter(({ other }) => hasDocuments && other !== undefined)
-        .map((one) => findingOf("document", one)),
+        .map((one) => toFinding("document", one)),
+      ...this.#listed
+        .filter(({ dates, dating }) => dates.size === 1 && dating !== undefined && !dates.has(dating.date))
+        .map((one) => toFinding("date", one)),
     ];
   }
 
   #read(list: Pick<NumberList, "each" | "hasCounters">): void {
     const placers = this.#forms.map((form) => placerOf(form, list.hasCounters));
     list.each((row) => {
-      if (!namesNumber(row)) return;
+      if (!hasNumber(row)) return;
       const found = placers.map((place) => place(row));
       const fitting = found.filter((one) => typeof one !== "string");
       // A counter may have been written in any of the forms, a full number is.
@@ -239,12 +286,13 @@ export class Reconciliation {
     });
   }
 
-  #enter({ line, documentRef, date, isVoid = false }: ListedNumber, reason: string, texts: readonly string[]): void {
+  #enter(row: ListedNumber, reason: string, texts: readonly string[]): void {
+    const { line, documentRef, date, exported, isVoid = false } = row;
     const [fullNumber = ""] = texts;
     let listed = this.#byNumber.get(fullNumber);
     if (listed === undefined) {
       if (this.#listed.length === ROWS_MAX) {
-        throw new ListError(`it has more than ${ROWS_MAX} numbers: take it in parts`, line);
+        throw new ListError(`it has more than ${ROWS_MAX} numbers: split it`, line);
       }
       const empty = { lines: [], documents: new Set<string>(), dates: new Set<string>() };
       listed = { fullNumber, ...empty, reason, isVoid, isIssued: false, ended: undefined, other: undefined };
@@ -255,7 +303,8 @@ export class Reconciliation {
     listed.isVoid &&= isVoid;
     if (documentRef !== "") listed.documents.add(equalText(documentRef));
     if (date === "") return;
-    listed.dates.add(date);
+    // A cancellation has its own date, and so has each event in Folio's export.
+    if (!isVoid && exported === undefined) listed.dates.add(date);
     if (date < this.#dates.first) this.#dates.first = date;
     if (date > this.#dates.last) this.#dates.last = date;
   }
@@ -267,9 +316,9 @@ export class Reconciliation {
   }
 
   /** A list of one year, or of one site, need not have the numbers of all. */
-  #expects({ period, scopeKey, day }: Issue): boolean {
+  #expects({ period, scopeKey, date = "", isUndated }: Issue): boolean {
     const { days } = this.#options;
-    if (days !== undefined && (day === undefined || day < days.first || day > days.last)) return false;
+    if (days !== undefined && (isUndated || date < dayText(days.first) || date > dayText(days.last))) return false;
     return period >= this.#periods.first && period <= this.#periods.last && this.#scopeKeys.has(scopeKey);
   }
 
@@ -284,7 +333,7 @@ export class Reconciliation {
     throw new Error(`no definition writes both ${firstFullNumber} and ${lastFullNumber}`);
   }
 
-  #miss(issue: Issue, counter: number, fullNumber: string): void {
+  #addAbsent(issue: Issue, counter: number, fullNumber: string): void {
     const last = this.#absent.at(-1);
     const isNext =
       last !== undefined &&
@@ -326,9 +375,9 @@ function stepOf({ ranges, count }: Issue): number {
   return distance === 0 ? 1 : distance / (count - ranges.length);
 }
 
-function findingOf(kind: Finding["kind"], listed: Listed): Finding {
-  const { fullNumber, lines, documents, other, ended } = listed;
-  const evidence = kind === "document" ? other : kind === "ended" ? ended : undefined;
+function toFinding(kind: Finding["kind"], listed: Listed): Finding {
+  const { fullNumber, lines, documents, dates, other, ended, dating } = listed;
+  const evidence = kind === "document" ? other : kind === "ended" ? ended : kind === "date" ? dating : undefined;
   return {
     kind,
     firstFullNumber: fullNumber,
@@ -336,6 +385,8 @@ function findingOf(kind: Finding["kind"], listed: Listed): Finding {
     count: 1,
     lines,
     listedDocuments: [...documents],
+    listedDates: [...dates],
+    date: kind === "date" ? (dating?.date ?? "") : "",
     documentRef: kind === "document" ? (other?.documentRef ?? "") : "",
     time: evidence?.time ?? "",
     reason: kind === "ended" ? (ended?.reason ?? "") : listed.reason,

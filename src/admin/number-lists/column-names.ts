@@ -1,94 +1,66 @@
-/** What a list may say of a number. */
+// What a column's name says about it. Cells decide which columns qualify; a name only breaks a tie or raises a doubt.
+// Patterns match plainName(), in the languages that books are commonly kept in.
+
 export const COLUMN_ROLES = ["number", "last", "counter", "date", "document", "site", "partition", "type"] as const;
 export type ColumnRole = (typeof COLUMN_ROLES)[number];
 
-/** Words without accents, blanks and punctuation, in the languages that accounts are kept in around here. */
-const PAPER =
-  "(?:sales|customer|tax|verkaufs|ausgangs)?(?:invoice|bill|document|doc|voucher|creditnote|creditmemo|deliverynote|packingslip|receipt|cheque|check|ticket|quote|quotation|rechnungs?|belegs?|bons?|quittungs?|schecks?|angebots?|dokumenten?|gutschrifts?|lieferscheins?|facture|recu|document|factura|documento|comprobante|recibo|fattura|ricevuta|factuur|faktury|faktura|paragonu?|fakturan?|doklad[uy]?|fatura|dokument(?:u)?|bilag|lasku)";
-const NUMBER_WORD = "(?:numbers?|nums?|nos?|nrs?|nummern?|numeros?|numer[oy]?|cislo|numarasi|numero|n|#)";
-const NUMBER = `(?:${NUMBER_WORD}|id)`;
-const LINK = "(?:de|del|della|di|da|do|van|la)*";
-const FIRST = "(?:from|first|start(?:ing)?|begin(?:ning)?|min|von|debut|erster?|du|premiere?|desde|dal?|van|od)";
-const LAST = "(?:to|until|through|thru|last|end(?:ing)?|max|bis|fin|letzter?|au|derniere?|hasta|al?|tot|do)";
-const PLAIN_NUMBER = `(?:full|range)?(?:${PAPER})?(?:${NUMBER})?${LINK}`;
+const INVOICE =
+  "(?:sales|customer|tax|verkaufs|ausgangs)?(?:invoice|bill|rechnungs?|facture|factura|fattura|factuur|faktury|fakturan?|fatura|lasku)";
+const DOCUMENT = "(?:sales)?(?:document|doc|belegs?|dokument(?:en|u)?|documento|comprobante|doklad[uy]?|bilag|piece)";
+const OTHER_PAPER =
+  "(?:sales)?(?:voucher|creditnote|creditmemo|deliverynote|packingslip|receipt|cheque|check|ticket|quote|quotation|bons?|quittungs?|schecks?|angebots?|gutschrifts?|lieferscheins?|recu|recibo|ricevuta|paragonu?)";
+const PAPER = `(?:${INVOICE}|${DOCUMENT}|${OTHER_PAPER})`;
+const NUMBER = "(?:numbers?|nums?|nos?|nrs?|nummern?|numeros?|numer[oy]?|cislo|numarasi|n|#)";
+const DATE = "(?:date|datum|dato|data|fecha|tarihi?)";
+const OF = "(?:de|del|della|di|da|do|van|la|of)*";
 
-const NAMES: Readonly<Record<Exclude<ColumnRole, "last">, readonly RegExp[]>> = {
-  number: [
-    new RegExp(`^(?:full)?${NUMBER}$`),
-    new RegExp(`^(?:fullnumber|${PAPER})$`),
-    new RegExp(`^${PAPER}${LINK}${NUMBER}$`),
-    new RegExp(`^${NUMBER}${LINK}${PAPER}$`),
-    /^(?:发票号码?|發票號碼|請求書番号|伝票番号|belegfeld1)$/,
-  ],
-  counter: [
-    /^(?:counter|sequence|seq|sequencenumber|lfdnr|lfd|laufendenummer|laufnummer|zahler|compteur|contador|contatore|teller)$/,
-  ],
-  date: [
-    /^(?:date|datum|fecha|data|dato|paivays|paivamaara|tarih|日期|日付|day|tag)$/,
-    new RegExp(`^${PAPER}${LINK}(?:date|datum|dato|data|tarihi)$`),
-    new RegExp(`^(?:date|fecha|data|datum)${LINK}${PAPER}$`),
-    /^(?:invoicebilldate|transactiondate|dateofissue|issuedate|issued|issuedon|postingdate|ausstellungsdatum|buchungsdatum|dateemission|datewystawienia|datawystawienia)$/,
-  ],
-  document: [
-    /^(?:documentref(?:erence)?|reference|referenz|ref|referencia|riferimento|externalref(?:erence)?)$/,
-    /^(?:sales)?(?:order|auftrags?|bestell(?:ungs?)?|commande|pedido|ordine|zamowieni[ea]|objednavk[ay]|siparis)(?:numbers?|nums?|nos?|nrs?|nummer|id|ref)?$/,
-    /^(?:numero|numer|no|n)(?:de|di|do)?(?:commande|pedido|ordine|zamowienia)$/,
-  ],
-  site: [/^(?:site|standort|filiale|niederlassung|branch|location|sede|sucursal|werk)$/],
-  partition: [/^(?:partition)$/],
-  type: [/^(?:type|documenttype|doctype|belegart|dokumentart|typ|tipo|typededocument)$/],
+function oneOf(...patterns: readonly string[]): RegExp {
+  return new RegExp(`^(?:${patterns.join("|")})$`);
+}
+
+/** Both word orders: "invoice number" and "numéro de facture". */
+function compound(subject: string, noun: string): string {
+  return `${subject}${OF}${noun}|${noun}${OF}${subject}`;
+}
+
+const NUMBER_NAMES = {
+  invoice: oneOf(compound(INVOICE, NUMBER), INVOICE, "(?:first)?fullnumber", "发票号码?|發票號碼|請求書番号"),
+  document: oneOf(compound(DOCUMENT, NUMBER), "伝票番号|belegfeld1"),
+  /** Such as "Quote no.". The list may be about these papers, or only refer to them. */
+  paper: oneOf(compound(OTHER_PAPER, `(?:${NUMBER}|id)?`)),
+  /** Such as "No." or "Invoice ID", which may be a row number or a database key. */
+  generic: oneOf(NUMBER, "id", PAPER, compound(PAPER, "id")),
 };
+export type NumberName = keyof typeof NUMBER_NAMES;
 
-/** They hold whole numbers, too, but never those of documents. */
-const OTHERS =
-  /^(?:.*(?:amount|total|sum|price|balance|tax|vat|betrag|summe|preis|saldo|steuer|montant|prix|solde|importe|precio|importo|prezzo|bedrag|prijs|kwota|cena|castka|belopp|belob).*|net|gross|debit|credit|paid|open|qty|quantity|count|items?|pos|position|line|row|netto|brutto|soll|haben|mwst|ust|menge|anzahl|zeile|quantite|qte|tva|ht|ttc|cantidad|iva|year|month|period|jahr|monat|periode|zip|postcode|plz|phone|tel|telefon|fax|(?:customer|client|account|supplier|vendor|kunden?|konto|debitor|kreditor|lieferanten?|compte)(?:number|no|nr|num|nummer|id)?)$/;
+const DOCUMENT_DATE = oneOf(
+  compound(`(?:${INVOICE}|${DOCUMENT}|invoicebill|issued?|ausstellungs|d?emission|emision|wystawienia)`, DATE),
+  "issued(?:on|at)?",
+);
+const ORDER =
+  "(?:sales)?(?:order|auftrags?|bestell(?:ungs?)?|commande|pedido|ordine|zamowieni[ea]|objednavk[ay]|siparis)";
 
-/** "VAT invoice no" is not an amount of tax. */
-const TAX_WORD = /vat|tax|steuer/;
-const TAX_PAPER = new RegExp(`^${NUMBER}?(?:${PAPER}|inv)${NUMBER}?$`);
+const ROLE_NAMES: readonly (readonly [ColumnRole, RegExp])[] = [
+  ...Object.values(NUMBER_NAMES).map((pattern) => ["number", pattern] as const),
+  ["counter", oneOf("counter|sequence|seq|sequencenumber|lfdnr|lfd|laufendenummer|laufnummer|zahler")],
+  ["counter", oneOf("compteur|contador|contatore|teller")],
+  ["date", DOCUMENT_DATE],
+  ["date", oneOf(DATE, "paivays|paivamaara|日期|日付|day|tag|transactiondate|postingdate|buchungsdatum")],
+  ["document", oneOf("documentref(?:erence)?|reference|referenz|ref|referencia|riferimento|externalref(?:erence)?")],
+  ["document", oneOf(ORDER, compound(ORDER, `(?:${NUMBER}|id|ref)`))],
+  ["site", oneOf("site|standort|filiale|niederlassung|branch|location|sede|sucursal|werk")],
+  ["partition", oneOf("partition")],
+  ["type", oneOf("type|documenttype|doctype|belegart|dokumentart|typ|tipo|typededocument")],
+];
+
 const IN_UTC = /[\s_([]+(?:UTC|GMT)[)\]]?$/i;
 
-/** "Date (UTC)" */
+/** Whether a name such as "Date (UTC)" gives the column's time zone. */
 export function namesUtc(name: string): boolean {
   return IN_UTC.test(name.normalize("NFKC"));
 }
 
-/** What a column of that name holds; undefined: nothing that is known by its name. */
-export function roleOfName(name: string): ColumnRole | undefined {
-  const plain = plainName(name.normalize("NFKC").replace(IN_UTC, ""));
-  return COLUMN_ROLES.find((role) => role !== "last" && NAMES[role].some((pattern) => pattern.test(plain)));
-}
-
-const SURE = [
-  new RegExp(`^(?:(?:first)?fullnumber|${PAPER}${LINK}${NUMBER_WORD}|${NUMBER_WORD}${LINK}${PAPER})$`),
-  /^(?:发票号码?|發票號碼|請求書番号|伝票番号|belegfeld1)$/,
-];
-const GENERAL = new RegExp(`^${NUMBER}$`);
-
-/**
- * How much a column's name says that the documents' numbers are there: 3 for "Invoice no.", 2 for "Invoice", 1 for "No." or
- * "Order", which may be something else; 0 says nothing, and -1 that they are not.
- */
-export function rankOfName(name: string): number {
-  const plain = plainName(name);
-  if (SURE.some((pattern) => pattern.test(plain))) return 3;
-  const role = roleOfName(name);
-  if (role === "number") return GENERAL.test(plain) ? 1 : 2;
-  if (role === "document") return 1;
-  if (TAX_PAPER.test(plain.replace(TAX_WORD, ""))) return 0;
-  return role === undefined && !OTHERS.test(plain) ? 0 : -1;
-}
-
-const FIRST_OF_RANGE = new RegExp(`^(?:${FIRST}${PLAIN_NUMBER}|${PLAIN_NUMBER}${FIRST})$`);
-const LAST_OF_RANGE = new RegExp(`^(?:${LAST}${PLAIN_NUMBER}|${PLAIN_NUMBER}${LAST})$`);
-
-/** The columns that may hold the first and the last of numbers that follow each other: From and To, Nr. von and Nr. bis. */
-export function rangeIn(names: readonly string[]): { readonly first: number; readonly last: number } | undefined {
-  const first = names.findIndex((name) => FIRST_OF_RANGE.test(plainName(name)));
-  const last = names.findIndex((name) => LAST_OF_RANGE.test(plainName(name)));
-  return first === -1 || last === -1 || first === last ? undefined : { first, last };
-}
-
+/** Lowercases a name and strips its accents, spaces and punctuation. */
 export function plainName(name: string): string {
   return name
     .normalize("NFKD")
@@ -98,4 +70,115 @@ export function plainName(name: string): string {
     .replaceAll("ø", "o")
     .replaceAll("ß", "ss")
     .replace(/[^\p{L}\p{N}#]/gu, "");
+}
+
+function withoutZone(name: string): string {
+  return plainName(name.normalize("NFKC").replace(IN_UTC, ""));
+}
+
+function words(name: string): readonly string[] {
+  return name.split(/[^\p{L}\p{M}#]+|(?<=\p{Ll})(?=\p{Lu})/u).map(plainName);
+}
+
+/** The role that a name stands for, if it is a known one. */
+export function roleOfName(name: string): ColumnRole | undefined {
+  const plain = withoutZone(name);
+  return ROLE_NAMES.find(([, pattern]) => pattern.test(plain))?.[0];
+}
+
+/** Whose number a name says that the column holds. */
+export function numberName(name: string): NumberName | undefined {
+  const plain = plainName(name);
+  return (Object.keys(NUMBER_NAMES) as NumberName[]).find((kind) => NUMBER_NAMES[kind].test(plain));
+}
+
+const PAPER_NUMBER = oneOf(compound(PAPER, NUMBER));
+
+/** Whether a text such as "Invoice no." can only be a column's name. A lone "Invoice" may be a type or a subtitle. */
+export function namesPaperNumber(text: string): boolean {
+  return PAPER_NUMBER.test(plainName(text));
+}
+
+/** Whether a name may be an abbreviation or a variant of "invoice". */
+export function mentionsInvoice(name: string): boolean {
+  return /inv|bill|rech|fa[ckt]t|fatur|^re(?:nr|nummer)$/.test(plainName(name));
+}
+
+const AMOUNT_WORD = oneOf(
+  ".*(?:amount|total|price|balance|betrag|summe|preis|saldo|steuer)",
+  "sum|tax|vat|montant|prix|solde|importe|precio|importo|prezzo|bedrag|prijs|kwota|cena|castka|belopp|belob",
+);
+const NUMBER_WORD = oneOf(NUMBER, "inv|id|.*nr|.*nummer");
+const OTHER_FIGURE = oneOf(
+  "net|gross|debit|credit|paid|open|qty|quantity|count|items?|pos|position|line|row|netto|brutto|soll|haben|mwst|ust",
+  "menge|anzahl|zeile|quantite|qte|tva|ht|ttc|cantidad|iva|year|month|period|jahr|monat|periode",
+  "zip|postcode|plz|phone|tel|telefon|fax",
+  `(?:customer|client|account|supplier|vendor|kunden?|konto|debitor|kreditor|lieferanten?|compte)(?:${NUMBER}|id)?`,
+);
+
+/** Whether a name plainly says that its whole numbers are amounts, quantities or customers, and not documents' numbers. */
+export function namesOtherFigure(name: string): boolean {
+  const role = roleOfName(name);
+  if (role !== undefined) return role !== "number" && role !== "counter" && role !== "document";
+  const all = words(name);
+  const isAmount = all.some((word) => AMOUNT_WORD.test(word));
+  // "VAT invoice no" is not an amount of tax.
+  const isNumber =
+    all.some((word) => NUMBER_WORD.test(word)) || /^(?:vat|steuer)(?:invoice|rechnung)$/.test(all.join(""));
+  return OTHER_FIGURE.test(plainName(name)) || (isAmount && !isNumber);
+}
+
+/** Whether a name says whose date it is: "Invoice date", or "Receipt date" beside the number column "Receipt no.". */
+export function namesDocumentDate(name: string, numberColumn: string): boolean {
+  const plain = withoutZone(name);
+  const subject = plain.replace(new RegExp(`^${DATE}${OF}|${DATE}$`), "");
+  return (
+    DOCUMENT_DATE.test(plain) || (subject !== plain && subject.length >= 3 && plainName(numberColumn).includes(subject))
+  );
+}
+
+const OTHER_DATE =
+  /due|paid|pay|settle|deliver|ship|order|quot|expir|valid|modif|updat|print|export|birth|fall?ig|faellig|zahl|liefer|leistung|auftrag|bestell|echeance|paiement|reglement|livraison|venc|pag[oa]|scadenz|verval|betaal|platnos|splatnos|forfall/;
+
+/** Whether a name says that its date is another event's, such as "Due date". */
+export function namesOtherDate(name: string): boolean {
+  return OTHER_DATE.test(plainName(name));
+}
+
+const OTHER_SUBJECT = new RegExp(
+  [
+    "customer|client|contact|account|supplier|vendor|kunde|konto|debitor|kreditor|compte|compaux|user|person|name$",
+    "item|product|artikel|sku|unit|tracking|project|kost|descr|memo|notes?$|text$|libelle",
+    "tax|gst|^vat|ustid|steuer|currency|devise|wkz|wahrung|moneda|valuta|terms|payment|bank|iban|sollhaben",
+    "addr|postal|zip|city|country|^land|state|status|region|place|phone|mobile|mail",
+  ].join("|"),
+);
+
+/** Whether a name says that the column describes a customer, an item, a tax or a payment, and not the document. */
+export function namesOtherSubject(name: string): boolean {
+  return namesOtherFigure(name) || (roleOfName(name) === undefined && OTHER_SUBJECT.test(plainName(name)));
+}
+
+const INTERNAL_ID = oneOf(
+  `(?:transaction|entry|ecriture|journal|record|internal|estimate|purchaseorder|po)(?:${NUMBER}|id)?`,
+  "sr|.*[gu]uid|beleglink|belegfeld2",
+);
+
+/** Whether a name stands for the old system's own key, or for another paper's number. The new system rarely knows these. */
+export function namesForeignId(name: string): boolean {
+  const role = roleOfName(name);
+  return role === "number" || role === "counter" || INTERNAL_ID.test(plainName(name));
+}
+
+const FIRST = "(?:from|first|start(?:ing)?|begin(?:ning)?|min|von|debut|erster?|du|premiere?|desde|dal?|van|od)";
+const LAST = "(?:to|until|through|thru|last|end(?:ing)?|max|bis|fin|letzter?|au|derniere?|hasta|al?|tot|do)";
+const RANGE_SUBJECT = `(?:full|range)?${PAPER}?(?:${NUMBER}|id)?`;
+const FIRST_OF_RANGE = oneOf(compound(RANGE_SUBJECT, FIRST));
+const LAST_OF_RANGE = oneOf(compound(RANGE_SUBJECT, LAST));
+
+/** Finds a pair of names such as From and To, for the first and last number of a range. */
+export function findRange(names: readonly string[]): { readonly first: number; readonly last: number } | undefined {
+  const first = names.findIndex((name) => FIRST_OF_RANGE.test(plainName(name)));
+  const last = names.findIndex((name) => LAST_OF_RANGE.test(plainName(name)));
+  return first === -1 || last === -1 || first === last ? undefined : { first, last };
 }

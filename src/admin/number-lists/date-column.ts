@@ -1,8 +1,8 @@
 import { type CivilDate, daysFromCivil, formatCivilDate, isSameDay } from "../../sequence/definition/civil-date.js";
 import { ListError } from "../spreadsheet/errors.js";
 import type { Line } from "../spreadsheet/rows.js";
-import { localDayReader } from "./local-day.js";
 import { DATE_ORDERS, type DateOrder, readWrittenDate, readWrittenTime, type WrittenDate } from "./parse-date.js";
+import { ListQuestion } from "./question.js";
 
 const ORDER_NAMES: Readonly<Record<DateOrder, string>> = {
   dmy: "day, month, year",
@@ -40,15 +40,16 @@ export class DateColumn {
   }
 
   /**
-   * @param asked how days are written, where the user said it
-   * @param timeZone the sequence's: a time that names its zone is of the day that it was there
+   * @param given the order of day and month, if the user gave it
+   * @param timeZone the sequence's; a time with a zone counts for the day that it was there
+   * @param likely the orders that fit the list's other dates too
    * @returns each text's day as YYYY-MM-DD
-   * @throws ListError where the dates contradict each other, or may mean two things
+   * @throws ListError if the dates contradict each other; ListQuestion if they are ambiguous
    */
-  days(asked: DateOrder | undefined, timeZone: string): ReadonlyMap<string, string> {
+  days(given: DateOrder | undefined, timeZone: string, likely: readonly DateOrder[] = []): ReadonlyMap<string, string> {
     const [other] = this.#others;
     if (this.#found.size === 0 && other !== undefined) throw new ListError(notADate(other[0]), other[1]);
-    const order = asked ?? this.#order();
+    const order = given ?? this.#order(likely);
     const localDay = localDayReader(timeZone);
     // Many programs write a plain date as midnight in UTC.
     const hasTimes = [...this.#found.keys()].some((text) => (readWrittenTime(text)?.minutes ?? 0) > 0);
@@ -64,10 +65,12 @@ export class DateColumn {
     return days;
   }
 
-  #order(): DateOrder {
+  #order(likely: readonly DateOrder[]): DateOrder {
     const found = [...this.#found];
-    const fitting = DATE_ORDERS.filter((order) => found.every(([, { date }]) => date[order] !== undefined));
-    if (fitting.length === 0) throw this.#contradiction();
+    const possible = DATE_ORDERS.filter((order) => found.every(([, { date }]) => date[order] !== undefined));
+    if (possible.length === 0) throw this.#contradiction();
+    const agreed = possible.filter((order) => likely.includes(order));
+    const fitting = agreed.length > 0 ? agreed : possible;
     // Dates of one list lie close together: 25-12-31 is no day of 2031 if all others are of 2001 to 2030.
     const years = new Map(
       fitting.map((order) => [order, new Set(found.map(([, { date }]) => date[order]?.year)).size]),
@@ -77,9 +80,18 @@ export class DateColumn {
     for (const [text, { date, line }] of found) {
       const other = others.find((one) => !isSameDay(date[order] as CivilDate, date[one]));
       if (other === undefined) continue;
-      const choices = [order, other].map((one) => `--date-order ${one} (${formatCivilDate(date[one] as CivilDate)})`);
-      throw new ListError(
-        `${shown(text)} may be two days, and no other date of the list tells which: say ${choices.join(" or ")}`,
+      const readings = [order, other].map((dateOrder) => ({
+        dateOrder,
+        day: formatCivilDate(date[dateOrder] as CivilDate),
+      }));
+      const flags = readings.map(({ dateOrder, day }) => `--date-order ${dateOrder} (${day})`);
+      const choices = readings.map(({ dateOrder, day }) => ({
+        label: `${day} (${ORDER_NAMES[dateOrder]})`,
+        answer: { dateOrder },
+      }));
+      throw new ListQuestion(
+        `${shown(text)} may be two days, and no other date in the list tells which: give ${flags.join(" or ")}`,
+        { text: `Which day is ${shown(text)}?`, choices },
         line,
       );
     }
@@ -102,4 +114,10 @@ function notADate(text: string): string {
 
 function shown(text: string): string {
   return JSON.stringify(text.slice(0, 40));
+}
+
+/** Returns a function from epoch milliseconds to the day in that time zone, as YYYY-MM-DD. */
+export function localDayReader(timeZone: string): (time: number) => string {
+  const format = new Intl.DateTimeFormat("en-CA", { timeZone, year: "numeric", month: "2-digit", day: "2-digit" });
+  return (time) => format.format(time);
 }

@@ -1,5 +1,5 @@
-/** What Folio's own exports say of a row's numbers: reserved ones appear with their counters only, and a batch may have gaps. */
-export interface OwnRow {
+/** A row of Folio's own export. A reservation has only counters, and a batch may have gaps, so both need `ranges`. */
+export interface ExportedRow {
   readonly ranges: string;
   readonly prefix: string;
   readonly period: string;
@@ -7,22 +7,24 @@ export interface OwnRow {
   readonly time: string;
 }
 
-const NAMES = ["ranges", "period", "time", "kind", "first_full_number"] as const;
-/** Their numbers are listed by the rows that handed them out. */
+/** Record kinds whose numbers are already listed by the rows that issued them. */
 const ENDED = ["released", "voided"];
 
-/** @returns undefined for a list of another program */
-export function ownRowReader(names: readonly string[]): ((cells: readonly string[]) => OwnRow) | undefined {
-  const [ranges = -1, period = -1, time = -1, kind = -1] = NAMES.map((name) => names.indexOf(name));
-  if (NAMES.some((name) => !names.includes(name))) return undefined;
+export function isFolioExport(names: readonly string[]): boolean {
+  return ["ranges", "period", "time", "kind", "first_full_number"].every((name) => names.includes(name));
+}
+
+/** @returns undefined for another program's list */
+export function exportedRowReader(names: readonly string[]): ((cells: readonly string[]) => ExportedRow) | undefined {
+  if (!isFolioExport(names)) return undefined;
   return (cells) => {
-    const cell = (place: number) => cells[place] ?? "";
-    const prefix = cell(names.indexOf("prefix"));
-    return { prefix, ranges: ENDED.includes(cell(kind)) ? "" : cell(ranges), period: cell(period), time: cell(time) };
+    const cell = (name: string) => cells[names.indexOf(name)] ?? "";
+    const ranges = ENDED.includes(cell("kind")) ? "" : cell("ranges");
+    return { prefix: cell("prefix"), ranges, period: cell("period"), time: cell("time") };
   };
 }
 
-/** How many numbers a row stands for that is written as calls that import take it; elsewhere "count" counts other things. */
+/** Reads `count` in rows shaped like the body of POST /import. In other lists, a "count" column counts other things. */
 export function countReader(names: readonly string[]): ((cells: readonly string[]) => number) | undefined {
   const place = names.includes("full_number") ? names.indexOf("count") : -1;
   return place === -1 ? undefined : (cells) => Number(cells[place] || 1);

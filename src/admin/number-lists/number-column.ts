@@ -1,97 +1,156 @@
-import { ListError } from "../spreadsheet/errors.js";
-import { type Row, textsIn } from "../spreadsheet/rows.js";
-import { type ColumnRole, rangeIn, rankOfName, roleOfName } from "./column-names.js";
-import { numberReading } from "./number-text.js";
+import {
+  findRange,
+  mentionsInvoice,
+  type NumberName,
+  namesOtherFigure,
+  numberName,
+  roleOfName,
+} from "./column-names.js";
+import { joinedReading, numberReading } from "./number-text.js";
+import { areIdentical, askForColumn, type Candidate, type ColumnChoice, choose } from "./question.js";
+import { type ColumnCriteria, describeColumns, findColumn, NoNumbers, type Table } from "./table.js";
 
-export interface ColumnQuestion {
-  /** Whether a text is a full number of the sequence. */
-  readonly fits: (text: string) => boolean;
-  /** Such a number, for messages. */
-  readonly example: string;
-  /** What the user said: a column's name, or its place: 3, or C. */
-  readonly named: Readonly<Partial<Record<ColumnRole, string>>>;
-  /** The other columns of a number that stands in several, in order. */
-  readonly numberParts?: readonly string[] | undefined;
+/** A table whose numbers have been found. */
+export interface NumberTable extends Table {
+  /** Whether it has bare counters instead of full numbers. */
+  readonly hasCounters: boolean;
+  /** The columns that make up a number; usually one. */
+  readonly parts: readonly [number, ...number[]];
+  /** The column with the last number of each row's range. */
+  readonly last: number | undefined;
+  readonly numbers: ColumnChoice;
+  /** Whether the column's name says that it holds documents' numbers. */
+  readonly isPlainlyNamed: boolean;
+  /** Undoes what a spreadsheet did to a number. */
+  readonly repair: (text: string) => string;
+  readonly numberIn: (cells: readonly string[]) => string;
 }
 
-interface Candidate {
-  readonly place: number;
-  readonly rank: number;
-  readonly role: ColumnRole | undefined;
-  /** How many of its texts are numbers of the sequence. */
-  readonly fitting: number;
-  readonly texts: readonly string[];
+interface Column extends Candidate {
+  readonly sample: string[];
+  readonly kind: NumberName | undefined;
+  /** Whether any cell is a number of the sequence. */
+  hasNumbers: boolean;
 }
 
-const EXAMPLES = 3;
-const COLUMNS_SHOWN = 6;
-/** A column that refers to other documents, such as "cancels", has fewer numbers than the one with their own. */
-const CLEARLY = 2;
+const SAMPLE_CELLS = 200;
+const FIGURE = /^[-\d.,'’\s]+$/;
 
-/**
- * Numbers with letters or signs in them are known by what they are, and a column's name decides where several have such ones. Any
- * number may be an amount, too: where the sequence writes digits alone, the name comes first.
- * @returns undefined where no column may hold them
- * @throws ListError where several may
- */
-export function numberColumn(
-  names: readonly string[],
-  below: readonly Row[],
-  question: ColumnQuestion,
-): number | undefined {
-  const all = candidatesOf(names, below, question);
-  const hasDigitsOnly = /^\d+$/.test(question.example);
-  const most = Math.max(0, ...all.map(({ fitting }) => fitting));
-  if (most === 0) return named(all);
-  let likely = all.filter(({ fitting, rank }) => fitting > 0 && (rank >= 0 || !hasDigitsOnly));
-  if (!hasDigitsOnly) {
-    const main = likely.filter(({ fitting }) => fitting * CLEARLY > most);
-    likely = main.some(({ rank }) => rank > 0) || main.length === 1 ? main : likely;
+/** Whether the sequence's numbers are only digits, so that any amount or row number looks like one. */
+export function isDigitsOnly({ example }: Pick<ColumnCriteria, "example">): boolean {
+  return /^\d+$/.test(example);
+}
+
+/** @throws ListQuestion if several columns may hold the numbers; NoNumbers if none does */
+export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable {
+  const { named, numberParts = [] } = criteria;
+  const range = findRange(table.names);
+  const namedLast = named.last === undefined ? undefined : findColumn(table, named.last);
+  const columns = scanColumns(table, criteria, range?.first);
+  const name = named.number ?? named.counter;
+  const unclaimed = columns.filter(({ place }) => place !== range?.last && place !== namedLast);
+  const numbers =
+    name === undefined ? chooseNumbers(table, unclaimed, criteria) : choose(columns[findColumn(table, name)], []);
+  const main = columns[numbers.chosen?.place ?? -1];
+  if (main === undefined) {
+    const columnList = describeColumns(table.names);
+    throw new NoNumbers(
+      `no column holds numbers such as ${criteria.example}; ${columnList}: choose with --number-column`,
+    );
   }
-  const rank = Math.max(...likely.map((one) => one.rank));
-  const best = likely.filter((one) => one.rank === rank);
-  const possible = hasDigitsOnly && rank === 1 ? all.filter((one) => best.includes(one) || isRival(one)) : best;
-  if (possible.length > 1) throw doubt(names, possible);
-  return best[0]?.place;
+  const hasCounters =
+    name === undefined ? !main.hasNumbers && roleOfName(main.name) === "counter" : named.number === undefined;
+  const fits = hasCounters ? () => false : criteria.fits;
+  const repair = numberReading(fits, main.sample);
+  const parts = [main.place, ...numberParts.map((part) => findColumn(table, part))] as const;
+  const join = joinedReading(fits, parts.length);
+  return {
+    ...table,
+    hasCounters,
+    parts,
+    last: namedLast ?? (range?.first === main.place ? range.last : undefined),
+    numbers,
+    isPlainlyNamed: namesOwnNumber(main),
+    repair,
+    numberIn: (cells) =>
+      parts.length === 1 ? repair(cells[main.place] ?? "") : join(parts.map((place) => cells[place] ?? "")),
+  };
 }
 
-/** Order, ID and No. say too little to win against such a column: an unknown name may mean "invoice". */
-function isRival({ rank, role, fitting, texts }: Candidate): boolean {
-  if (rank > 1) return texts.some((text) => /\d/.test(text));
-  const bare = Math.max(fitting, texts.filter((text) => /^\d+$/.test(text)).length);
-  return (rank === 0 || role === "counter") && bare > 0 && bare * CLEARLY >= texts.length;
+/** Reads every row, since a column may be empty, or hold other documents' numbers, for thousands of them. */
+function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number | undefined): readonly Column[] {
+  const { fits } = criteria;
+  const repair = numberReading(fits, ["1"]);
+  const mayBeFigure = isDigitsOnly(criteria);
+  const isNumber = (text: string) => fits(text) || ((mayBeFigure || !FIGURE.test(text)) && fits(repair(text)));
+  const columns = table.names.map((name, place): Column => {
+    const kind = numberName(name) ?? (place === rangeStart ? "document" : undefined);
+    return { place, name, kind, sample: [], hasNumbers: false };
+  });
+  table.each((cells) => {
+    for (const column of columns) {
+      const text = cells[column.place] ?? "";
+      if (text === "") continue;
+      if (!column.hasNumbers && /\p{N}/u.test(text) && isNumber(text)) {
+        column.hasNumbers = true;
+        // Examples should show the sequence's numbers, even if they start far down.
+        if (column.sample.length === SAMPLE_CELLS) column.sample.length = 0;
+      }
+      if (column.sample.length < SAMPLE_CELLS) column.sample.push(text);
+    }
+  });
+  return columns;
 }
 
-/** Where nothing there is a number as it should be: the list then says of each what is wrong. */
-function named(all: readonly Candidate[]): number | undefined {
-  const likely = all.filter(({ role, texts }) => role === "number" && texts.some((text) => /\d/.test(text)));
-  const [best, other] = likely.sort((one, two) => two.rank - one.rank || one.place - two.place);
-  return best !== undefined && (best.rank > 1 || other === undefined) ? best.place : undefined;
-}
-
-function candidatesOf(names: readonly string[], below: readonly Row[], { fits }: ColumnQuestion): readonly Candidate[] {
-  const width = Math.max(names.length, ...below.map(({ cells }) => cells.length));
-  const range = rangeIn(names);
-  return Array.from({ length: width }, (_, place) => {
-    const texts = textsIn(below, place);
-    const read = numberReading(fits, texts);
-    const name = names[place] ?? "";
-    const [rank, role] = [rankOfName(name), roleOfName(name)];
-    const fitting = texts.filter((text) => fits(read(text))).length;
-    return { place, rank: place === range?.first ? Math.max(2, rank) : rank, role, fitting, texts };
-  }).filter(({ place }) => place !== range?.last);
-}
-
-function doubt(names: readonly string[], candidates: readonly Candidate[]): ListError {
-  const phrases = candidates
-    .slice(0, COLUMNS_SHOWN)
-    .map(({ place, texts }) => `${names[place] || `column ${place + 1}`} (${examplesOf(texts).join(", ")})`);
-  return new ListError(
-    `several columns may hold the numbers: ${phrases.join(" and ")}. Name the right one by --number-column; where they are the first and the last of several numbers, name the last by --last-column`,
+function chooseNumbers(table: Table, columns: readonly Column[], criteria: ColumnCriteria): ColumnChoice {
+  const isBare = isDigitsOnly(criteria);
+  const candidates = columns.filter(({ hasNumbers, name }) => hasNumbers && !(isBare && namesOtherFigure(name)));
+  if (candidates.length === 0) return choose(chooseByName(table, columns), []);
+  const winner = plainlyNamed(candidates, isBare);
+  if (winner !== undefined) return choose(winner, candidates);
+  // If "Invoice no." has other numbers, or none at all, the column that fits is probably something else.
+  const rivals = columns.filter((one) => !one.hasNumbers && namesOwnNumber(one) && (isBare || hasDigits(one)));
+  if (rivals.length === 0 && (candidates.length === 1 || areIdentical(table, candidates))) {
+    return choose(candidates[0], candidates);
+  }
+  throw askForColumn(
+    "number",
+    table,
+    columns.filter((one) => candidates.includes(one) || rivals.includes(one)),
   );
 }
 
-/** For messages. */
-export function examplesOf(texts: readonly string[]): readonly string[] {
-  return [...new Set(texts)].slice(0, EXAMPLES).map((text) => (text.length > 40 ? `${text.slice(0, 40)}…` : text));
+/**
+ * The candidate whose name plainly says that it holds the numbers, if no other's does. Among plain digits that takes
+ * "Invoice no." or "Document no.". Where the cells are unmistakably the sequence's numbers, "No." or "ID" is enough.
+ * "Quote no." never decides: it only contradicts the others.
+ */
+function plainlyNamed(candidates: readonly Column[], isBare: boolean): Column | undefined {
+  const [named, other] = candidates.filter((one) => (isBare ? namesOwnNumber(one) : one.kind !== undefined));
+  if (named === undefined || other !== undefined || named.kind === "paper") return undefined;
+  const isContested = candidates.some((one) => one !== named && mentionsInvoice(one.name));
+  return named.kind === "invoice" || !isContested ? named : undefined;
+}
+
+/** Without any full number, takes a column of counters, or one named for numbers, so that each row is told why it doesn't fit. */
+function chooseByName(table: Table, columns: readonly Column[]): Column | undefined {
+  const filled = columns.filter(hasDigits);
+  const counters = filled.filter(({ name }) => roleOfName(name) === "counter");
+  const named = filled.find(namesOwnNumber);
+  if (named !== undefined || counters.length === 1) return named ?? counters[0];
+  if (counters.length > 1) {
+    throw new NoNumbers(
+      `several columns may hold the counters; ${describeColumns(table.names)}: choose with --counter-column`,
+    );
+  }
+  const [generic, other] = filled.filter(({ kind }) => kind !== undefined);
+  return other === undefined ? generic : undefined;
+}
+
+function namesOwnNumber({ kind }: Column): boolean {
+  return kind !== undefined && kind !== "generic";
+}
+
+function hasDigits({ sample }: Column): boolean {
+  return sample.some((text) => /\d/.test(text));
 }

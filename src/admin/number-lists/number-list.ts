@@ -1,245 +1,250 @@
-import { csvRows, SEPARATORS } from "../spreadsheet/csv.js";
 import { withoutDatevHeader } from "../spreadsheet/datev.js";
-import { encodingHint, textOf } from "../spreadsheet/encoding.js";
+import { encodingHint } from "../spreadsheet/encoding.js";
 import { ListError, placeIn } from "../spreadsheet/errors.js";
-import { jsonRows } from "../spreadsheet/json.js";
-import { type Line, type Sheet, shownOf } from "../spreadsheet/rows.js";
-import { COLUMN_ROLES, type ColumnRole, namesUtc } from "./column-names.js";
-import type { FoundColumns } from "./columns.js";
+import { type FileOptions, openSheets } from "../spreadsheet/open-sheets.js";
+import { abridge, type Line, type Sheet } from "../spreadsheet/rows.js";
+import { type ColumnRole, namesUtc } from "./column-names.js";
 import { DateColumn } from "./date-column.js";
-import { countReader, type OwnRow, ownRowReader } from "./folio-export.js";
-import type { ColumnQuestion } from "./number-column.js";
-import { type DateOrder, readWrittenTime } from "./parse-date.js";
-import { withOneHeader } from "./repeated-headers.js";
-import { type ChosenRows, chooseRows, type RowQuestion } from "./row-filter.js";
-import { type ListSheet, listsIn } from "./select-sheets.js";
+import {
+  type DetailCriteria,
+  type Details,
+  findDetails,
+  findScopeColumns,
+  type ScopeColumns,
+} from "./detail-columns.js";
+import { countReader, type ExportedRow, exportedRowReader } from "./folio-export.js";
+import type { NumberTable } from "./number-column.js";
+import { DATE_ORDERS, type DateOrder, readWrittenTime } from "./parse-date.js";
+import { firstExamples, ListQuestion } from "./question.js";
+import { filterRows, type RowFilter, type RowOptions } from "./row-filter.js";
+import { type SheetCriteria, selectTables } from "./select-sheets.js";
+import { needsSeries, type SeriesCriteria } from "./series-column.js";
+import { columnName } from "./table.js";
 
-export interface ListOptions extends ColumnQuestion, RowQuestion {
-  /** The sequence's; default: UTC. */
+export interface ListOptions extends FileOptions, SheetCriteria, SeriesCriteria, DetailCriteria, RowOptions {
+  /** The sequence's time zone. Defaults to UTC. */
   readonly timeZone?: string;
-  /** Whether counters need a date to tell which number they are; full numbers tell it themselves. */
+  /** Whether a bare counter needs a date to tell which number it is. */
   readonly countersNeedDates: boolean;
-  /** Whether full numbers need them, too, since documents are numbered in the order of their dates. */
+  /** Whether full numbers need readable dates too, because the sequence numbers documents chronologically. */
   readonly isChronological?: boolean;
+  /** Whether the numbers show the document type, so that all types belong to the sequence. */
+  readonly showsType?: boolean;
   readonly dateOrder?: DateOrder | undefined;
-  readonly encoding?: string | undefined;
-  /** "tab", or the character. */
-  readonly separator?: string | undefined;
-  /** Of a workbook: names, or places from 1 on; all that have the list if absent. */
-  readonly sheets?: readonly string[] | undefined;
 }
 
+/** One row of a list. */
 export interface ListedNumber {
-  /** Of the file; in a spreadsheet the row. */
   readonly line: Line;
   /** A full number, or a counter. */
   readonly text: string;
-  /** Of numbers that follow each other the last one; "" for one alone. */
+  /** The last number of the row's range; "" for a single number. */
   readonly last: string;
-  /** YYYY-MM-DD; "" where the list does not tell it. */
+  /** YYYY-MM-DD; "" if the row has no date. */
   readonly date: string;
   readonly documentRef: string;
   readonly site: string;
   readonly partition: string;
   readonly documentType: string;
-  /** Of numbers that follow each other, where the row has no last one. */
+  /** The size of the row's range, if it is given instead of a last number. */
   readonly count?: number;
-  /** Of a row that Folio has exported. */
-  readonly own?: OwnRow;
-  /** The user has declared the row void. */
+  readonly exported?: ExportedRow;
+  /** Whether the row matches --void. */
   readonly isVoid?: boolean;
 }
 
+export type ListRole = ColumnRole | "series";
+type ByRole<Value> = Readonly<Partial<Record<ListRole, Value>>>;
+
 export interface NumberList {
-  /** In the order of the file; nothing is kept of them here. May be gone through several times. @throws ListError */
+  /** Streams the rows in file order, and can be called again. @throws ListError */
   each(visit: (number: ListedNumber) => void): void;
   readonly hasCounters: boolean;
-  /** Where everything was found: the column's name, or its place. */
-  readonly columns: Readonly<Partial<Record<ColumnRole, string>>>;
-  /** What stands in them first. */
-  readonly examples: Readonly<Partial<Record<ColumnRole, readonly string[]>>>;
-  /** Of a workbook with several: which were read, and which were not. */
+  /** Whether a row's number leaves its series open. */
+  readonly needsSeries: boolean;
+  /** The name or position of the column that serves each role. */
+  readonly columns: ByRole<string>;
+  /** The first cells of those columns. */
+  readonly examples: ByRole<readonly string[]>;
+  /** The other columns that could have served. */
+  readonly alternatives: ByRole<readonly string[]>;
+  /** Empty unless the file is a workbook with several sheets. */
   readonly sheets: readonly { readonly name: string; readonly isRead: boolean; readonly isHidden: boolean }[];
-  /** That nothing in the file says, and that was taken for likely; undefined: nothing was. */
+  /** The encoding, if it had to be assumed. */
   readonly assumedEncoding: string | undefined;
-  /** Why dates were left out, which full numbers do without. */
+  /** Why the dates were left out, which is only possible for full numbers. */
   readonly dateFault: string | undefined;
-  /** Rows that are left out, and what else the user should check. */
+  /** Rows that are left out, and anything else that the user should check. */
   readonly notes: readonly string[];
 }
 
-interface ChosenSheet extends ListSheet, ChosenRows {}
-
-const PACKED = [0x50, 0x4b, 0x03, 0x04];
-/** What else people call a spreadsheet or a list, by its first bytes. */
-const OTHER_FILES = [
-  { begin: [0xd0, 0xcf, 0x11, 0xe0], what: "a workbook of Excel 97 to 2003, or one with a password" },
-  { begin: [0x25, 0x50, 0x44, 0x46], what: "a PDF file" },
-  { begin: [0x1f, 0x8b], what: "a packed file" },
-] as const;
+/** A table with all its columns found. */
+interface MappedTable extends NumberTable, RowFilter, Details {
+  readonly scope: ScopeColumns;
+}
 
 /**
- * Numbers that another system issued or knows, from CSV, xlsx or NDJSON.
- * @throws ListError for the first thing that is wrong or may mean two things: it names the line and what to do
+ * Reads another system's list of numbers from CSV, xlsx or NDJSON.
+ * @throws ListError for the first problem, with its line and what to do; ListQuestion for the first ambiguity
  */
 export async function readNumberList(file: Buffer, options: ListOptions): Promise<NumberList> {
-  const { sheets, assumedEncoding } = await sheetsOf(file, options);
-  const lists = chosenSheets(sheets, options, assumedEncoding);
-  const [{ found }] = lists as [ChosenSheet];
-  const hasCounters = found.places.number === undefined;
-  const { days, fault: dateFault } = daysIn(lists, { ...options, hasCounters });
-  const descriptions = COLUMN_ROLES.flatMap((role) => {
-    const place = found.places[role];
-    if (place === undefined) return [];
-    const places = role === "number" ? found.parts : [place];
-    return [[role, places.map((one) => found.names[one] || String(one + 1)).join(" and ")]];
-  });
+  const { sheets, assumedEncoding } = await openSheets(file, options);
+  const tables = mapTables(sheets, options, assumedEncoding);
+  const [first] = tables as [MappedTable];
+  const { days, dateFault } = readDays(tables, options);
+  const isRead = (name: string) => tables.some(({ sheet }) => sheet.name === name);
   return {
     each: (visit) => {
-      for (const list of lists) eachNumber(list, lists.length > 1, days, visit);
+      for (const table of tables) eachNumber(table, tables.length > 1, days, visit);
     },
-    hasCounters,
-    columns: Object.fromEntries(descriptions),
-    examples: found.examples,
-    sheets:
-      sheets.length === 1
-        ? []
-        : sheets.map((sheet) => {
-            const { name, isHidden } = sheet;
-            return { name, isHidden, isRead: lists.some((list) => list.sheet.name === name) };
-          }),
+    hasCounters: first.hasCounters,
+    needsSeries: needsSeries(first, options),
+    ...describeRoles(first),
+    sheets: sheets.length === 1 ? [] : sheets.map(({ name, isHidden }) => ({ name, isHidden, isRead: isRead(name) })),
     assumedEncoding,
     dateFault,
-    notes: lists.flatMap(({ sheet, found: { linesAbove }, notes }) => {
-      const above =
-        linesAbove.length === 0 ? [] : [`numbers above the column names are left out: lines ${shownOf(linesAbove)}`];
-      return [...above, ...notes].map((note) => (lists.length > 1 ? `${sheet.name}: ${note}` : note));
+    notes: tables.flatMap((table) => {
+      const notes = [...differences(table, first), ...numbersAboveHeader(table, options), ...table.notes];
+      return notes.map((note) => (tables.length > 1 ? `${table.sheet.name}: ${note}` : note));
     }),
   };
 }
 
-function chosenSheets(
-  sheets: readonly Sheet[],
-  options: ListOptions,
-  assumedEncoding: string | undefined,
-): readonly ChosenSheet[] {
+function mapTables(sheets: readonly Sheet[], options: ListOptions, assumedEncoding?: string): readonly MappedTable[] {
   try {
-    const lists = listsIn(sheets.map(withoutDatevHeader), options).map((list) => withOneHeader(list, options));
-    return lists.map((list) => ({ ...list, ...chooseRows(list, options) }));
+    return selectTables(sheets.map(withoutDatevHeader), options).map((table) => {
+      try {
+        const scope = findScopeColumns(table, options);
+        const filter = filterRows(table, [scope.site, scope.partition, options.showsType ? scope.type : -1], options);
+        return { ...table, scope, ...filter, ...findDetails(table, scope, filter, options) };
+      } catch (error) {
+        throw error instanceof ListError && sheets.length > 1 ? error.inSheet(table.sheet.name) : error;
+      }
+    });
   } catch (error) {
     if (assumedEncoding === undefined || !(error instanceof ListError)) throw error;
-    throw new ListError(`${error.message}. ${encodingHint(assumedEncoding)}`);
+    throw error.reworded(`${error.message}. ${encodingHint(assumedEncoding)}`);
   }
 }
 
-/** What any list stands in, whatever it is of. @throws ListError */
-export async function sheetsOf(
-  file: Buffer,
-  { encoding, separator }: Pick<ListOptions, "encoding" | "separator">,
-): Promise<{ readonly sheets: readonly Sheet[]; readonly assumedEncoding: string | undefined }> {
-  if (begins(file, PACKED)) {
-    // Its libraries are needed for it only.
-    const { sheetRows } = await import("../spreadsheet/xlsx.js");
-    return { sheets: sheetRows(file), assumedEncoding: undefined };
-  }
-  const other = OTHER_FILES.find(({ begin }) => begins(file, begin));
-  if (other !== undefined) throw new ListError(`it is ${other.what}: save the list as xlsx or CSV`);
-  const text = textOf(file, encoding);
-  const [first = ""] = text.bytes.subarray(0, 1000).toString("latin1").trimStart();
-  if (first === "<")
-    throw new ListError("it is a web page or XML: open it in a spreadsheet, and save it as xlsx or CSV");
-  const rows =
-    separator === undefined && (first === "{" || first === "[")
-      ? jsonRows(text.bytes)
-      : csvRows(text.bytes, separator && separatorNamed(separator));
+function describeRoles(table: MappedTable): Pick<NumberList, "columns" | "examples" | "alternatives"> {
+  const { numbers, date, document, series, scope, last, parts } = table;
+  const main = table.hasCounters ? "counter" : "number";
+  const choices = Object.entries({ [main]: numbers, date, document });
+  const places = Object.entries({
+    last,
+    date: date.chosen?.place,
+    document: document.chosen?.place,
+    ...scope,
+    series: series?.place,
+  });
+  const names = places.flatMap(([role, place]) => (place === undefined ? [] : [[role, columnName(table, place)]]));
+  const examples = choices.flatMap(([role, { chosen }]) => (chosen ? [[role, firstExamples(chosen.sample)]] : []));
+  const alternatives = choices
+    .filter(([, { others }]) => others.length > 0)
+    .map(([role, { others }]) => [role, others.map(({ place }) => columnName(table, place))]);
+  if (series !== undefined) examples.push(["series", [series.value]]);
+  if (parts.length > 1) examples.push([main, firstExamples(joinedSample(table))]);
   return {
-    sheets: [{ ...rows, name: "", isHidden: false }],
-    assumedEncoding: text.isAssumed ? text.encoding : undefined,
+    columns: { [main]: parts.map((place) => columnName(table, place)).join(" and "), ...Object.fromEntries(names) },
+    examples: Object.fromEntries(examples),
+    alternatives: Object.fromEntries(alternatives),
   };
 }
 
-function begins(file: Buffer, bytes: readonly number[]): boolean {
-  return bytes.every((byte, place) => file[place] === byte);
+function joinedSample({ each, isKept, numberIn }: MappedTable): readonly string[] {
+  const texts: string[] = [];
+  each((cells) => void (texts.length < 10 && isKept(cells) && texts.push(numberIn(cells))));
+  return texts;
 }
 
-function separatorNamed(name: string): string {
-  const separator = name === "tab" ? "\t" : name;
-  if (separator.length === 1 && separator !== '"') return separator;
-  throw new ListError(`${name} separates no columns; expected tab or one character, such as ${SEPARATORS[0]}`);
+/** The preview describes the first sheet, so a later one reports where it differs. */
+function differences(table: MappedTable, first: MappedTable): readonly string[] {
+  return (["date", "document"] as const).flatMap((role) => {
+    const name = table[role].chosen?.name;
+    if (name === first[role].chosen?.name) return [];
+    return [name === undefined ? `no ${role}s` : `${role}s: column ${name}`];
+  });
+}
+
+function numbersAboveHeader(
+  { rowsAboveHeader, hasCounters, parts }: MappedTable,
+  { fits }: ListOptions,
+): readonly string[] {
+  const lines = rowsAboveHeader
+    .filter(({ cells }) => !hasCounters && fits(cells[parts[0]] ?? ""))
+    .map(({ line }) => line);
+  return lines.length === 0 ? [] : [`numbers above the column names are left out: lines ${abridge(lines)}`];
 }
 
 interface Days {
-  /** Of each text in the column of dates. */
+  /** The day of each text in the date column. */
   readonly days?: ReadonlyMap<string, string>;
-  readonly fault?: string;
+  readonly dateFault?: string;
 }
 
-/** @throws ListError where numbers need their dates, and they cannot be determined */
-function daysIn(lists: readonly ChosenSheet[], options: ListOptions & { readonly hasCounters: boolean }): Days {
-  const { hasCounters, countersNeedDates, isChronological = false, dateOrder } = options;
-  const isNeeded = hasCounters && countersNeedDates;
-  if (isNeeded && lists.some(({ found }) => found.places.date === undefined)) {
-    throw new ListError(
-      "its counters need a date each, to tell which period they are of: name the column by --date-column",
-    );
+/** @throws ListError if the numbers need dates that can't be read; ListQuestion if day and month could be swapped */
+function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
+  const isNeeded = tables.some(({ hasCounters }) => hasCounters) && options.countersNeedDates;
+  if (isNeeded && tables.some(({ date }) => date.chosen === undefined)) {
+    throw new ListError("its counters need a date each to tell their period: choose the column with --date-column");
   }
   const dates = new DateColumn();
-  for (const { sheet, found, isKept } of lists) {
-    const { date, number, counter = 0 } = found.places;
-    if (date === undefined) continue;
-    const dateIn = dateReader(found);
-    sheet.each((cells, line) => {
-      // A sum below the list, or a remark, has no number.
-      if (line <= found.namesLine || (cells[number ?? counter] ?? "") === "") return;
-      const [text, place] = [dateIn(cells), lists.length > 1 ? placeIn(sheet.name, line) : line];
+  for (const table of tables.filter(({ date }) => date.chosen !== undefined)) {
+    const dateIn = dateReader(table);
+    table.each((cells, line) => {
+      // A total or a remark has no number.
+      if ((cells[table.parts[0]] ?? "") === "") return;
+      const place = tables.length > 1 ? placeIn(table.sheet.name, line) : line;
       // Rows that are left out still show the order of day and month.
-      if (isNeeded && isKept(cells)) dates.add(text, place);
-      else dates.addIfDate(text, place);
+      if (isNeeded && table.isKept(cells)) dates.add(dateIn(cells), place);
+      else dates.addIfDate(dateIn(cells), place);
     });
   }
+  const fitting = DATE_ORDERS.filter((order) => tables.every(({ dateOrders }) => dateOrders.includes(order)));
   try {
-    return { days: dates.days(dateOrder, options.timeZone ?? "UTC") };
+    return { days: dates.days(options.dateOrder, options.timeZone ?? "UTC", fitting) };
   } catch (error) {
-    if (isNeeded || isChronological || !(error instanceof ListError)) throw error;
-    return { fault: error.message };
+    const isAsked = error instanceof ListQuestion && !options.isComparison;
+    if (isNeeded || isAsked || options.isChronological || !(error instanceof ListError)) throw error;
+    return { dateFault: error.message };
   }
 }
 
-/** A row's date as written, with the zone that its column's name gives it. */
-function dateReader({ places: { date = -1 }, names }: FoundColumns): (cells: readonly string[]) => string {
-  const isUtc = namesUtc(names[date] ?? "");
+/** Reads a row's date as written, adding the zone that the column's name gives. */
+function dateReader({ date: { chosen } }: MappedTable): (cells: readonly string[]) => string {
+  const isUtc = namesUtc(chosen?.name ?? "");
   return (cells) => {
-    const text = cells[date] ?? "";
+    const text = cells[chosen?.place ?? -1] ?? "";
     const time = isUtc ? readWrittenTime(text) : undefined;
     return time !== undefined && time.offsetMinutes === undefined ? `${text} UTC` : text;
   };
 }
 
 function eachNumber(
-  { sheet, found, isKept, isVoid }: ChosenSheet,
+  table: MappedTable,
   isOneOfSeveral: boolean,
-  days: ReadonlyMap<string, string> | undefined,
+  days: Days["days"],
   visit: (number: ListedNumber) => void,
 ): void {
-  const { places, namesLine, read } = found;
-  const dateIn = dateReader(found);
-  const [own, count] = [ownRowReader(found.names), countReader(found.names)];
-  const cell = (cells: readonly string[], place: number | undefined) =>
-    place === undefined ? "" : (cells[place] ?? "");
-  sheet.each((cells, line) => {
-    if (line <= namesLine || !isKept(cells)) return;
+  const { scope, names } = table;
+  const dateIn = dateReader(table);
+  const [exported, count] = [exportedRowReader(names), countReader(names)];
+  table.each((cells, line) => {
+    if (!table.isKept(cells)) return;
+    const cell = (place: number | undefined) => (place === undefined ? "" : (cells[place] ?? ""));
     visit({
-      line: isOneOfSeveral ? placeIn(sheet.name, line) : line,
-      text: found.numberIn(cells),
-      last: read(cell(cells, places.last)),
+      line: isOneOfSeveral ? placeIn(table.sheet.name, line) : line,
+      text: table.numberIn(cells),
+      last: table.repair(cell(table.last)),
       date: days?.get(dateIn(cells)) ?? "",
-      documentRef: cell(cells, places.document),
-      site: cell(cells, places.site),
-      partition: cell(cells, places.partition),
-      documentType: cell(cells, places.type),
-      isVoid: isVoid(cells),
+      documentRef: cell(table.document.chosen?.place),
+      site: cell(scope.site),
+      partition: cell(scope.partition),
+      documentType: cell(scope.type),
+      isVoid: table.isVoid(cells),
       ...(count && { count: count(cells) }),
-      ...(own && { own: own(cells) }),
+      ...(exported && { exported: exported(cells) }),
     });
   });
 }

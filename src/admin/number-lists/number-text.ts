@@ -1,3 +1,5 @@
+import { readWrittenDate } from "./parse-date.js";
+
 /** What no reader sees, but spreadsheets, mails and web pages leave in texts. */
 const INVISIBLE = /\p{Cf}/gu;
 /** Says to a spreadsheet that a text follows. */
@@ -54,7 +56,7 @@ export function joinedReading(fits: (text: string) => boolean, count: number): (
 }
 
 /** One thousand, or one with three decimals. */
-export function isDoubtful(text: string): boolean {
+function isDoubtful(text: string): boolean {
   return /^\d{1,3}[.,]000$/.test(text);
 }
 
@@ -76,4 +78,26 @@ function withZeros(digits: string, fits: (text: string) => boolean): string | un
     found = whole;
   }
   return found;
+}
+
+const SHORTENED = /^\d+(?:[.,]\d+)?E\+?\d+$/i;
+const AGAIN = "format the column as text before you save the list";
+
+/**
+ * Explains why a text is not a number of the sequence, if a spreadsheet has mangled one.
+ * @param fits whether a text is a full number of the sequence
+ */
+export function explainDamage(text: string, fits: (text: string) => boolean): string | undefined {
+  if (SHORTENED.test(text)) return `a spreadsheet shortened it, and its last digits are lost: ${AGAIN}`;
+  // 3-12 became 03. Dez, 12. Mrz, Dec-03, or a whole date.
+  if ([text, `${text} 2024`].some((date) => Object.keys(readWrittenDate(date)).length > 0)) {
+    return `a spreadsheet took it for a date: ${AGAIN}`;
+  }
+  if (isDoubtful(text)) return `it may be one or a thousand: ${AGAIN}`;
+  if (!/^\d+$/.test(text)) return undefined;
+  for (let zeros = 1; zeros <= ZEROS_MAX; zeros++) {
+    const whole = text.padStart(text.length + zeros, "0");
+    if (fits(whole)) return `a spreadsheet removed the leading zeros of ${whole}: ${AGAIN}`;
+  }
+  return "it is a bare number: if the column has counters, choose it with --counter-column";
 }

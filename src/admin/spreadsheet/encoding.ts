@@ -22,7 +22,7 @@ const REPLACEMENT = "\ufffd";
  * @param named by the user; undefined: found out
  * @throws ListError for bytes that are no text, or no text in the named encoding
  */
-export function textOf(file: Buffer, named?: string): ListText {
+export function decodeText(file: Buffer, named?: string): ListText {
   if (named !== undefined) return { bytes: inUtf8(file, named), encoding: named, isAssumed: false };
   const marked = MARKS.find(({ mark }) => mark.every((byte, place) => file[place] === byte));
   const encoding = marked?.encoding ?? unmarkedUtf16(file);

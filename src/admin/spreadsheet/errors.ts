@@ -1,11 +1,11 @@
 import type { Line } from "./rows.js";
 
-/** A list that cannot be read as it is. The message is a sentence without the file's name: the caller adds that. */
+/** A list can't be read as it is. The message is a sentence without the file's name, which the caller adds. */
 export class ListError extends Error {
   override readonly name = "ListError";
   readonly #what: string;
 
-  /** @param line 1 for the first; undefined: it is about the file as a whole */
+  /** @param line counted from 1; undefined for the file as a whole */
   constructor(
     what: string,
     readonly line?: Line,
@@ -14,14 +14,19 @@ export class ListError extends Error {
     this.#what = what;
   }
 
-  /** The same of a sheet among several. */
-  in(sheet: string): ListError {
-    if (typeof this.line === "number") return new ListError(this.#what, placeIn(sheet, this.line));
-    return this.line === undefined ? new ListError(`the sheet ${sheet}: ${this.#what}`) : this;
+  /** The same kind of error with another message. */
+  reworded(what: string, line?: Line): ListError {
+    return new ListError(what, line);
+  }
+
+  /** Adds the name of the sheet, for a workbook with several. */
+  inSheet(sheet: string): ListError {
+    if (typeof this.line === "number") return this.reworded(this.#what, placeIn(sheet, this.line));
+    return this.line === undefined ? this.reworded(`the sheet ${sheet}: ${this.#what}`) : this;
   }
 }
 
-/** As spreadsheets write it. */
+/** Names a row as spreadsheets do: Feb!18. */
 export function placeIn(sheet: string, line: number): Line {
   return sheet === "" ? line : `${sheet}!${line}`;
 }

@@ -4,8 +4,6 @@ import { COLUMNS_MAX, ROWS_MAX, type Rows } from "./rows.js";
 const NEWLINE = 0x0a;
 /** So old Macs end lines. */
 const RETURN = 0x0d;
-/** So many objects are asked for their names. */
-const SAMPLE_OBJECTS = 100;
 
 interface Item {
   readonly value: unknown;
@@ -37,12 +35,9 @@ export function jsonRows(text: Buffer): Rows {
 
 function namesIn(items: Iterable<Item>): readonly string[] {
   const names = new Set<string>();
-  let objects = 0;
   for (const item of items) {
     for (const name of Object.keys(fieldsOf(item))) names.add(name);
     if (names.size > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} names`, item.line);
-    objects += 1;
-    if (objects === SAMPLE_OBJECTS) break;
   }
   return [...names];
 }

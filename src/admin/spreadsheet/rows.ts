@@ -34,6 +34,6 @@ export const COLUMNS_MAX = 1000;
 const SHOWN_MAX = 10;
 
 /** Lines, documents or values in a message; there may be as many as the list has rows. */
-export function shownOf(all: readonly Line[]): string {
+export function abridge(all: readonly Line[]): string {
   return all.length > SHOWN_MAX ? `${all.slice(0, SHOWN_MAX).join(", ")}, …` : all.join(", ");
 }

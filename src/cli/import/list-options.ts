@@ -5,23 +5,32 @@ import {
   type JoinedList,
   type ListedSequence,
   type ListFile,
-  type ListReadingOptions,
+  type ReadOptions,
   readListFiles,
-} from "../../admin/import/merge-files.js";
+} from "../../admin/import/read-files.js";
 import { COLUMN_ROLES } from "../../admin/number-lists/column-names.js";
 import { DATE_ORDERS } from "../../admin/number-lists/parse-date.js";
+import {
+  type Answer,
+  answerFlags,
+  ListQuestion,
+  type Question,
+  withAnswer,
+} from "../../admin/number-lists/question.js";
 import { ListError } from "../../admin/spreadsheet/errors.js";
 import { LIST_BYTES_MAX, listFile } from "../../admin/spreadsheet/read-file.js";
+import { ask, isInteractive } from "../base/prompt.js";
+import { shown } from "../output/tables.js";
 
 const MEANINGS = {
   number: "the full numbers; give it twice for a number in two columns",
-  last: "where each row has several numbers, the last of them",
-  counter: "counters, where there are no full numbers",
-  date: "the date of each counter",
+  last: "the last number of each row's range",
+  counter: "the counters, if there are no full numbers",
+  date: "the documents' dates",
   document: "what a number was used for",
   site: "the site of each counter",
   partition: "the partition of each counter",
-  type: "the type of document of each counter",
+  type: "the document type of each counter",
 } as const;
 
 function collect(value: string, before: readonly string[] = []): readonly string[] {
@@ -29,11 +38,11 @@ function collect(value: string, before: readonly string[] = []): readonly string
 }
 
 /** Adds the files of a list, and the options that say how to read them. */
-export function readsList(command: Command): Command {
+export function addListOptions(command: Command): Command {
   for (const role of COLUMN_ROLES) {
     const option = new Option(
       `--${role}-column <column>`,
-      `${MEANINGS[role]}: the column's name, or its place (3, or C)`,
+      `${MEANINGS[role]}: the column's name, or its position (3, or C)`,
     );
     command.addOption(role === "number" ? option.argParser(collect) : option);
   }
@@ -50,39 +59,60 @@ export function readsList(command: Command): Command {
     .addOption(new Option("--date-order <order>", "what 01/02/2025 means").choices(DATE_ORDERS))
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
     .option("--separator <character>", "the column separator of a text file; `tab` for a tab")
-    .option("--sheet <name>", "of a workbook; give it once for each; all that have the list if absent", collect);
+    .option("--sheet <name>", "a workbook's sheet; repeatable; default: all that have the list", collect);
 }
 
-/** @throws CommandFailure that names the file */
-export async function readList(
+/**
+ * Reads the files. At a terminal it asks about each ambiguity; a script gets an error that names the option.
+ * @returns the list, and the options with the answers added
+ * @throws CommandFailure that names the file
+ */
+export async function readList<Options extends ReadOptions>(
   paths: readonly string[],
   sequence: ListedSequence,
-  options: ListReadingOptions,
-): Promise<JoinedList> {
+  given: Options,
+): Promise<{ readonly list: JoinedList; readonly options: Options }> {
   const files: ListFile[] = [];
   let length = 0;
   for (const path of paths) {
-    const bytes = await aboutList(path, () => listFile(path));
+    const bytes = await withFileName(path, () => listFile(path));
     length += bytes.length;
     if (length > LIST_BYTES_MAX)
       throw new CommandFailure(exitCode.usage, "the files have more than 256 MB together: use fewer at a time");
-    files.push({ name: nameOf(path), bytes });
+    files.push({ name: displayName(path), bytes });
   }
-  return readListFiles(files, sequence, options).catch((error: unknown) => {
-    throw error instanceof ListError ? new CommandFailure(exitCode.usage, error.message) : error;
-  });
+  for (let options = given; ; ) {
+    try {
+      return { list: await readListFiles(files, sequence, options), options };
+    } catch (error) {
+      if (!(error instanceof ListError)) throw error;
+      const answer = error instanceof ListQuestion && isInteractive() ? await askUser(error.question) : undefined;
+      if (answer === undefined) throw new CommandFailure(exitCode.usage, error.message);
+      options = withAnswer(options, answer);
+    }
+  }
 }
 
-function nameOf(path: string): string {
+/** There is no default: anything but a choice's number gives undefined. */
+async function askUser({ text, choices }: Question): Promise<Answer | undefined> {
+  const lines = choices.map(({ label }, index) => `  ${index + 1}) ${shown(label)}\n`);
+  const typed = await ask(`${shown(text)}\n${lines.join("")}Choose 1 to ${choices.length}: `);
+  const answer = /^\d+$/.test(typed) ? choices[Number(typed) - 1]?.answer : undefined;
+  if (answer !== undefined)
+    process.stderr.write(`To skip this question next time, add ${shown(answerFlags(answer))}\n`);
+  return answer;
+}
+
+function displayName(path: string): string {
   return path === "-" ? "standard input" : path;
 }
 
-/** What is wrong with a list, with the name of its file. */
-export async function aboutList<Result>(path: string, read: () => Result | Promise<Result>): Promise<Result> {
+/** Turns a ListError into a command failure that names the file. */
+export async function withFileName<Result>(path: string, read: () => Result | Promise<Result>): Promise<Result> {
   try {
     return await read();
   } catch (error) {
     if (!(error instanceof ListError)) throw error;
-    throw new CommandFailure(exitCode.usage, `${nameOf(path)}: ${error.message}`);
+    throw new CommandFailure(exitCode.usage, `${displayName(path)}: ${error.message}`);
   }
 }

@@ -1,25 +1,24 @@
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { sequenceForms } from "../../admin/format-history.js";
-import { addIssuedNumbers, FOUND, timeZoneOf } from "../../admin/import/issued-numbers.js";
-import { type ListReadingOptions, namesDocuments, namesOf } from "../../admin/import/merge-files.js";
-import { sourceLines } from "../../admin/import/preview.js";
-import { type Finding, Reconciliation } from "../../admin/import/reconcile.js";
+import { readFormats } from "../../admin/format-history.js";
+import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
+import { describeDates, sourceLines } from "../../admin/import/preview.js";
+import { fileNames, hasDocumentIds, type ReadOptions } from "../../admin/import/read-files.js";
+import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
 import type { NumberList } from "../../admin/number-lists/number-list.js";
-import { shownOf } from "../../admin/spreadsheet/rows.js";
+import { abridge } from "../../admin/spreadsheet/rows.js";
 import { type Days, daysOfPeriod } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { period } from "../base/dates.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
-import { aboutList, readList, readsList } from "./list-options.js";
+import { addListOptions, readList, withFileName } from "./list-options.js";
 
-interface ReconcileOptions extends ConnectionOptions, ListReadingOptions {
+interface ReconcileOptions extends ConnectionOptions, ReadOptions {
   readonly asOf?: string;
   readonly period?: string;
-  readonly documents: boolean;
   readonly skipOthers?: true;
 }
 
@@ -31,12 +30,13 @@ export function reconcileCommand(): Command {
     .option("--as-of <time>", "when the list was made, RFC 3339; later numbers may be missing")
     .option(
       "--period <period>",
-      "of a list of one year, quarter, month, week or day, such as 2026-02: its documents' dates",
+      "the year, quarter, month, week or day that the list covers, such as 2026-02, by document date",
       period,
     )
     .option("--no-documents", "don't compare documents")
+    .option("--no-dates", "don't compare dates")
     .option("--skip-others", "ignore numbers that don't fit the sequence's format, such as those of credit notes");
-  return talksToServer(readsList(command), [
+  return talksToServer(addListOptions(command), [
     "folio reconcile INV invoices-2026.csv",
     "folio reconcile INV export.xlsx --number-column Belegnummer --as-of 2027-01-01T00:00:00Z",
     "folio reconcile INV ledger-february.csv --period 2026-02 --skip-others",
@@ -47,42 +47,42 @@ async function reconcile(
   prefix: string,
   path: string,
   more: readonly string[],
-  options: ReconcileOptions,
+  given: ReconcileOptions,
 ): Promise<void> {
-  const client = connect(options);
-  const forms = await sequenceForms(client, prefix);
-  const numbers = await readList([path, ...more], { forms, timeZone: await timeZoneOf(client, prefix) }, options);
-  const days = options.period === undefined ? undefined : daysNamed(forms, options.period);
-  const documents = options.documents ? (namesDocuments(numbers, options) ? "always" : undefined) : "never";
-  const asked = { days, skipsOthers: options.skipOthers === true, documents } as const;
-  const reconciliation = await aboutList(namesOf(numbers), () => new Reconciliation(forms, numbers, asked));
-  await addIssuedNumbers(client, prefix, reconciliation, { asOf: options.asOf, needsDays: days !== undefined });
+  const client = connect(given);
+  const sequence = { ...(await readFormats(client, prefix)), isComparison: true };
+  const { formats } = sequence;
+  const { list: numbers, options } = await readList([path, ...more], sequence, given);
+  const days = options.period === undefined ? undefined : parsePeriod(formats[0], options.period);
+  const scope = { days, skipsOthers: options.skipOthers === true, hasDocumentIds: hasDocumentIds(numbers, options) };
+  const reconciliation = await withFileName(fileNames(numbers), () => new Reconciliation(formats, numbers, scope));
+  await addIssuedNumbers(client, sequence, reconciliation, options.asOf);
   const findings = reconciliation.findings();
   const { numbersListed, numbersIssued, othersLeftOut } = reconciliation;
   const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
-  const { columns, examples, notes } = numbers;
-  const report = { prefix, ...counts, columns, examples, notes, findings: findings.map(jsonOf) };
+  const { columns, examples, alternatives, notes } = numbers;
+  const report = { prefix, ...counts, columns, examples, alternatives, notes, findings: findings.map(toJson) };
   writeListing(options.output, report, FINDINGS, () => {
     for (const line of sourceLines(numbers)) writeLine(line);
-    if (findings.length > 0) writeRows(findings.map(rowOf), COLUMNS);
-    for (const hint of hintsOf(reconciliation, findings, options, numbers)) writeLine(hint);
-    writeLine(`${numbersListed} numbers in the list, ${numbersIssued} handed out: ${summaryOf(findings)}.`);
+    if (findings.length > 0) writeRows(findings.map(toRow), COLUMNS);
+    for (const hint of suggestOptions(reconciliation, findings, options, numbers)) writeLine(hint);
+    writeLine(`${numbersListed} numbers in the list, ${numbersIssued} handed out: ${summarize(findings)}.`);
   });
-  // As diff does, so that scripts can tell.
+  // Like diff, exit with a failure if the two differ.
   if (findings.length > 0) process.exitCode = exitCode.conflict;
 }
 
-function daysNamed([definition]: readonly Definition[], name: string): Days {
-  const days = definition && daysOfPeriod(definition, name);
+function parsePeriod(definition: Definition, name: string): Days {
+  const days = daysOfPeriod(definition, name);
   if (days !== undefined) return days;
   throw new CommandFailure(
     exitCode.usage,
-    `--period ${name} is no period; expected one such as 2026, 2026-Q1 or 2026-02`,
+    `--period ${name} is not a period; expected one such as 2026, 2026-Q1 or 2026-02`,
   );
 }
 
 /** Suggests options that would remove findings caused by the list's shape rather than its numbers. */
-function hintsOf(
+function suggestOptions(
   { hasOtherDocuments, month }: Reconciliation,
   findings: readonly Finding[],
   { period: named, skipOthers }: ReconcileOptions,
@@ -96,6 +96,7 @@ function hintsOf(
   if (skipOthers === undefined && findings.some(({ kind, reason }) => kind === "unknown" && reason !== "")) {
     hints.push("Some numbers cannot be of this sequence: --skip-others leaves them out.");
   }
+  if (has("date")) hints.push("If the list's dates are right, `folio import` with --write corrects Folio's.");
   if (hasOtherDocuments && columns.document !== undefined) {
     const { document } = columns;
     hints.push(`The column ${document} hardly has the documents that Folio knows: --document-column compares it.`);
@@ -103,8 +104,8 @@ function hintsOf(
   return hints;
 }
 
-function summaryOf(findings: readonly Finding[]): string {
-  const counts = Object.entries(FOUND).map(([kind, what]) => {
+function summarize(findings: readonly Finding[]): string {
+  const counts = Object.entries(FINDING_TEXTS).map(([kind, what]) => {
     const found = findings.filter((finding) => finding.kind === kind);
     return { what, count: found.reduce((sum, { count }) => sum + count, 0) };
   });
@@ -112,7 +113,7 @@ function summaryOf(findings: readonly Finding[]): string {
   return phrases.length === 0 ? "they agree" : phrases.join(", ");
 }
 
-function jsonOf(finding: Finding): object {
+function toJson(finding: Finding): object {
   return {
     kind: finding.kind,
     first_full_number: finding.firstFullNumber,
@@ -123,6 +124,8 @@ function jsonOf(finding: Finding): object {
     document_ref: finding.documentRef,
     time: finding.time === "" ? null : finding.time,
     reason: finding.reason,
+    listed_dates: finding.listedDates,
+    document_date: finding.date === "" ? null : finding.date,
   };
 }
 
@@ -131,7 +134,7 @@ const FINDINGS: Listing = {
   columns: [],
   names: [
     ...["kind", "first_full_number", "last_full_number", "count", "lines", "listed_documents", "document_ref"],
-    ...["time", "reason"],
+    ...["time", "reason", "listed_dates", "document_date"],
   ],
 };
 
@@ -146,16 +149,16 @@ const COLUMNS = [
   ["REASON", "reason"],
 ] as const;
 
-function rowOf(finding: Finding): object {
+function toRow(finding: Finding): object {
   const { firstFullNumber: first, lastFullNumber: last, lines, listedDocuments, documentRef, time, reason } = finding;
   return {
-    what: FOUND[finding.kind],
+    what: FINDING_TEXTS[finding.kind],
     first,
     last: last === first ? "" : last,
-    lines: shownOf(lines),
-    there: shownOf(listedDocuments),
+    lines: abridge(lines),
+    there: abridge(listedDocuments),
     here: documentRef,
     time,
-    reason,
+    reason: reason || describeDates(finding),
   };
 }

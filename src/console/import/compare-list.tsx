@@ -33,7 +33,7 @@ const COLUMNS: readonly Column<Found>[] = [
 
 const SHOWN_MAX = 500;
 
-/** Holds the ERP's own list against the numbers that were handed out; changes nothing. */
+/** Compares an ERP's list with the issued numbers, without changing anything. */
 export function CompareList({ prefix }: { readonly prefix: string }) {
   const { connection, withKey } = useShared();
   const [isOpen, setOpen] = useState(false);

@@ -4,7 +4,7 @@ import { ReasonField } from "../components/field.js";
 import { countOf } from "../format.js";
 import { useShared } from "../state.js";
 import { ListReader } from "./list-reader.js";
-import type { ChosenList, OldNumbers } from "./lists.js";
+import type { ChosenList, PreparedImport } from "./lists.js";
 import { loadLists } from "./load-lists.js";
 
 interface ImportListProps {
@@ -12,24 +12,29 @@ interface ImportListProps {
   readonly onDone: () => void;
 }
 
-/** Takes over the numbers of an old system, once it is clear what would come of it. */
+/** Previews a list of an old system's numbers, then imports it. */
 export function ImportList({ prefix, onDone }: ImportListProps) {
   const { connection, tell } = useShared();
-  const [old, setOld] = useState<OldNumbers>();
-  const read = async (chosen: ChosenList) => (await loadLists()).oldNumbersIn({ connection, prefix, ...chosen });
+  const [prepared, setPrepared] = useState<PreparedImport>();
+  const read = async (chosen: ChosenList) => (await loadLists()).prepareImport({ connection, prefix, ...chosen });
   const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    if (old === undefined) throw new Error("Choose a file, and check its preview first.");
-    const { takenOver, repeated } = await old.write(reason);
-    tell(`${countOf(takenOver, "number")} imported${repeated === 0 ? "" : `, ${repeated} were there already`}`);
+    if (prepared === undefined) throw new Error("Choose a file, and check its preview first.");
+    const { takenOver, repeated, corrected } = await prepared.write(reason);
+    const parts = [
+      `${countOf(takenOver, "number")} imported`,
+      repeated > 0 && `${repeated} were there already`,
+      corrected > 0 && `${countOf(corrected, "date")} corrected`,
+    ];
+    tell(parts.filter(Boolean).join(", "));
     onDone();
   };
   return (
     <DialogButton label="Import a list" title={`Import old numbers into ${prefix}`} action="Import" save={save}>
       <p>
-        Folio continues after the last number of your old system, and answers for its documents. You see what is in the
-        list before anything is written.
+        Folio continues after the last number of your old system, and remembers its documents. You see a preview before
+        anything is written.
       </p>
-      <ListReader read={read} result={old} onResult={setOld} />
+      <ListReader read={read} result={prepared} onResult={setPrepared} />
       <ReasonField example="from the old system" />
     </DialogButton>
   );

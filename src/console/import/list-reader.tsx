@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
 import { ListFile } from "./list-file.js";
-import type { ChosenList } from "./lists.js";
+import type { Answer, ChosenList, Question } from "./lists.js";
 
 /** The command line's options as fields. `isList`: it takes several values. */
 const FIELDS = [
@@ -17,7 +17,11 @@ const FIELDS = [
   { name: "sheet", label: "Sheet", placeholder: "Jan; Feb", isList: true },
   { name: "encoding", label: "Encoding", placeholder: "windows-1251" },
 ];
-const LABELS = [...FIELDS.map(({ label }) => label), "Date order", "No documents"];
+const LABELS = [...FIELDS.map(({ label }) => label), "Date order", "No dates", "No documents"];
+const SWITCHES = [
+  ["dates", "No dates"],
+  ["documents", "No documents"],
+] as const;
 const DATE_ORDERS = [
   ["", "detect"],
   ["dmy", "day, month, year (dmy)"],
@@ -39,9 +43,9 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
   result,
   onResult,
 }: ListReaderProps<Result>) {
-  const chosen = useRef<ChosenList>({ files: [], options: {}, withDocuments: true });
+  const chosen = useRef<ChosenList>({ files: [], options: {} });
   const timer = useRef(0);
-  const [error, setError] = useState<Error>();
+  const [error, setError] = useState<Error & { readonly question?: Question }>();
   const choose = (change: Partial<ChosenList>, pauseMs = 0): void => {
     const list = { ...chosen.current, ...change };
     chosen.current = list;
@@ -52,11 +56,21 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
     timer.current = window.setTimeout(() => {
       read(list).then(
         (found) => chosen.current === list && onResult(found),
-        (failure: Error) => chosen.current === list && setError(new Error(withLabels(failure.message))),
+        (failure: Error) => chosen.current === list && setError(failure),
       );
     }, pauseMs);
   };
+  const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
+  const answer = (given: Answer): void => {
+    const { options } = chosen.current;
+    const added = { ...given, ...(given.only && { only: [...(options.only ?? []), ...given.only] }) };
+    // The fields show each answer, so that it can be changed.
+    const shown = Object.entries(added).map(([name, value]) => [name, [value].flat().join("; ")]);
+    setTexts({ ...texts, ...Object.fromEntries(shown) });
+    choose({ options: { ...options, ...added } });
+  };
   const set = (name: string, text: string, isList = false): void => {
+    setTexts({ ...texts, [name]: text });
     const values = (isList ? text.split(";") : [text]).map(unquoted).filter((one) => one !== "");
     const value = isList && values.length > 0 ? values : values[0];
     choose({ options: { ...chosen.current.options, [name]: value } }, TYPING_PAUSE_MS);
@@ -73,6 +87,7 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
             <Field
               key={field.name}
               {...field}
+              value={texts[field.name] ?? ""}
               onInput={(event) => set(field.name, event.currentTarget.value, isList)}
             />
           ))}
@@ -83,13 +98,23 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
             chosen={chosen.current.options.dateOrder ?? ""}
             onChoice={(order) => set("dateOrder", order)}
           />
-          <label class="check">
-            <input type="checkbox" onChange={(event) => choose({ withDocuments: !event.currentTarget.checked })} />
-            No documents
-          </label>
+          {SWITCHES.map(([name, label]) => (
+            <label key={name} class="check">
+              <input
+                type="checkbox"
+                checked={chosen.current.options[name] === false}
+                onChange={(event) => answer({ [name]: !event.currentTarget.checked })}
+              />
+              {label}
+            </label>
+          ))}
         </div>
       </details>
-      <Failure error={error} />
+      {error?.question === undefined ? (
+        <Failure error={error && new Error(withLabels(error.message))} />
+      ) : (
+        <Choices question={error.question} onAnswer={answer} />
+      )}
       {result !== undefined && (
         <div role="status">
           <ul class="points">
@@ -100,6 +125,22 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
         </div>
       )}
     </>
+  );
+}
+
+/** Asks how to read an ambiguous list. No choice is preselected. */
+function Choices({ question, onAnswer }: { readonly question: Question; readonly onAnswer: (answer: Answer) => void }) {
+  return (
+    <div role="alert">
+      <fieldset class="question">
+        <legend>{question.text}</legend>
+        {question.choices.map(({ label, answer }, index) => (
+          <button key={index} type="button" onClick={() => onAnswer(answer)}>
+            {label}
+          </button>
+        ))}
+      </fieldset>
+    </div>
   );
 }
 

@@ -1,32 +1,39 @@
 import type { Reader } from "../../admin/audit-reader.js";
-import { definitionOf, sequenceForms } from "../../admin/format-history.js";
-import { addIssuedNumbers, FOUND, timeZoneOf } from "../../admin/import/issued-numbers.js";
+import { definitionOf, readFormats } from "../../admin/format-history.js";
+import { addIssuedNumbers, findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
+import { findProblem, planImport } from "../../admin/import/plan.js";
+import { correctionLines, describeDates, previewLines, skippedLines, sourceLines } from "../../admin/import/preview.js";
 import {
+  hasDocumentIds,
   type JoinedList,
-  type ListReadingOptions,
-  namesDocuments,
+  type ListedSequence,
+  type ReadOptions,
   readListFiles,
-} from "../../admin/import/merge-files.js";
-import { type ImportPlan, planImport } from "../../admin/import/plan.js";
-import { previewLines, skippedLines, sourceLines } from "../../admin/import/preview.js";
-import { type Finding, Reconciliation } from "../../admin/import/reconcile.js";
-import { type Counts, sendPacks, sendVoids } from "../../admin/import/send-batches.js";
-import { shownOf } from "../../admin/spreadsheet/rows.js";
-import type { Definition } from "../../sequence/definition/definition.js";
+} from "../../admin/import/read-files.js";
+import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
+import { type Counts, sendCorrections, sendRuns, sendVoids } from "../../admin/import/send.js";
+import { localDayReader } from "../../admin/number-lists/date-column.js";
+import type { Answer, Question } from "../../admin/number-lists/question.js";
+import { abridge } from "../../admin/spreadsheet/rows.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import type { Connection } from "../api/connection.js";
 
-// What only some dialogs need, and the page loads when one of them opens: the rules by which Folio writes numbers and reads lists.
+// Folio's rules for formatting numbers and reading lists. This is a separate bundle, loaded when a dialog needs it.
+
+export type { Answer, Question };
+
+/** A browser keeps several copies of a list in memory. */
+const LIST_BYTES_MAX = 64 * 1024 ** 2;
 
 interface Place {
-  /** As GET /config tells it. */
+  /** The response of GET /config. */
   readonly config: { readonly prefix: string };
   readonly site?: string;
   readonly partition?: string;
   readonly document_type?: string;
 }
 
-/** How the sequence writes a counter today. */
+/** Returns a function that formats a counter as the sequence would today. */
 export function numberWriter({
   config,
   site = "",
@@ -41,63 +48,59 @@ export function numberWriter({
 /** The files that the user chose, and how to read them. */
 export interface ChosenList {
   readonly files: readonly File[];
-  readonly options: ListReadingOptions;
-  readonly withDocuments: boolean;
+  readonly options: ReadOptions;
 }
 
-interface Dropped extends ChosenList {
+interface ListRequest extends ChosenList {
   readonly connection: Connection;
   readonly prefix: string;
 }
 
-export interface OldNumbers {
+export interface PreparedImport {
   /** The preview, as the command line shows it. */
   readonly lines: readonly string[];
-  readonly write: (reason: string) => Promise<Counts>;
+  readonly write: (reason: string) => Promise<Counts & { readonly corrected: number }>;
 }
 
-/** @throws Error that names the file, where it has no list that can be read */
-export async function oldNumbersIn(dropped: Dropped): Promise<OldNumbers> {
-  const { connection, prefix, options, withDocuments } = dropped;
-  const [definition] = await sequenceForms(readerOf(connection), prefix);
-  if (definition === undefined) throw new Error("a sequence has a definition");
-  const list = await listIn(dropped, [definition]);
-  const plan = planImport(definition, list, { withDocuments, areDocumentsNamed: namesDocuments(list, options) });
-  const documentFault = documentFaultOf(plan);
-  if (documentFault !== "") {
-    const unlinked = await oldNumbersIn({ ...dropped, withDocuments: false });
-    return { ...unlinked, lines: [...unlinked.lines, `documents are left out: ${documentFault}`] };
-  }
+/** @throws Error that names the file if its list can't be imported; it has a `question` if the list is ambiguous */
+export async function prepareImport(request: ListRequest): Promise<PreparedImport> {
+  const { connection, prefix, options } = request;
+  const reader = toReader(connection);
+  const { formats, timeZone } = await readFormats(reader, prefix);
+  const [definition] = formats;
+  const sequence = { formats: [definition], timeZone, usesDocuments: await usesDocuments(reader, prefix) } as const;
+  const list = await readFiles(request, sequence);
+  const plan = planImport(definition, list, { hasDocumentIds: hasDocumentIds(list, options) });
+  const problem = findProblem(plan);
+  if (problem !== undefined) throw new Error(problem);
   const { runs, voids, misfits } = plan;
-  const path = `api/v1/import/${encodeURIComponent(prefix)}`;
+  const post = (path: string, reason: string) => (fields: object) =>
+    connection.post(`api/v1/${path}`, { body: { ...fields, reason } });
+  const name = encodeURIComponent(prefix);
+  // The dry run rejects a list that would fail halfway before anything is written. It needs an operator's key.
+  const dryRun = async () => {
+    const { repeated, missing } = await sendRuns(runs, true, post(`import/${name}`, "dry run"));
+    return { missing, corrections: repeated === 0 ? [] : await findCorrections(reader, sequence, list, plan) };
+  };
+  const expected = await dryRun().catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
   return {
     lines: [
-      ...previewLines(plan, list, withDocuments),
+      ...previewLines(plan, list, localDayReader(timeZone)(Date.now())),
       ...(misfits.length === 0 ? [] : [`rows that don't fit are left out: ${misfits.length}`]),
-      ...(voids.length === 0 ? [] : [`to be voided: ${shownOf(voids)}`]),
-      ...skippedLines(plan, definition, undefined),
+      ...(voids.length === 0 ? [] : [`to be voided: ${abridge(voids)}`]),
+      ...correctionLines(expected?.corrections ?? []),
+      ...skippedLines(plan, definition, expected?.missing),
     ],
     write: async (reason) => {
       if (runs.length === 0) throw new Error(`The list has no numbers of ${prefix}.`);
-      const send = (fields: object) => connection.post(path, { body: { ...fields, reason } });
-      // A list that would be refused halfway is refused before anything is written.
-      await sendPacks(runs, true, send);
-      const counts = await sendPacks(runs, false, send);
-      await sendVoids(voids, (fields) => connection.post("api/v1/void", { body: { ...fields, prefix, reason } }));
-      return counts;
+      const { corrections } = await dryRun();
+      const counts = await sendRuns(runs, false, post(`import/${name}`, reason));
+      await sendVoids(voids, (fields) => post("void", reason)({ ...fields, prefix }));
+      const rejected = await sendCorrections(corrections, post(`dates/${name}`, reason));
+      if (rejected !== undefined) throw new Error(rejected);
+      return { ...counts, corrected: corrections.length };
     },
   };
-}
-
-/** A browser keeps all of it in memory, several times. */
-const LIST_BYTES_MAX = 64 * 1024 ** 2;
-
-function documentFaultOf({ series, scattered }: ImportPlan): string {
-  const disputed = series.flatMap((one) => one.disputed)[0];
-  if (disputed !== undefined) return `${disputed.fullNumber} stands there for several documents`;
-  const [split] = scattered;
-  if (split === undefined) return "";
-  return `${split.documentRef} has several numbers that do not follow each other`;
 }
 
 export interface Comparison {
@@ -108,39 +111,33 @@ export interface Comparison {
   readonly findings: readonly (Finding & { readonly what: string; readonly shownLines: string })[];
 }
 
-/** Holds a list against what the sequence has handed out. @throws Error that names the file, where it has no list that can be read */
-export async function compare(dropped: Dropped): Promise<Comparison> {
-  const { connection, prefix } = dropped;
-  const reader = readerOf(connection);
-  const forms = await sequenceForms(reader, prefix);
-  const list = await listIn(dropped, forms);
-  const named = namesDocuments(list, dropped.options) ? "always" : undefined;
-  const reconciliation = new Reconciliation(forms, list, { documents: dropped.withDocuments ? named : "never" });
-  await addIssuedNumbers(reader, prefix, reconciliation);
-  const findings = reconciliation.findings().map((finding) => {
-    return { ...finding, what: FOUND[finding.kind], shownLines: shownOf(finding.lines) };
+/** Compares a list with the sequence's issued numbers. @throws Error as prepareImport does */
+export async function compare(request: ListRequest): Promise<Comparison> {
+  const reader = toReader(request.connection);
+  const sequence = { ...(await readFormats(reader, request.prefix)), isComparison: true };
+  const list = await readFiles(request, sequence);
+  const reconciliation = new Reconciliation(sequence.formats, list, {
+    hasDocumentIds: hasDocumentIds(list, request.options),
   });
-  return {
-    lines: sourceLines(list),
-    listed: reconciliation.numbersListed,
-    issued: reconciliation.numbersIssued,
-    findings,
-  };
+  await addIssuedNumbers(reader, sequence, reconciliation);
+  const findings = reconciliation.findings().map((finding) => {
+    const what = [FINDING_TEXTS[finding.kind], describeDates(finding)].filter((text) => text !== "").join(": ");
+    return { ...finding, what, shownLines: abridge(finding.lines) };
+  });
+  const { numbersListed: listed, numbersIssued: issued } = reconciliation;
+  return { lines: sourceLines(list), listed, issued, findings };
 }
 
-async function listIn(
-  { connection, prefix, files, options }: Dropped,
-  forms: readonly Definition[],
-): Promise<JoinedList> {
+async function readFiles({ files, options }: ListRequest, sequence: ListedSequence): Promise<JoinedList> {
   if (files.reduce((sum, { size }) => sum + size, 0) > LIST_BYTES_MAX) {
-    throw new Error("The list has more than 64 MiB: the command line takes larger ones");
+    throw new Error("The list is larger than 64 MiB. Use the command line instead.");
   }
   const read = await Promise.all(
     files.map(async (file) => ({ name: file.name, bytes: Buffer.from(await file.arrayBuffer()) })),
   );
-  return readListFiles(read, { forms, timeZone: await timeZoneOf(readerOf(connection), prefix) }, options);
+  return readListFiles(read, sequence, options);
 }
 
-function readerOf(connection: Connection): Reader {
+function toReader(connection: Connection): Reader {
   return { call: ({ path, query = {} }) => connection.get(`api/v1${path}`, { query }) };
 }

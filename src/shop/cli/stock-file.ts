@@ -1,5 +1,5 @@
 import { listFile } from "../../admin/spreadsheet/read-file.js";
-import { aboutList } from "../../cli/import/list-options.js";
+import { withFileName } from "../../cli/import/list-options.js";
 import { changeOf, type ShownProduct } from "../domain/inventory/product-fields.js";
 import { type ListedProduct, readProductList } from "../lists/product-list.js";
 
@@ -8,7 +8,7 @@ export async function readStockFile(
   path: string,
   options: Parameters<typeof readProductList>[1],
 ): Promise<readonly ListedProduct[]> {
-  return aboutList(path, async () => {
+  return withFileName(path, async () => {
     const file = await listFile(path);
     const products = productsOfOldSystem(file);
     const onHint = (hint: string) => process.stderr.write(`${hint}\n`);

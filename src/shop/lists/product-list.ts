@@ -1,8 +1,8 @@
 import { plainName } from "../../admin/number-lists/column-names.js";
-import { sheetsOf } from "../../admin/number-lists/number-list.js";
 import { numberReading } from "../../admin/number-lists/number-text.js";
 import { encodingHint } from "../../admin/spreadsheet/encoding.js";
 import { ListError, placeIn } from "../../admin/spreadsheet/errors.js";
+import { openSheets } from "../../admin/spreadsheet/open-sheets.js";
 import { type Line, type Row, type Sheet, textsIn } from "../../admin/spreadsheet/rows.js";
 import { EXPECTED, PRODUCT_FIELDS, type ProductField, type ShownProduct } from "../domain/inventory/product-fields.js";
 
@@ -36,7 +36,7 @@ interface ListReading {
  * @throws ListError for the first thing that is wrong or may mean two things: it names the line and what to do
  */
 export async function readProductList(file: Buffer, options: ListReading = {}): Promise<readonly ListedProduct[]> {
-  const { sheets, assumedEncoding } = await sheetsOf(file, options);
+  const { sheets, assumedEncoding } = await openSheets(file, options);
   const hint = assumedEncoding === undefined ? undefined : encodingHint(assumedEncoding);
   const lists = sheets.flatMap((sheet) => {
     const columns = columnsOf(sheet);

@@ -156,7 +156,7 @@ t.test("a file that is no list says what it is", async (t) => {
     t.match(await faultOf(INV, file as string), message);
   }
   t.match(await faultOf(INV, LIST, { encoding: "latein" }), /latein is no encoding/);
-  t.match(await faultOf(INV, LIST, { separator: "--" }), /-- separates no columns/);
+  t.match(await faultOf(INV, LIST, { separator: "--" }), /-- is not a separator/);
   t.match(await faultOf(INV, workbook({ List: [["Number"]] }), { sheets: ["Other"] }), /Other.*List/);
 });
 

@@ -5,6 +5,7 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { World } from "../../sequence/world.js";
 import { folio } from "./command-line.js";
+import { commandEnvironment, runHere } from "./in-process.js";
 
 export const WRITE = ["--write", "--reason", "old"];
 
@@ -24,6 +25,8 @@ export async function listDesk(t: Test) {
       return join(folder, name);
     },
     run: (...words: string[]) => folio([...words, "-o", "table"], env),
+    /** Runs the command at a terminal, where the user types `typed`. */
+    type: (typed: string, ...words: string[]) => runHere(words, commandEnvironment(env), typed),
     /** Sequences of different tests may write the same numbers. */
     define: async (prefix: string, template: string, settings: object = {}) => {
       world.configured(prefix, { template });

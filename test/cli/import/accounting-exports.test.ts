@@ -3,6 +3,24 @@ import { workbook } from "../../admin/number-lists/workbook.js";
 import { listDesk, WRITE } from "../harness/import-fixture.js";
 
 // Made-up rows in the shapes that these programs export.
+
+/** `@` stands for the letters of a number. */
+const EXPORTS = {
+  ZOHO: `Invoice Date,Invoice ID,Invoice Number,Estimate Number,Invoice Status,Customer ID,Customer Name,Place of Supply,GST Identification Number (GSTIN),Due Date,PurchaseOrder,Currency Code,Exchange Rate,Item Name,SKU,HSN/SAC,Quantity,Item Price,Adjustment,Total,Last Payment Date
+2026-03-02,460000000031001,@71,EST-4,Closed,460000000020001,Wren,MH,27AAAAA0000A1Z5,2026-04-01,PO-17,INR,1,Lamp,L-1,9405,2,60.00,0,120.00,2026-03-20
+2026-03-14,460000000031007,@72,EST-9,Overdue,460000000020002,Birch,DL,07BBBBB0000B1Z5,2026-04-13,PO-88,USD,83,Desk,D-1,9403,1,80.00,1,81.00,`,
+  WAVE: `Transaction ID,Transaction Date,Account Name,Transaction Description,Amount (One column),Debit Amount (Two Column Approach),Customer,Vendor,Invoice Number,Bill Number,Notes / Memo,Transaction Date Added,Transaction Date Last Modified,Account Group,Account Type,Account ID
+1900000000000000001,2026-03-02,Accounts Receivable,Wren - 71,120.00,120.00,Wren,,@71,,,2026-03-03,2026-03-20,Asset,Receivable,1100
+1900000000000000001,2026-03-02,Sales,Wren - 71 - Lamp,120.00,,Wren,,@71,,,2026-03-03,2026-03-20,Income,Income,4000
+1900000000000000002,2026-03-14,Sales,Birch - 72 - Desk,80.00,,Birch,,@72,,,2026-03-15,2026-03-15,Income,Income,4000`,
+  FRESH: `Client Name,Invoice #,Date Issued,Date Due,Invoice Status,Date Paid,Item Name,Rate,Quantity,Discount Percentage,Line Subtotal,Tax 1 Type,Tax 1 Amount,Line Total,Currency
+Wren,@71,2026-03-02,2026-04-01,paid,2026-03-20,Lamp,60.00,2,0,120.00,GST,6.00,126.00,CAD
+Birch,@72,2026-03-14,2026-04-13,sent,,Desk,80.00,1,10,72.00,HST,9.36,81.36,USD`,
+  XERO: `ContactName,EmailAddress,POAddressLine1,POPostalCode,POCountry,InvoiceNumber,Reference,InvoiceDate,DueDate,PlannedDate,Total,InventoryItemCode,Description,Quantity,UnitAmount,AccountCode,TaxType,TrackingOption1,Currency,Type,Sent,Status
+Wren,a@example.com,1 Elm St,6011,NZ,@71,,02/03/2026,01/04/2026,,120.0000,L1,Lamp,2.0000,60.0000,200,OUTPUT2,R1,NZD,Sales invoice,Sent,Paid
+Birch,b@example.com,2 Oak St,3000,AU,@72,,14/03/2026,13/04/2026,,80.0000,D1,Desk,1.0000,80.0000,260,NONE,R2,AUD,Sales invoice,Unsent,Awaiting Payment`,
+};
+
 t.test("exports of accounting programs are imported right, or asked about", async (t) => {
   const { file, run, define, imported, voided } = await listDesk(t);
 
@@ -73,6 +91,36 @@ in_1,25.00,cus_1,2026-01-12 17:40,2026-02-11 17:40,WREN-0001,true,paid`);
     await run("import", "WREN", list, "--void", "Status=void", ...WRITE);
     t.same(await imported("WREN"), ["WREN-0001 2026-01-12", "WREN-0002 2026-01-31"]);
     t.same(await voided("WREN"), ["WREN-0002"]);
+  });
+
+  await t.test(
+    "Zoho, Wave, FreshBooks and Xero need no question, with letters in the numbers or without",
+    async (t) => {
+      for (const [program, text] of Object.entries(EXPORTS)) {
+        for (const head of [`${program}-`, ""]) {
+          const prefix = `${program}${head.length}`;
+          await define(prefix, `${head}{SEQ}`);
+          const { stderr } = await run("import", prefix, file(text.replaceAll("@", head)), ...WRITE);
+          t.same([stderr, ...(await imported(prefix))], ["", `${head}71 2026-03-02`, `${head}72 2026-03-14`], prefix);
+        }
+      }
+    },
+  );
+
+  await t.test("a French FEC: three date columns, and the first invoice far down", async (t) => {
+    await define("FA", "{PREFIX}{SEQ:4}");
+    const bank = Array.from(
+      { length: 1700 },
+      (_, row) => `BQ|${row + 1}|20260131|512000||RB${row}|20260130|Relevé|10,00|0,00|20260201`,
+    );
+    const list =
+      file(`JournalCode|EcritureNum|EcritureDate|CompteNum|CompAuxNum|PieceRef|PieceDate|EcritureLib|Debit|Credit|ValidDate
+${bank.join("\n")}
+VE|1701|20260331|411000|C001|FA0001|20260302|Facture Wren|120,00|0,00|20260401
+VE|1701|20260331|706000||FA0001|20260302|Facture Wren|0,00|120,00|20260401
+VE|1702|20260331|411000|C002|FA0002|20260314|Facture Birch|60,00|0,00|20260401`);
+    await run("import", "FA", list, "--skip-others", ...WRITE);
+    t.same(await imported("FA"), ["FA0001 2026-03-02", "FA0002 2026-03-14"]);
   });
 
   await t.test("DATEV: a line about the batch, days without a year, a row for each tax rate", async (t) => {

@@ -33,7 +33,12 @@ t.test("a list is shown first, then taken over, and each period counts on", asyn
   const shown = await takeOver(rows, "-o", "table");
   t.equal(shown.code, 0, shown.stderr);
   t.match(shown.stdout, /^numbers: column Invoice no\. \(INV2025-0001, INV2025-0002, INV2025-0004\)\n/);
-  t.match(shown.stdout, /^documents: column Order \(A, B, C\)\. .*returns its old number; --no-documents/m);
+  t.match(shown.stdout, /^documents: column Order \(A, B, C\)$/m);
+  t.match(shown.stdout, /^dates: no column$/m);
+  t.match(
+    shown.stdout,
+    /^no dates: all count for December 2024, December 2025\n.*returns its old number; --no-documents/m,
+  );
   t.match(shown.stdout, /^1 number of 2024: INV2024-0017 to INV2024-0017\n3 numbers of 2025, 1 twice, 1 missing: /m);
   t.match(shown.stdout, /Nothing was written: --write takes 4 numbers over\.\n$/);
   t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
@@ -72,7 +77,7 @@ t.test("a list that cannot be taken over as it is says why, and nothing is writt
     /A has several numbers.*INV2025-0001, INV2025-0003/,
     "--document-column=Order",
   );
-  await refused(["INV2025-0001;A", "CN2025-0001;B"], /1 number is none of the sequence's.*--skip-others/);
+  await refused(["INV2025-0001;A", "CN2025-0001;B"], /1 number doesn't belong to the sequence.*--skip-others/);
   t.match(await takeOver(["INV2025-0001;A"], "--write"), { code: 2, stderr: /--reason/ });
   t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
   t.match(await takeOver(["INV2025-0001;A", "CN2025-0001;B"], ...WRITE, "--skip-others"), { code: 0 });
@@ -89,7 +94,7 @@ t.test("a dry run fails where the real run would, and says so without an adminis
     await folio(["import", "INV", join(t.testdirName, "old.csv"), "-o", "table"], { ...env, FOLIO_API_KEY: "" }),
     {
       code: 0,
-      stdout: /Nothing was written.*With an administrator's key in FOLIO_API_KEY/,
+      stdout: /Nothing was written.*With an operator's key in FOLIO_API_KEY/,
     },
   );
   const many = Array.from(

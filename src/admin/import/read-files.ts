@@ -1,0 +1,117 @@
+import type { Definition } from "../../sequence/definition/definition.js";
+import { templateOf } from "../../sequence/definition/definition-template.js";
+import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
+import { numberRenderer } from "../../sequence/format/render.js";
+import type { SequenceFormats } from "../format-history.js";
+import { COLUMN_ROLES, type ColumnRole } from "../number-lists/column-names.js";
+import { type ListOptions, type NumberList, readNumberList } from "../number-lists/number-list.js";
+import type { Answer } from "../number-lists/question.js";
+import type { RowOptions } from "../number-lists/row-filter.js";
+import { ListError } from "../spreadsheet/errors.js";
+import type { FileOptions } from "../spreadsheet/open-sheets.js";
+import { hasNumber } from "./match-numbers.js";
+
+type NamedColumns = { readonly [Role in Exclude<ColumnRole, "number"> as `${Role}Column`]?: string };
+
+/** How to read the files, under the names of the command line's options. */
+export interface ReadOptions extends NamedColumns, RowOptions, FileOptions, Answer {
+  readonly sheet?: readonly string[];
+}
+
+export interface ListFile {
+  readonly name: string;
+  readonly bytes: Buffer;
+}
+
+/** Several files as one list. Its columns, examples and sheets are those of the first file. */
+export interface JoinedList extends NumberList {
+  readonly files: readonly (NumberList & { readonly name: string })[];
+}
+
+/** The sequence that a list is read for. */
+export interface ListedSequence extends SequenceFormats, Pick<ListOptions, "usesDocuments" | "isComparison"> {}
+
+/** @throws ListError that names the file */
+export async function readListFiles(
+  given: readonly ListFile[],
+  { formats, ...sequence }: ListedSequence,
+  options: ReadOptions,
+): Promise<JoinedList> {
+  const [number, ...numberParts] = options.numberColumn ?? [];
+  const columns = COLUMN_ROLES.map((role) => [role, role === "number" ? number : options[`${role}Column`]]);
+  const named = Object.fromEntries(columns.filter(([, name]) => name !== undefined));
+  const criteria = { ...options, ...sequence, ...searchCriteria(formats), named, numberParts, sheets: options.sheet };
+  const files: JoinedList["files"][number][] = [];
+  for (const { name, bytes } of given) {
+    const list = await readNumberList(bytes, criteria).catch((error: unknown) => {
+      throw error instanceof ListError ? error.reworded(`${name}: ${error.message}`) : error;
+    });
+    files.push({ ...list, name });
+  }
+  const list = joined(files);
+  if ((options.only ?? options.skip) !== undefined) requireRows(list);
+  return list;
+}
+
+function searchCriteria(formats: ListedSequence["formats"]) {
+  const [definition] = formats;
+  const readers = formats.map(placeReader);
+  return {
+    fits: (text: string) => readers.some((read) => isLikely(read(text))),
+    prefix: definition.prefix,
+    showsType: [...templateOf(definition).scopeFields].includes("documentType"),
+    example: exampleNumber(definition),
+    countersNeedDates: templateOf(definition).dateTokens.size > 0,
+    isChronological: definition.chronological,
+  };
+}
+
+/** A year such as 0025 is one that a spreadsheet has damaged. */
+function isLikely(number: PlacedCounter | undefined): boolean {
+  return number !== undefined && (number.place.date === "" || number.place.date >= "1900");
+}
+
+function exampleNumber(definition: Definition): string {
+  const now = new Date();
+  const today = { year: now.getUTCFullYear(), month: now.getUTCMonth() + 1, day: now.getUTCDate() };
+  const scope = { site: "SITE", partition: "PARTITION", documentType: "TYPE" };
+  return numberRenderer(definition, today, scope)(definition.start);
+}
+
+function joined(files: JoinedList["files"]): JoinedList {
+  const [first] = files;
+  if (first === undefined) throw new ListError("no file was given");
+  if (files.length === 1) return { ...first, files };
+  const other = files.find(({ hasCounters }) => hasCounters !== first.hasCounters);
+  if (other !== undefined) {
+    throw new ListError(
+      `${first.name} and ${other.name}: one has counters and one full numbers, so use them one at a time`,
+    );
+  }
+  return {
+    ...first,
+    files,
+    notes: files.flatMap(({ name, notes }) => notes.map((note) => `${name}: ${note}`)),
+    each: (visit) => {
+      for (const { name, each } of files) each((row) => visit({ ...row, line: `${name}:${row.line}` }));
+    },
+  };
+}
+
+/** After a typo in a value, the empty list would agree with anything. */
+function requireRows(list: JoinedList): void {
+  let hasRows = false;
+  list.each((row) => {
+    hasRows ||= hasNumber(row);
+  });
+  if (!hasRows) throw new ListError(`${fileNames(list)}: no row is left: check the values of --only and --skip`);
+}
+
+export function fileNames({ files }: JoinedList): string {
+  return files.map(({ name }) => name).join(", ");
+}
+
+/** Whether the list's documents are certainly ids, and not remarks in a column such as Reference. */
+export function hasDocumentIds({ columns }: NumberList, { documentColumn }: ReadOptions): boolean {
+  return documentColumn !== undefined || columns.document === "document_ref";
+}

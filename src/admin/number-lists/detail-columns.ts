@@ -1,0 +1,208 @@
+import {
+  type ColumnRole,
+  namesDocumentDate,
+  namesForeignId,
+  namesOtherDate,
+  namesOtherSubject,
+  plainName,
+  roleOfName,
+} from "./column-names.js";
+import { isFolioExport } from "./folio-export.js";
+import { isDigitsOnly, type NumberTable } from "./number-column.js";
+import { DATE_ORDERS, type DateOrder, readWrittenDate } from "./parse-date.js";
+import { areIdentical, askForColumn, type Candidate, type ColumnChoice, choose } from "./question.js";
+import type { RowFilter } from "./row-filter.js";
+import { type ColumnCriteria, findColumn, type Table } from "./table.js";
+
+export interface DetailCriteria extends ColumnCriteria {
+  /** false leaves the dates out. */
+  readonly dates?: boolean;
+  /** false leaves the documents out. */
+  readonly documents?: boolean;
+  /** Whether the sequence's draws name documents. A retry for one that an import left out would get a second number. */
+  readonly usesDocuments?: boolean;
+  /** Whether the list is only compared. Doubtful documents and dates are then left out with a note. */
+  readonly isComparison?: boolean;
+}
+
+/** What a list says about its numbers. */
+export interface Details {
+  readonly date: ColumnChoice;
+  readonly document: ColumnChoice;
+  /** The orders of day and month that all dates fit, in all columns. */
+  readonly dateOrders: readonly DateOrder[];
+}
+
+/** The columns that choose one of a sequence's counters. Their cells can be any text, so only names identify them. */
+export type ScopeColumns = { readonly [Role in "site" | "partition" | "type"]: number | undefined };
+
+export function findScopeColumns(table: NumberTable, { named }: ColumnCriteria): ScopeColumns {
+  const find = (role: ColumnRole) => {
+    const name = named[role];
+    if (name !== undefined) return findColumn(table, name);
+    const place = table.names.findIndex((one, at) => roleOfName(one) === role && !table.parts.includes(at));
+    return place === -1 ? undefined : place;
+  };
+  return { site: find("site"), partition: find("partition"), type: find("type") };
+}
+
+const SAMPLE_CELLS = 20;
+/** Bounds a profile's memory. An import checks its documents for duplicates in all rows anyway. */
+const VALUES_MAX = 100_000;
+/** After this many cells without a date, a column is no longer parsed. */
+const NON_DATES_MAX = 1000;
+const IDENTIFIER = /^(?!\d+[.:]\d+$)(?=.*\d)[\p{L}\p{N}][\p{L}\p{N}_./:#-]{0,199}$/u;
+/** An id such as order-17 or a UUID, which can't be an amount or a quantity. */
+const LETTERED = /^\p{L}|^(?=.*\p{L}).{12}/u;
+
+/** What a column's cells look like in the rows that have a number. */
+class Profile implements Candidate {
+  readonly sample: string[] = [];
+  filled = 0;
+  dates = 0;
+  dateOrders: readonly DateOrder[] = DATE_ORDERS;
+  areIdentifiers = true;
+  areLettered = true;
+  /** How often a value belongs to a second number, or a number has a second value. */
+  clashes = 0;
+  readonly #numbers = new Map<string, string>();
+  #previous = { text: "", number: undefined as string | undefined, isDate: false };
+
+  constructor(
+    readonly place: number,
+    readonly name: string,
+  ) {}
+
+  get holdsDates(): boolean {
+    return this.dates * 2 >= this.filled && this.dates > 0;
+  }
+
+  get distinct(): number {
+    return this.#numbers.size;
+  }
+
+  /** @param number undefined if the row shouldn't count towards uniqueness */
+  add(text: string, number: string | undefined): void {
+    if (text === "") return;
+    const previous = this.#previous;
+    const isDate = text === previous.text ? previous.isDate : this.#readDate(text);
+    this.#previous = { text, number, isDate };
+    this.filled += 1;
+    if (isDate) this.dates += 1;
+    if (this.sample.length < SAMPLE_CELLS && text !== previous.text) this.sample.push(text);
+    this.areIdentifiers &&= IDENTIFIER.test(text);
+    this.areLettered &&= LETTERED.test(text);
+    if (number === undefined || this.distinct === VALUES_MAX) return;
+    const owner = this.#numbers.get(text);
+    if ((owner ?? number) !== number || (number === previous.number && text !== previous.text)) this.clashes += 1;
+    if (owner === undefined) this.#numbers.set(text, number);
+  }
+
+  #readDate(text: string): boolean {
+    if ((this.dates === 0 && this.filled > NON_DATES_MAX) || !/\d/.test(text)) return false;
+    const date = readWrittenDate(text);
+    if (Object.keys(date).length === 0) return false;
+    this.dateOrders = this.dateOrders.filter((order) => order in date);
+    return true;
+  }
+}
+
+/** Finds the dates and the documents, from all rows that have a number. @throws ListQuestion */
+export function findDetails(
+  table: NumberTable,
+  scope: ScopeColumns,
+  { isKept, isVoid }: RowFilter,
+  criteria: DetailCriteria,
+): Details {
+  const numbered: Table = {
+    ...table,
+    each: (visit) =>
+      table.each((cells, line) => {
+        const number = table.numberIn(cells);
+        if ((table.hasCounters ? /\p{N}/u.test(number) : criteria.fits(number)) && isKept(cells)) visit(cells, line);
+      }),
+  };
+  const profiles = table.names.map((name, place) => new Profile(place, name));
+  const seen = { count: 0, last: "" };
+  numbered.each((cells) => {
+    const number = [table.numberIn(cells), ...Object.values(scope).map((place) => cells[place ?? -1])].join("\n");
+    if (number !== seen.last) Object.assign(seen, { count: seen.count + 1, last: number });
+    // A cancelled invoice often shares its document with the one that replaces it.
+    const isCancelled = isVoid(cells);
+    for (const profile of profiles) profile.add(cells[profile.place] ?? "", isCancelled ? undefined : number);
+  });
+  const taken = [...table.parts, table.last, ...Object.values(scope)];
+  const free = profiles.filter(({ place }) => !taken.includes(place));
+  const given = (role: "date" | "document", exported: readonly string[]): ColumnChoice | undefined => {
+    const name = criteria.named[role];
+    if (criteria[`${role}s`] === false) return choose(undefined, []);
+    if (name !== undefined) return choose(profiles[findColumn(table, name)], []);
+    if (!isFolioExport(table.names)) return undefined;
+    return choose(exported.flatMap((one) => profiles.filter((profile) => profile.name === one))[0], []);
+  };
+  const namedDocument = given("document", ["document_ref"]);
+  const rest = free.filter((one) => one !== namedDocument?.chosen);
+  const date =
+    given("date", ["document_date", "time"]) ?? chooseDates(numbered, rest, table.numbers.chosen?.name ?? "");
+  const undated = rest.filter((one) => one !== date.chosen && !one.holdsDates);
+  return {
+    date,
+    document: namedDocument ?? chooseDocuments(numbered, undated, seen.count, criteria),
+    dateOrders: DATE_ORDERS.filter((order) =>
+      profiles.every((one) => !one.holdsDates || one.dateOrders.includes(order)),
+    ),
+  };
+}
+
+/** "Invoice date" is plainer than "Date", which is plainer than any other name. */
+function chooseDates(table: Table, columns: readonly Profile[], numberColumn: string): ColumnChoice {
+  const isSpecific = ({ name }: Profile) => namesDocumentDate(name, numberColumn);
+  const isNamed = (one: Profile) => isSpecific(one) || roleOfName(one.name) === "date";
+  // A named column counts even if its cells are unreadable, so that the user is told what is wrong with them.
+  const candidates = columns.filter(
+    (one) => one.holdsDates || (isNamed(one) && one.sample.some((text) => /\d/.test(text))),
+  );
+  const tiers = [candidates.filter(isSpecific), candidates.filter(isNamed), candidates];
+  const best = tiers.find((tier) => tier.length > 0) ?? [];
+  const [first] = best;
+  if (first === undefined) return choose(undefined, []);
+  const isSuspect = best.every((one) => !isNamed(one) && namesOtherDate(one.name));
+  if (!isSuspect && (best.length === 1 || areIdentical(table, best))) return choose(first, candidates);
+  throw askForColumn("date", table, candidates);
+}
+
+/**
+ * A column fits if its cells are ids, one for each number. A wrong document is worse than none, because a later draw for
+ * that id would get an old number. So bare digits and the old system's own keys are never taken on their cells alone.
+ */
+function chooseDocuments(
+  table: Table,
+  columns: readonly Profile[],
+  numberCount: number,
+  criteria: DetailCriteria,
+): ColumnChoice {
+  const holdsNumbers = ({ sample }: Profile) => !isDigitsOnly(criteria) && sample.some(criteria.fits);
+  const holdsIds = (one: Profile) => one.areIdentifiers && one.clashes * 4 <= one.distinct && !holdsNumbers(one);
+  const isNamed = (one: Profile) =>
+    roleOfName(one.name) === "document" ||
+    (holdsIds(one) && /^(?:document|doc|external)(?:id)?$/.test(plainName(one.name)));
+  const candidates = columns.filter(
+    (one) => one.filled > 0 && (isNamed(one) || (holdsIds(one) && !namesOtherSubject(one.name))),
+  );
+  const named = candidates.filter(isNamed);
+  const isLikely = ({ name, areLettered, clashes, distinct }: Profile) =>
+    areLettered && clashes === 0 && distinct * 2 >= Math.min(numberCount, VALUES_MAX) && !namesForeignId(name);
+  const tiers = [
+    named.filter(({ name }) => /^documentref/.test(plainName(name))),
+    named.filter(({ clashes }) => clashes === 0),
+    candidates.some(isLikely) || (criteria.usesDocuments && named.length < candidates.length) ? candidates : [],
+    // The import's preview says that these aren't unique.
+    named.slice(0, 1),
+  ];
+  const best = tiers.find((tier) => tier.length > 0) ?? [];
+  const [first] = best;
+  if (first === undefined) return choose(undefined, candidates);
+  const isSure = (isNamed(first) || isLikely(first)) && (best.length === 1 || areIdentical(table, best));
+  if (isSure || criteria.isComparison) return choose(isSure ? first : named[0], candidates);
+  throw askForColumn("document", table, candidates);
+}

@@ -1,0 +1,188 @@
+import { abridge } from "../spreadsheet/rows.js";
+import { namesOtherSubject, plainName, roleOfName } from "./column-names.js";
+import { isFolioExport } from "./folio-export.js";
+import { isDigitsOnly, type NumberTable } from "./number-column.js";
+import { answerFlags, ListQuestion } from "./question.js";
+import { columnName } from "./table.js";
+
+export interface SeriesCriteria {
+  /** A number of the sequence. */
+  readonly example: string;
+  readonly prefix?: string;
+}
+
+/** The column that tells the sequence's rows from those of other series. */
+export interface SeriesChoice {
+  readonly place: number;
+  /** The value in the sequence's own rows. */
+  readonly value: string;
+  readonly otherValues: readonly string[];
+  readonly otherRows: number;
+}
+
+/** The rows that the user has chosen so far, and by which columns. */
+interface Selection {
+  readonly isChosen: (cells: readonly string[]) => boolean;
+  readonly only: ReadonlyMap<number, unknown>;
+  readonly skip: ReadonlyMap<number, unknown>;
+  readonly scopeColumns: readonly (number | undefined)[];
+}
+
+/** The rows that have one value in a column, and their counters. */
+interface Group {
+  rows: number;
+  /** Consecutive rows with the same counter count once. */
+  counters: number;
+  previous: number;
+  min: number;
+  max: number;
+}
+
+interface Column {
+  readonly place: number;
+  readonly name: string;
+  readonly groups: ReadonlyMap<string, Group>;
+  /** Without the empty one. */
+  readonly values: readonly string[];
+}
+
+const SERIES_NAME = /^(?:series?|seria|prefix|prefijo|nummernkreis)$/;
+const TYPE_NAME = /^(?:transactiontype|vouchertype|tipo(?:de|di)?(?:documento|comprobante))$/;
+const LIKE_PREFIX = /^[A-Z][A-Z\d]{0,3}$/;
+const VALUES_MAX = 100;
+
+export function comparable(text = ""): string {
+  return text.normalize("NFKC").trim().toLowerCase();
+}
+
+/** Whether a row's number leaves open which series it is of. Full numbers with letters say that themselves. */
+export function needsSeries({ hasCounters, parts, names }: NumberTable, criteria: SeriesCriteria): boolean {
+  return (hasCounters || parts.length > 1 || isDigitsOnly(criteria)) && !isFolioExport(names);
+}
+
+/**
+ * Finds the column that has the sequence's prefix in some rows and other series in the rest.
+ * @throws ListQuestion if a column seems to tell series apart, but not which one is the sequence's
+ */
+export function findSeries(
+  table: NumberTable,
+  selection: Selection,
+  criteria: SeriesCriteria,
+): SeriesChoice | undefined {
+  if (!needsSeries(table, criteria)) return undefined;
+  const { isChosen, only, skip, scopeColumns } = selection;
+  const places = [...table.names.keys()].filter((place) => !scopeColumns.includes(place));
+  const columns = countValues(table, places, isChosen).map((groups, index): Column => {
+    const place = places[index] ?? 0;
+    return { place, name: table.names[place] ?? "", groups, values: [...groups.keys()].filter((one) => one !== "") };
+  });
+  const candidates = columns.filter((column) => isNamed(column) || holdsCodes(column));
+  const { prefix = "", example } = criteria;
+  // The letters that the numbers start with need not be the sequence's prefix.
+  const heads = [prefix, /^\p{L}+/u.exec(example)?.[0], /^(?!\d{4})\w+(?=[-/ ])/.exec(example)?.[0]].map(comparable);
+  const ownValue = ({ values }: Column) => heads.flatMap((head) => values.filter((one) => comparable(one) === head))[0];
+  // --only on the column named for the series or type settles it. On any other column, it only settles that one.
+  const named = candidates.find(isSeriesName) ?? candidates.find(isNamed);
+  if (named !== undefined && only.has(named.place)) return undefined;
+  const open = candidates.filter(({ place }) => !only.has(place));
+  const matching = open.filter((one) => ownValue(one) !== undefined);
+  const [match, other] = matching.some(isNamed) ? matching.filter(isNamed) : matching;
+  if (other !== undefined && matching.some(({ groups }) => groups.size > 1)) throw askForRows(table, matching);
+  if (match !== undefined) return chooseValue(match, ownValue(match) ?? "");
+  // Ranges, such as receipt books, leave holes between them even within one series.
+  const suspects = open.filter((one) => !table.parts.includes(one.place) && (table.last === undefined || isNamed(one)));
+  const doubtful = suspects.filter(mayTellSeries);
+  if (doubtful.length === 0 || doubtful.some(({ place }) => skip.has(place))) return undefined;
+  throw askForRows(table, doubtful.some(isNamed) ? doubtful.filter(isNamed) : doubtful);
+}
+
+function isSeriesName({ name }: Column): boolean {
+  return SERIES_NAME.test(plainName(name));
+}
+
+function isTypeName(name: string): boolean {
+  return roleOfName(name) === "type" || TYPE_NAME.test(plainName(name));
+}
+
+function isNamed(column: Column): boolean {
+  return isSeriesName(column) || isTypeName(column.name);
+}
+
+/** Whether the cells are a few short codes, or kinds of documents, and the name doesn't say currency, status or the like. */
+function holdsCodes({ name, values }: Column): boolean {
+  const isCode = (value: string) => /^[\p{L}\p{N}._/-]{1,12}$/u.test(value) || isKind(value);
+  return (
+    values.length < VALUES_MAX && values.every(isCode) && !namesOtherSubject(name) && roleOfName(name) !== "document"
+  );
+}
+
+function isKind(value: string): boolean {
+  return roleOfName(value) === "number" && value.length > 3;
+}
+
+function mayTellSeries(column: Column): boolean {
+  const { name, values, groups } = column;
+  if (isSeriesName(column)) return values.length > 0;
+  if (values.length < 2) return false;
+  if (isTypeName(name) || values.some(isKind)) return values.some((one) => isKind(one) || LIKE_PREFIX.test(one));
+  return values.every((one) => /^[A-Z]{1,4}$/.test(one)) && !isOneRun([...groups.values()]);
+}
+
+/** Whether the groups' counters form one run: no counter is in two groups, and no hole lies between the groups. */
+function isOneRun(groups: readonly Group[]): boolean {
+  const span = Math.max(...groups.map(({ max }) => max)) - Math.min(...groups.map(({ min }) => min)) + 1;
+  const counters = groups.reduce((sum, group) => sum + group.counters, 0);
+  return counters <= span && groups.reduce((sum, { min, max }) => sum + max - min + 1, 0) >= span;
+}
+
+function chooseValue({ place, groups }: Column, value: string): SeriesChoice {
+  const others = [...groups].filter(([one]) => comparable(one) !== comparable(value));
+  const otherRows = others.reduce((sum, [, { rows }]) => sum + rows, 0);
+  return { place, value, otherValues: others.map(([one]) => one || "empty"), otherRows };
+}
+
+function askForRows(table: NumberTable, columns: readonly Column[]): ListQuestion {
+  const choices = columns.flatMap(({ place, groups }) => {
+    const name = columnName(table, place);
+    const values = [...groups.keys()];
+    const single = values.map((value) => ({
+      label: `${name} is ${value || "empty"}`,
+      answer: { only: [`${name}=${value}`] },
+    }));
+    const all = { label: `All rows, whatever ${name} is`, answer: { only: values.map((value) => `${name}=${value}`) } };
+    return values.length === 1 || values.length > VALUES_MAX ? single : [...single, all];
+  });
+  const found = columns.map(({ place, values }) => `column ${columnName(table, place)} has ${abridge(values)}`);
+  const [{ place, values }] = columns as [Column];
+  const example = answerFlags({ only: [`${columnName(table, place)}=${values.find(isKind) ?? values[0]}`] });
+  return new ListQuestion(
+    `its ${found.join(" and ")}: say which rows belong to this sequence, such as ${example}, once for each value`,
+    { text: "Which rows belong to this sequence?", choices },
+  );
+}
+
+/** Groups the rows that have a number by their value in each of these columns. Values beyond VALUES_MAX share one group. */
+export function countValues(
+  table: NumberTable,
+  places: readonly number[],
+  isCounted: (cells: readonly string[]) => boolean,
+): readonly ReadonlyMap<string, Group>[] {
+  const columns = places.map((place) => ({ place, groups: new Map<string, Group>() }));
+  if (columns.length === 0) return [];
+  table.each((cells) => {
+    if (!table.parts.some((part) => /\p{N}/u.test(cells[part] ?? "")) || !isCounted(cells)) return;
+    const counter = Number(/\d+$/.exec(table.numberIn(cells))?.[0] ?? 0);
+    for (const { place, groups } of columns) {
+      const cell = cells[place] ?? "";
+      const value = groups.has(cell) || groups.size < VALUES_MAX ? cell : "…";
+      const group = groups.get(value) ?? { rows: 0, counters: 0, previous: -1, min: counter, max: counter };
+      group.rows += 1;
+      if (counter !== group.previous) group.counters += 1;
+      group.previous = counter;
+      group.min = Math.min(group.min, counter);
+      group.max = Math.max(group.max, counter);
+      groups.set(value, group);
+    }
+  });
+  return columns.map(({ groups }) => groups);
+}

@@ -1,0 +1,185 @@
+import { ListError } from "../spreadsheet/errors.js";
+import { COLUMNS_MAX, type Row, type Sheet, type VisitRow } from "../spreadsheet/rows.js";
+import { type ColumnRole, namesOtherFigure, namesPaperNumber, plainName, roleOfName } from "./column-names.js";
+
+/** A title, an address or a period may precede the header. */
+const TITLE_ROWS_MAX = 30;
+const SAMPLE_ROWS = 200;
+/** A table is read several times. Up to this many cells stay in memory; a larger one is parsed again each time. */
+const CACHED_CELLS_MAX = 2_000_000;
+
+/** What to look for in a list. */
+export interface ColumnCriteria {
+  /** Whether a text is a full number of the sequence. */
+  readonly fits: (text: string) => boolean;
+  /** A number of the sequence, for messages. */
+  readonly example: string;
+  /** The columns that the user chose, by name or position (3, or C). */
+  readonly named: Readonly<Partial<Record<ColumnRole, string>>>;
+  /** The further columns of a number that is split over several, in order. */
+  readonly numberParts?: readonly string[] | undefined;
+}
+
+/** A sheet's data rows under one header. */
+export interface Table {
+  readonly sheet: Sheet;
+  /** One for each column; "" if it has no name. */
+  readonly names: readonly string[];
+  readonly each: (visit: VisitRow) => void;
+  readonly rowsAboveHeader: readonly Row[];
+}
+
+/** The sheet has no list of numbers, but another one may. */
+export class NoNumbers extends ListError {}
+
+/**
+ * Finds a sheet's header, and lines up the sections of a list that was pasted together.
+ * @param previousNames the header of the previous sheet, for one that continues it without its own
+ * @throws ListError
+ */
+export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames: readonly string[] = []): Table {
+  const sample: Row[] = [];
+  sheet.each((cells, line) => sample.push({ cells, line }), SAMPLE_ROWS);
+  if (sample.length === 0) throw new NoNumbers("it is empty");
+  const header = sheet.columnNames === undefined ? findHeader(sample, criteria) : undefined;
+  const hasNumbers = sample.some(({ cells }) => cells.some(criteria.fits));
+  const names = [...(sheet.columnNames ?? header?.cells ?? (hasNumbers ? previousNames : []))];
+  const headerLine = header?.line ?? 0;
+  const isHeader = header && laterHeaderTest(header, sample, criteria);
+  /** By the line of a later header: where its section has each column; undefined if it repeats the first. */
+  const sections = new Map<number, readonly number[] | undefined>();
+  let isFirstSection = true;
+  const cache: Row[] = [];
+  let cellCount = 0;
+  sheet.each((cells, line) => {
+    if (line <= headerLine) return;
+    cellCount += cells.length;
+    if (cellCount <= CACHED_CELLS_MAX) cache.push({ cells, line });
+    else cache.length = 0;
+    if (isHeader?.(cells)) {
+      isFirstSection = cells.join("\n") === header?.cells.join("\n");
+      sections.set(line, isFirstSection ? undefined : alignSection(names, cells));
+    } else if (isFirstSection) while (names.length < cells.length) names.push("");
+    if (names.length > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, line);
+  });
+  const each = (visit: VisitRow): void => {
+    let places: readonly number[] | undefined;
+    const visitAligned: VisitRow = (cells, line) => {
+      if (sections.has(line)) places = sections.get(line);
+      else if (line > headerLine) visit(places?.map((place) => cells[place] ?? "") ?? cells, line);
+    };
+    if (cellCount > CACHED_CELLS_MAX) sheet.each(visitAligned);
+    else for (const { cells, line } of cache) visitAligned(cells, line);
+  };
+  return { sheet, names, each, rowsAboveHeader: sample.filter(({ line }) => line < headerLine) };
+}
+
+/** The row with the most known names and no number; if no name is known, the last row above the numbers. */
+function findHeader(sample: readonly Row[], { fits, named }: ColumnCriteria): Row | undefined {
+  const wanted = new Set(Object.values(named).map(plainName));
+  const isKnown = (text: string) =>
+    wanted.has(plainName(text)) || roleOfName(text) !== undefined || namesOtherFigure(text);
+  const isNumber = (text: string) => fits(text) || /^[\d.,'’]+$/.test(text);
+  const first = sample.findIndex(({ cells }) => cells.some(isNumber));
+  let best: { readonly row: Row; readonly known: number } | undefined;
+  let widthAbove = 0;
+  for (const [place, row] of sample.slice(0, TITLE_ROWS_MAX).entries()) {
+    const width = filledCells(row);
+    // A year or a customer number may precede the header, but no row as wide as the list.
+    const isAbove = first === -1 || place < first || width > widthAbove;
+    widthAbove = Math.max(widthAbove, width);
+    if (!isAbove || row.cells.some(isNumber)) continue;
+    if (first > 0 && place > first && isSecondHeader(row, best?.row ?? sample[first - 1], sample[first], isNumber))
+      break;
+    const known = row.cells.filter(isKnown).length;
+    if (known > (best?.known ?? 0)) best = { row, known };
+  }
+  const above = sample.slice(0, first === -1 ? TITLE_ROWS_MAX : Math.min(first, TITLE_ROWS_MAX));
+  // If the numbers start far down, the rows above them are data too, and the header is the first of the widest.
+  const widest = Math.max(...above.map(filledCells));
+  const isFarDown = first === -1 || first > TITLE_ROWS_MAX;
+  const guess = isFarDown ? above.find((row) => filledCells(row) === widest) : above.at(-1);
+  return best?.row ?? guess;
+}
+
+function filledCells({ cells }: Row): number {
+  return cells.filter((text) => text !== "").length;
+}
+
+/** Whether the row continues a list that has already begun: an earlier row has the same kind of name above a number. */
+function isSecondHeader(
+  row: Row,
+  earlier: Row | undefined,
+  numbers: Row | undefined,
+  isNumber: (text: string) => boolean,
+): boolean {
+  if (earlier === undefined || numbers === undefined || earlier.line > numbers.line) return false;
+  // A single word above a number may be a title above a year.
+  if (filledCells(earlier) === 1 && /^(?:19|20)\d\d$/.test(numbers.cells.join(""))) return false;
+  return earlier.cells.some((name, place) => {
+    if (name === "" || namesOtherFigure(name)) return false;
+    return isNumber(numbers.cells[place] ?? "") && (roleOfName(name) === "number" || row.cells.includes(name));
+  });
+}
+
+/** A later header has no number, and names a column that can hold the numbers. A footer such as "Total" is none. */
+function laterHeaderTest(header: Row, sample: readonly Row[], { fits }: ColumnCriteria) {
+  const first = sample.find(({ line, cells }) => line > header.line && cells.some((text) => /\d/.test(text)));
+  const numberNames = header.cells.filter((name, place) => {
+    const text = first?.cells[place] ?? "";
+    return roleOfName(name) === "number" || fits(text) || (/^\d+$/.test(text) && !namesOtherFigure(name));
+  });
+  const known = new Set(numberNames.map(plainName).filter((name) => name !== ""));
+  return (cells: readonly string[]): boolean => {
+    if (cells.some((text) => /^-?\d/.test(text) || fits(text))) return false;
+    if (cells.join("\n") === header.cells.join("\n") || cells.some((text) => known.has(plainName(text)))) return true;
+    const roles = cells.map(roleOfName);
+    return cells.some(namesPaperNumber) || (roles.includes("number") && roles.includes("date"));
+  };
+}
+
+/** Finds each column in a later header, by its name or else its role, and appends that header's new columns to `names`. */
+function alignSection(names: string[], header: readonly string[]): readonly number[] {
+  const plain = header.map(plainName);
+  const places = names.map((name) => (name === "" ? -1 : plain.indexOf(plainName(name))));
+  const unmatched = (role: ColumnRole) =>
+    [...header.keys()].filter((place) => !places.includes(place) && roleOfName(header[place] ?? "") === role);
+  for (const [column, name] of names.entries()) {
+    const role = roleOfName(name);
+    if (places[column] !== -1 || role === undefined) continue;
+    const [match = -1, other] = unmatched(role);
+    if (other === undefined) places[column] = match;
+  }
+  for (const [place, name] of header.entries()) {
+    if (name === "" || places.includes(place)) continue;
+    names.push(name);
+    places.push(place);
+  }
+  return places;
+}
+
+/** Finds a column by its name or position (3, or C). @throws NoNumbers that lists the columns */
+export function findColumn({ names }: Table, name: string): number {
+  const exact = names.indexOf(name);
+  const place = exact === -1 ? names.findIndex((one) => one !== "" && plainName(one) === plainName(name)) : exact;
+  if (place !== -1) return place;
+  const position = /^\d{1,4}$/.test(name) ? Number(name) : /^[A-Za-z]{1,2}$/.test(name) ? positionOfLetters(name) : 0;
+  if (position >= 1 && position <= names.length) return position - 1;
+  throw new NoNumbers(`there is no column ${name}; ${describeColumns(names)}`);
+}
+
+function positionOfLetters(letters: string): number {
+  return [...letters.toUpperCase()].reduce((position, letter) => position * 26 + letter.charCodeAt(0) - 64, 0);
+}
+
+/** The text by which findColumn() finds this column again: its name if that is unique, otherwise its position. */
+export function columnName({ names }: Table, place: number): string {
+  const name = names[place] ?? "";
+  return name !== "" && names.indexOf(name) === place ? name : String(place + 1);
+}
+
+export function describeColumns(names: readonly string[]): string {
+  const known = names.filter((name) => name !== "").map((name) => name.slice(0, 40));
+  if (known.length === 0) return "its columns have no names";
+  return `it has the columns ${known.slice(0, 20).join(", ")}${known.length > 20 ? " and others" : ""}`;
+}
