@@ -195,6 +195,10 @@ export class World {
     return this.#state;
   }
 
+  get steadyTime(): number {
+    return this.time + this.#setBackMs;
+  }
+
   /** One entry with these commands. */
   entry(commands: readonly Command[]): { results: CommandResult[]; records: Uint8Array[] } {
     this.index++;

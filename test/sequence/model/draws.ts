@@ -1,0 +1,192 @@
+/** Draws and reservations, and their retries by key, lane and document (docs/documents.md). */
+import type { Draw, Release, Reserve } from "../../../src/sequence/command.js";
+import {
+  type Books,
+  type Call,
+  expectSame,
+  type Grant,
+  insist,
+  type KeyUse,
+  MANUAL_LEVEL,
+  type Reasons,
+  type Ticket,
+  wasAccepted,
+} from "./books.js";
+import { admit, issueNext, malformedReasons, scopeText, textsOf } from "./numbers.js";
+
+const LANE_KEY = /^~(.+)~(\d+)~.+$/;
+const LANE_LEVEL = 6;
+
+/** What the ledger knows about a call's idempotency key. */
+export class Key {
+  readonly #books: Books;
+  readonly #name: string;
+  readonly #lane: { readonly name: string; readonly turn: number } | undefined;
+  readonly #request: string;
+  /** Lanes were ordinary keys below level 6, and are treated as both for a while. */
+  readonly #mayPredateLanes: boolean;
+  readonly isGiven: boolean;
+
+  /** @param request the fields that a retry must repeat */
+  constructor(books: Books, command: Draw | Reserve | Release, request: readonly unknown[]) {
+    const key = (command.idempotencyKey ?? "").replace(/^"(.*)"$/, "$1");
+    const { principal } = command.provenance;
+    const [, lane, turn] = (command.kind === "draw" && LANE_KEY.exec(key)) || [];
+    this.#books = books;
+    this.#name = `${principal} ${command.prefix} ${key}${lane === undefined ? "" : " lane"}`;
+    this.#mayPredateLanes = LANE_KEY.test(key) && (books.firstLevel ?? 0) < LANE_LEVEL;
+    this.#lane = lane === undefined ? undefined : { name: `${principal} ${lane}`, turn: Number(turn) };
+    this.#request = JSON.stringify([command.kind, ...request]);
+    this.isGiven = key !== "";
+  }
+
+  get #uses(): readonly KeyUse[] {
+    return (this.#books.keys.get(this.#name) ?? []).filter(({ expiresAt }) => expiresAt > this.#books.steadyTime);
+  }
+
+  get #laneRow() {
+    const row = this.#books.lanes.get(this.#lane?.name ?? "");
+    return row !== undefined && row.use.expiresAt > this.#books.steadyTime ? row : undefined;
+  }
+
+  get isUncertain(): boolean {
+    return this.#mayPredateLanes || this.#uses.some((use) => use.isUncertain && this.#isInUse(use));
+  }
+
+  /** The earlier call that the key stands for. */
+  get use(): KeyUse | undefined {
+    if (this.isUncertain) return undefined;
+    const lane = this.#laneRow;
+    const use = this.#lane === undefined ? this.#uses.at(-1) : lane?.key === this.#name ? lane.use : undefined;
+    return use !== undefined && this.#isInUse(use) ? use : undefined;
+  }
+
+  /** Every use that a replay could refer to. */
+  get candidates(): readonly KeyUse[] {
+    return (this.#books.keys.get(this.#name) ?? []).filter(({ request }) => request === this.#request);
+  }
+
+  get isMismatch(): boolean {
+    return this.use !== undefined && this.use.request !== this.#request;
+  }
+
+  get isStaleTurn(): boolean {
+    if (this.#lane === undefined || this.isUncertain) return false;
+    const row = this.#laneRow;
+    return row === undefined ? this.#lane.turn > 1 : this.#lane.turn <= row.turn;
+  }
+
+  get isLane(): boolean {
+    return this.#lane !== undefined && this.#books.level >= LANE_LEVEL;
+  }
+
+  /** Reasons for which the key may be refused. */
+  doubts({ result }: Call): Reasons {
+    const isAboutKey = this.isGiven && result.kind === "refused" && result.field === "idempotencyKey";
+    const isFull = this.#books.keysStored >= this.#books.cluster.keysMax;
+    return { "the key may be in use": isAboutKey && this.isUncertain, "the keys may be full": isAboutKey && isFull };
+  }
+
+  /** @param isOptional the call succeeds even if there is no room for its key */
+  store(outcome: Pick<KeyUse, "grant" | "ticket">, isOptional = false): void {
+    const books = this.#books;
+    if (!this.isGiven) return;
+    const isFull = books.keysStored++ >= books.cluster.keysMax;
+    const isUncertain = this.#lane === undefined && (books.level < MANUAL_LEVEL || (isOptional && isFull));
+    const expiresAt = books.steadyTime + books.cluster.retentionMs;
+    const use = { request: this.#request, expiresAt, isUncertain, ...outcome };
+    books.keys.set(this.#name, [...(books.keys.get(this.#name) ?? []), use]);
+    if (this.#lane !== undefined) books.lanes.set(this.#lane.name, { turn: this.#lane.turn, key: this.#name, use });
+  }
+
+  /** A key is free again once its call has lost all its numbers. */
+  #isInUse({ grant, ticket }: KeyUse): boolean {
+    if (ticket?.request.late) {
+      return ticket.settled ? ticket.settled.to === "confirmed" : ticket.expiresAt > this.#books.steadyTime;
+    }
+    const numbers = grant ?? ticket;
+    return numbers === undefined || this.#books.held(numbers).length > 0;
+  }
+}
+
+function isPartlyLost(books: Books, grant: Pick<Grant, "holdings">): boolean {
+  return books.held(grant).length < grant.holdings.length;
+}
+
+function isReplay({ result }: Call): boolean {
+  return "replayed" in result && result.replayed;
+}
+
+/** A replay must return exactly the numbers of one of these, and they must all still belong to it. */
+function checkReplay<One extends Pick<Grant, "holdings">>(
+  books: Books,
+  call: Call,
+  grants: readonly (One | undefined)[],
+): One | undefined {
+  const texts = textsOf(call.numbers).join();
+  const grant = grants.find((one) => one && !isPartlyLost(books, one) && textsOf(one.holdings).join() === texts);
+  insist(grant !== undefined || call.level < MANUAL_LEVEL, `replayed ${texts}, which this caller doesn't hold`);
+  return grant;
+}
+
+export function judgeDraw(books: Books, call: Call<Draw>): void {
+  const { command } = call;
+  const { prefix, count, batch, contiguous, documentDate } = command;
+  const [scope, documentRef] = [scopeText(command.scope), command.documentRef.trim()];
+  const key = new Key(books, command, [batch && [count, contiguous], scope, documentDate, documentRef]);
+  const document = books.document(prefix, documentRef);
+  const { use } = key;
+  const earlier = use === undefined ? document : use.grant;
+  if (use === undefined && document === undefined && !isReplay(call)) {
+    const isNamed = documentRef !== "" || !books.sequenceOrNew(prefix).settings.documentRequired;
+    const must = { "its lane has moved on": key.isStaleTurn, "it names no document": !isNamed };
+    const target = admit(books, call, command, must, key.doubts(call));
+    if (target === undefined) return;
+    const grant = { holdings: issueNext(books, call, target, command, { state: "issued", expiresAt: 0 }), scope };
+    key.store({ grant });
+    books.giveToDocument(prefix, documentRef, grant);
+    return;
+  }
+  const must = {
+    ...malformedReasons(command),
+    "the key stands for another request": key.isMismatch,
+    "the document has another count or scope":
+      earlier !== undefined && (earlier.holdings.length !== count || earlier.scope !== scope),
+    "some of the numbers have ended": earlier !== undefined && isPartlyLost(books, earlier),
+  };
+  if (!wasAccepted(call, must, key.doubts(call))) return;
+  insist(isReplay(call), "drew again, although its key or document has a number");
+  const keyed = key.isUncertain ? key.candidates.map(({ grant }) => grant) : [earlier];
+  const grant = checkReplay(books, call, documentRef === "" ? keyed : [document]) ?? document;
+  if (use === undefined && documentRef !== "" && grant !== undefined && !key.isLane) key.store({ grant }, true);
+}
+
+export function judgeReserve(books: Books, call: Call<Reserve>): void {
+  const { command } = call;
+  const { count, late, documentDate, limitMs } = command;
+  const key = new Key(books, command, [count, late, scopeText(command.scope), documentDate]);
+  const malformed = { ...malformedReasons(command), "a late reservation has a date": late && documentDate !== "" };
+  const { use } = key;
+  if (use !== undefined || isReplay(call)) {
+    const must = {
+      ...malformed,
+      "the key stands for another request": key.isMismatch,
+      "some of the numbers have ended": !late && use?.ticket !== undefined && isPartlyLost(books, use.ticket),
+    };
+    if (!wasAccepted(call, must)) return;
+    const tickets = (key.isUncertain ? key.candidates : [use]).map((one) => one?.ticket);
+    const ticket = tickets.find((one) => "messageId" in call.result && one?.id === call.result.messageId);
+    expectSame(call, "replays its own reservation", ticket !== undefined, true);
+    if (!late) checkReplay(books, call, [ticket]);
+    return;
+  }
+  const wanted = { ...command, contiguous: false };
+  const target = admit(books, call, wanted, malformed, key.doubts(call));
+  if (target === undefined) return;
+  const expiresAt = books.steadyTime + limitMs;
+  insist(!late || call.numbers.length === 0, "a late reservation has numbers");
+  const holdings = late ? [] : issueNext(books, call, target, wanted, { state: "reserved", expiresAt });
+  const ticket: Ticket = { id: call.id, request: command, expiresAt, holdings };
+  books.tickets.push(ticket);
+  key.store({ ticket });
+}

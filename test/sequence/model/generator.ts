@@ -1,0 +1,400 @@
+/**
+ * Random lives of sequences. Values come from small pools, so that requests collide. A step refers to earlier numbers,
+ * reservations and requests by their distance from the newest, so it still means something when other steps are removed.
+ */
+import fc from "fast-check";
+import type { Command, Draw, Provenance, ScopeValues } from "../../../src/sequence/command.js";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import * as build from "../world.js";
+import type { Books, Holding } from "./books.js";
+import { DAY_MS, periodName, ZONE_OFFSETS_MS } from "./calendar.js";
+
+/** What a step may look at to build its command. */
+export interface Scene {
+  readonly books: Books;
+  /** The commands so far, oldest first. */
+  readonly sent: readonly Command[];
+  readonly prefixes: readonly [main: string, other: string];
+  /** Dates cluster around the end of this year. */
+  readonly year: number;
+}
+
+const pick = fc.constantFrom;
+const rarely = <Value>(usual: Value, ...others: Value[]) =>
+  fc.oneof({ weight: 9, arbitrary: fc.constant(usual) }, { weight: 1, arbitrary: pick(...others) });
+const recent = pick(0, 0, 0, 1, 1, 2, 3, 4, 6, 9, 14);
+const laneKey = (turn: number, nonce = "nonce-one") => `~client-0123456789.0~${turn}~${nonce}`;
+
+/** A leading digit counts years from the scene's. */
+const DATES = ["0-12-31", "1-01-01", "0-12-31", "1-01-01", "0-11-30", "1-01-04", "1-04-06", "0-01-05"] as const;
+
+const FIELDS = {
+  isOtherPrefix: rarely(false, true),
+  principal: rarely("erp", "shop"),
+  isAdministrator: pick(false, false, true),
+  count: fc.oneof({ weight: 40, arbitrary: pick(1, 1, 1, 1, 2, 3, 5) }, { weight: 1, arbitrary: pick(0, 12) }),
+  contiguous: pick(false, false, true),
+  place: fc.oneof({ weight: 6, arbitrary: pick("HQ") }, { weight: 2, arbitrary: pick("B", "B", "B", "HQ ", "") }),
+  date: fc.oneof(
+    { weight: 40, arbitrary: pick("", "", ...DATES) },
+    { weight: 1, arbitrary: pick("1-02-30", "3-01-01") },
+  ),
+  document: pick("", "", "", "x", "x", "y", "y", "z", "w", "x "),
+  key: pick("", "", "", "", "k", "k", "l", "m", '"k"', laneKey(1), laneKey(2), laneKey(2, "nonce-two"), laneKey(3)),
+};
+type Fields = {
+  readonly [Name in keyof typeof FIELDS]: (typeof FIELDS)[Name] extends fc.Arbitrary<infer Value> ? Value : never;
+};
+
+const FORMATS: readonly DefinitionChange[] = [
+  { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global" },
+  { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global" },
+  { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global" },
+  { template: "{PREFIX}{YYYY}{MM}/{SEQ:2}", resetRule: "monthly" },
+  { template: "{PREFIX}{YYYY}{MM}/{SEQ:2}", resetRule: "yearly" },
+  { template: "{PREFIX}{YY}{MM}{DD}.{SEQ}", resetRule: "daily" },
+  { template: "{PREFIX}{IYYY}W{WW}-{SEQ}", resetRule: "weekly" },
+  { template: "{PREFIX}{YYYY}Q{Q}-{SEQ}", resetRule: "quarterly" },
+  { template: "{PREFIX}F{FY}-{SEQ}", resetRule: "yearly", fiscalYearStart: 4, fiscalYearStartDay: 6 },
+  { template: "{PREFIX}_{SITE}_{YYYY}_{SEQ}", resetRule: "yearly", scope: "site" },
+  { template: "{PREFIX}:{PARTITION}:{SEQ}", resetRule: "never", scope: "partition" },
+  { template: "{PREFIX}~{TYPE}~{SEQ}", resetRule: "never", scope: "document_type" },
+  { template: "", separator: "#", resetRule: "never", scope: "global" },
+];
+
+const FAR_EAST = "Etc/GMT-14";
+const FAR_EAST_ZONE = {
+  timeZone: FAR_EAST,
+  zoneTransitions: [{ from: 0, offsetSeconds: (ZONE_OFFSETS_MS[FAR_EAST] ?? 0) / 1000 }],
+};
+
+const each = <Name extends keyof DefinitionChange>(name: Name, ...values: DefinitionChange[Name][]) =>
+  values.map((value): DefinitionChange => ({ [name]: value }));
+
+const COUNTING = [
+  ...each("gapPolicy", "reuse", "reuse", "reuse", "keep"),
+  ...each("step", 1, 2, 10, 10),
+  ...each("start", 0, 10, 20),
+];
+const CHANGES = [
+  ...COUNTING,
+  ...each("resetRule", "never", "never", "yearly", "yearly", "monthly", "quarterly", "weekly", "daily"),
+  ...each("scope", "global", "site"),
+  ...each("fiscalYearStart", 1, 4),
+  ...each("fiscalYearStartDay", 1, 6),
+  ...each("padding", 0, 4),
+  ...each("separator", "", "#"),
+  ...each("maximum", 12, 60, Number.MAX_SAFE_INTEGER),
+  ...each("isActive", true, true, false),
+  ...each("chronological", true, false),
+  ...each("documentRequired", true, false),
+  ...each("anyDate", true, false),
+  ...each("daysAhead", 1, 366),
+  ...each("daysBack", 20, 3653),
+  ...each("validFrom", "", "0-12-31"),
+  ...each("validUntil", "", "1-01-01"),
+  ...each("profile", "", "ordered"),
+  { profile: "gapless", chronological: true },
+  { description: "Invoices", seriesCode: "CSDF7T5H", suppressedSeconds: 60 },
+  { timeZone: "UTC" },
+  FAR_EAST_ZONE,
+];
+
+interface StepKind<Parameters> {
+  readonly weight: number;
+  readonly parameters: fc.Arbitrary<Parameters>;
+  /** undefined if there is nothing to refer to yet. */
+  command(parameters: Parameters, fields: Fields, scene: Scene): Command | undefined;
+}
+
+function kind<Parameters>(
+  weight: number,
+  parameters: { readonly [Name in keyof Parameters]: fc.Arbitrary<Parameters[Name]> },
+  command: StepKind<Parameters>["command"],
+): StepKind<Parameters> {
+  return { weight, parameters: fc.record(parameters) as fc.Arbitrary<Parameters>, command };
+}
+
+const version = rarely<"any" | "current" | "stale">("any", "current", "stale");
+
+/** The kinds of steps that concern one sequence. Add a new command here, and its judge in ledger.ts. */
+const SEQUENCE_STEPS = {
+  draw: kind(26, { isBatch: rarely(false, true) }, ({ isBatch }, fields, scene) => {
+    const { count, contiguous } = fields;
+    return build.draw("", { ...requestOf(fields, scene), count, contiguous, batch: isBatch || count !== 1 });
+  }),
+  retry: kind(12, { back: recent }, ({ back }, _fields, { sent }) => newest(sent.filter(isRepeatable), back)),
+  changedRetry: kind(
+    12,
+    {
+      back: recent,
+      changed: fc.subarray(["documentDate", "idempotencyKey", "documentRef", "scope"] as const as (keyof Draw)[], {
+        minLength: 1,
+        maxLength: 2,
+      }),
+    },
+    ({ back, changed }, fields, scene) => {
+      const earlier = newest(
+        scene.sent.filter(({ kind }) => ["draw", "reserve", "takeOver"].includes(kind)),
+        back,
+      );
+      const request = Object.entries(requestOf(fields, scene));
+      const changes = request.filter(([name]) => changed.includes(name as keyof Draw) && earlier && name in earlier);
+      return earlier && { ...earlier, ...Object.fromEntries(changes) };
+    },
+  ),
+  reserve: kind(
+    8,
+    { limitMs: pick(1, 1000, DAY_MS, DAY_MS), late: pick(false, false, true) },
+    (asked, fields, scene) => {
+      const { documentRef: _, documentDate, ...request } = requestOf(fields, scene);
+      const more = { ...request, count: fields.count, late: asked.late, documentDate: asked.late ? "" : documentDate };
+      return build.reserve("", asked.limitMs, more);
+    },
+  ),
+  settleReservation: kind(
+    8,
+    { back: recent, isConfirmed: pick(true, true, false), one: pick(undefined, undefined, 0, 1, 2) },
+    ({ back, isConfirmed, one }, fields, scene) => {
+      const ticket = newest(scene.books.tickets, back);
+      if (ticket === undefined) return undefined;
+      const { provenance, documentRef } = requestOf(fields, scene);
+      const counter = one === undefined ? undefined : (newest(ticket.holdings, one)?.counter ?? 1);
+      const named = { provenance, prefix: ticket.request.prefix, reservation: ticket.id, counter };
+      return isConfirmed ? build.confirm({ ...named, documentRef }) : build.release(named);
+    },
+  ),
+  release: kind(9, { back: recent, namesDraw: pick(false, true) }, ({ back, namesDraw }, fields, scene) => {
+    const number = numberOf(fields, scene, back, namesDraw);
+    const { idempotencyKey } = requestOf(fields, scene);
+    return number && build.release({ ...number.named, date: number.date, idempotencyKey });
+  }),
+  void: kind(7, { back: recent, offset: rarely(0, 1, -1, 30) }, ({ back, offset }, fields, scene) => {
+    const { named } = numberOf(fields, scene, back, false) ?? {};
+    return named && build.voided("", 0, { ...named, counter: Math.max(0, named.counter + offset) });
+  }),
+  confirm: kind(2, { back: recent, namesDraw: pick(false, true) }, ({ back, namesDraw }, fields, scene) => {
+    const number = numberOf(fields, scene, back, namesDraw);
+    return number && build.confirm(number.named);
+  }),
+  import: kind(
+    10,
+    { back: recent, steps: fc.integer({ min: -6, max: 4 }), offset: rarely(0, 5, 1), isChained: rarely(false, true) },
+    ({ back, steps, offset, isChained }, fields, scene) => {
+      const { idempotencyKey: _, ...request } = requestOf(fields, scene);
+      const { settings, version, holdings } = scene.books.sequenceOrNew(request.prefix);
+      const anchor = newest(holdings, back)?.counter ?? settings.start + 3 * settings.step;
+      const first = Math.max(0, anchor + steps * settings.step + (settings.step > 1 ? offset : 0));
+      const isDateAssumed = fields.date === "";
+      const more = {
+        count: fields.count,
+        expectedVersion: version,
+        isDateAssumed,
+        ...(isChained && { behind: anchor }),
+      };
+      return build.takeOver("", first, { ...request, ...more });
+    },
+  ),
+  reset: kind(
+    6,
+    {
+      by: pick(-9, -2, -1, 0, 1, 3, 5, 5, 15, 40),
+      force: rarely(false, true),
+      isRestore: rarely(false, true),
+      version,
+    },
+    ({ by, force, isRestore, version }, fields, scene) => {
+      const { prefix, provenance, scope, documentDate } = requestOf(fields, scene);
+      const sequence = scene.books.sequenceOrNew(prefix);
+      const period = fields.date === "" || fields.date === "1-02-30" ? "" : periodName(documentDate, sequence.settings);
+      const highest = Math.max(0, ...[...sequence.series.values()].map(({ current = 0 }) => current));
+      const more = { provenance, scope, period, ...expectedVersion(version, sequence.version) };
+      if (isRestore) return build.reset(prefix, highest + Math.abs(by), { ...more, mayBeIssued: true });
+      return build.reset(prefix, Math.max(0, highest + by), { ...more, force });
+    },
+  ),
+  configure: kind(5, { change: pick(...CHANGES), ifAbsent: rarely(false, true), version }, configureOf),
+  reformat: kind(1, { change: pick(...FORMATS), ifAbsent: pick(false), version }, configureOf),
+  close: kind(
+    3,
+    {
+      period: pick("0-12", "0-11", "1-01", "0-12-31", "0-Q4", "0"),
+      mode: pick("soft", "soft", "open", "open", "hard"),
+    },
+    ({ period, mode }, fields, scene) => {
+      const { prefix, provenance } = requestOf(fields, scene);
+      return build.closePeriod(prefix, inYear(period, scene), mode, { provenance });
+    },
+  ),
+  delete: kind(1, { force: pick(false, true) }, ({ force }, fields, scene) => {
+    const { prefix, provenance } = requestOf(fields, scene);
+    return { kind: "delete", prefix, provenance, force, reason: "a mistake" };
+  }),
+  explain: kind(1, {}, (_, fields, scene) => {
+    const { prefix, provenance, documentRef } = requestOf(fields, scene);
+    return { kind: "explain", prefix, provenance, documentRef, reason: "printed twice" };
+  }),
+};
+
+/** Steps that concern the whole cluster. The cluster's simulator has its own. */
+const CLUSTER_STEPS = {
+  seed: kind(
+    1,
+    {
+      autoCreate: pick(true, false),
+      retentionMs: pick(1000, DAY_MS),
+      keysMax: pick(3, 1000),
+      hasZone: pick(false, true),
+    },
+    ({ hasZone, ...settings }, fields) => ({
+      ...build.seed(settings),
+      provenance: provenanceOf(fields),
+      ...(hasZone && FAR_EAST_ZONE),
+    }),
+  ),
+  administer: kind(2, { which: fc.nat(3) }, ({ which }, fields) => {
+    const provenance = provenanceOf(fields);
+    const commands: readonly Command[] = [
+      { kind: "setClockBack", provenance, reason: "the clocks ran fast" },
+      { kind: "noteBackup", provenance, index: 1, bytes: 1 },
+      { kind: "noteMember", provenance, action: "promote", nodeId: 4, address: "" },
+      {
+        kind: "changeKey",
+        provenance,
+        action: "make",
+        name: "till",
+        role: "client",
+        digest: "a".repeat(64),
+        overlapMs: 0,
+      },
+    ];
+    return commands[which];
+  }),
+};
+
+const STEPS: Readonly<Record<string, StepKind<unknown>>> = { ...SEQUENCE_STEPS, ...CLUSTER_STEPS };
+
+export interface CommandStep {
+  readonly does: string;
+  readonly parameters: unknown;
+  readonly fields: Fields;
+  /** It shares a log entry with the command before it. */
+  readonly isJoined: boolean;
+}
+
+export type Step =
+  | CommandStep
+  | { readonly does: "wait" | "runFast"; readonly ms: number }
+  | { readonly does: "restart" | "raiseLevel" };
+
+export interface Life {
+  readonly level: number;
+  /** The main sequence's first definition. */
+  readonly definition: DefinitionChange;
+  /** Kinds of steps that this life skips. With fewer kinds, rare combinations of the others become likely. */
+  readonly skipped: readonly string[];
+  readonly steps: readonly Step[];
+}
+
+function commandSteps(kinds: Readonly<Record<string, StepKind<unknown>>>) {
+  return Object.entries(kinds).map(([does, { weight, parameters }]) => ({
+    weight,
+    arbitrary: fc.record({ does: pick(does), parameters, fields: fc.record(FIELDS), isJoined: rarely(false, true) }),
+  }));
+}
+
+export const sequenceStep: fc.Arbitrary<CommandStep> = fc.oneof(...commandSteps(SEQUENCE_STEPS));
+
+export const firstDefinition: fc.Arbitrary<DefinitionChange> = fc
+  .tuple(pick(...FORMATS), fc.array(pick(...COUNTING), { maxLength: 3 }))
+  .map(([format, changes]) => Object.assign({}, format, ...changes));
+
+const step: fc.Arbitrary<Step> = fc.oneof(
+  ...commandSteps(STEPS),
+  {
+    weight: 5,
+    arbitrary: fc.record({ does: pick("wait" as const), ms: pick(1, 1000, 1000, DAY_MS / 2, DAY_MS, 30 * DAY_MS) }),
+  },
+  { weight: 1, arbitrary: fc.record({ does: pick("runFast" as const), ms: pick(1000, 2 * DAY_MS) }) },
+  { weight: 2, arbitrary: fc.record({ does: pick("restart" as const) }) },
+  { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
+);
+
+/** @param levels the levels that a life may start at */
+export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
+  return fc.record({
+    level: pick(...levels),
+    definition: firstDefinition,
+    skipped: fc.subarray([...Object.keys(STEPS).filter((name) => name !== "draw"), "wait"], { maxLength: 12 }),
+    // Removing steps is what makes a failure readable, and shrinking their fields as well would take minutes.
+    steps: fc.array(fc.noShrink(step), { maxLength: 160, size: "max" }),
+  });
+}
+
+export function toCommand({ does, parameters, fields }: CommandStep, scene: Scene): Command | undefined {
+  return STEPS[does]?.command(parameters, fields, scene);
+}
+
+function newest<Item>(items: readonly Item[], back: number): Item | undefined {
+  return items.at(-1 - (back % items.length));
+}
+
+function isRepeatable({ kind }: Command): boolean {
+  return ["draw", "reserve", "confirm", "release", "void", "takeOver"].includes(kind);
+}
+
+function inYear(text: string, { year }: Scene): string {
+  return text.replace(/^\d/, (years) => String(year + Number(years)));
+}
+
+function provenanceOf({ principal, isAdministrator }: Fields): Provenance {
+  return { ...build.NOBODY, principal, ...(isAdministrator && { isAdministrator }) };
+}
+
+function requestOf(fields: Fields, scene: Scene) {
+  const prefix = scene.prefixes[fields.isOtherPrefix ? 1 : 0];
+  // Level 1 takes other spellings for other sites, documents and keys.
+  const spelt = (text: string) => (scene.books.level < 2 ? text.replace(/[ "]/g, "") : text);
+  const place = /\{(SITE|PARTITION|TYPE)\}/.test(scene.books.sequenceOrNew(prefix).settings.template)
+    ? spelt(fields.place)
+    : "";
+  const scope: ScopeValues = { site: place, partition: place, documentType: place };
+  return {
+    ...{ prefix, provenance: provenanceOf(fields), scope, documentDate: inYear(fields.date, scene) },
+    ...{ documentRef: spelt(fields.document), idempotencyKey: spelt(fields.key) },
+  };
+}
+
+/** Names an earlier number. As in the API, the date is that of the number's newest draw. */
+function numberOf(fields: Fields, scene: Scene, back: number, namesDraw: boolean) {
+  const { prefix, provenance } = requestOf(fields, scene);
+  const holding: Holding | undefined = newest(scene.books.sequences.get(prefix)?.holdings ?? [], back);
+  if (holding === undefined) return undefined;
+  const { series, counter, drawId } = holding;
+  const { period, scopeKey } = series;
+  const named = { prefix, provenance, period, scopeKey, counter, messageId: namesDraw ? drawId : "" };
+  return { named, date: series.slots.get(counter)?.date };
+}
+
+function expectedVersion(which: "any" | "current" | "stale", current: number) {
+  return which === "any" ? {} : { expectedVersion: which === "current" ? current : current + 1 };
+}
+
+function configureOf(
+  asked: {
+    readonly change: DefinitionChange;
+    readonly ifAbsent: boolean;
+    readonly version: "any" | "current" | "stale";
+  },
+  fields: Fields,
+  scene: Scene,
+): Command {
+  const { prefix, provenance } = requestOf(fields, scene);
+  const { validFrom, validUntil } = asked.change;
+  const dates = {
+    ...(validFrom && { validFrom: inYear(validFrom, scene) }),
+    ...(validUntil && { validUntil: inYear(validUntil, scene) }),
+  };
+  const version = expectedVersion(asked.version, scene.books.sequence(prefix)?.version ?? 0);
+  return build.configure(prefix, { ...asked.change, ...dates }, { provenance, ifAbsent: asked.ifAbsent, ...version });
+}
