@@ -26,7 +26,7 @@ export function findDocumentDraw(
   const memo = state.documentDraw(prefix, documentRef) ?? findByOtherSpelling(state, draw, given, level);
   if (memo === undefined) return undefined;
   const earlier = { memo, request: parseFingerprint(memo.fingerprint) };
-  return level >= DOCUMENTS_KEEP_LEVEL && isForgotten(state, draw, earlier) ? undefined : earlier;
+  return level >= DOCUMENTS_KEEP_LEVEL && isForgotten(state, draw, earlier, level) ? undefined : earlier;
 }
 
 /** Documents from before normalization are stored under the spelling of their first call. */

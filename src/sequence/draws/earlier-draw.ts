@@ -18,6 +18,8 @@ import { dateOf } from "./select-series.js";
  */
 export const DOCUMENTS_KEEP_LEVEL = 2;
 
+/** Below this level, a deleted sequence replayed its numbers, even void ones, until it was created again. */
+const DELETION_FORGETS_LEVEL = 7;
 const ENDED_SHOWN_MAX = 5;
 
 /** The fields that identify a draw's document and scope. */
@@ -56,15 +58,19 @@ export function replay(state: SequenceState, draw: Pick<Draw, "prefix" | "count"
 }
 
 /**
- * Whether the draw has lost all its numbers: the sequence was deleted and created again, a forced reset repeats them,
+ * Whether the draw has lost all its numbers: the sequence was deleted, a forced reset repeats them,
  * or they were all released or voided.
  */
-export function isForgotten(state: SequenceState, draw: DocumentAndScope, earlier: EarlierDraw): boolean {
+export function isForgotten(
+  state: SequenceState,
+  draw: DocumentAndScope,
+  earlier: EarlierDraw,
+  level: number,
+): boolean {
   const { memo, request } = earlier;
   const { prefix } = draw;
-  const former = state.formerSequence(prefix);
-  if (former !== undefined && memo.definitionVersion <= former.version && state.sequence(prefix) !== undefined)
-    return true;
+  const isDeleted = memo.definitionVersion <= (state.formerSequence(prefix)?.version ?? 0);
+  if (isDeleted && (level >= DELETION_FORGETS_LEVEL || state.sequence(prefix) !== undefined)) return true;
   const { definition, period } = locateDraw(state, prefix, earlier);
   // A reset applies to the series of the normalized scope, whichever spelling drew the numbers.
   const scope = isEqualScope(request.scope, draw) ? draw.scope : request.scope;

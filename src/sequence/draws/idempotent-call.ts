@@ -104,5 +104,5 @@ function isFree(
     // Otherwise its numbers decide: some may have been confirmed one by one.
     if (isOver && (level < HELD_KEYS_LEVEL || state.sequence(call.prefix) === undefined)) return true;
   }
-  return isForgotten(state, call, earlier);
+  return isForgotten(state, call, earlier, level);
 }

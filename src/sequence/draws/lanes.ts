@@ -47,12 +47,17 @@ function liveRow(state: SequenceState, id: string, steadyTime: number): Lane | u
 }
 
 /** The lane's newest draw, if the key is that draw's and it still has its numbers. */
-export function findDrawInLane(state: SequenceState, draw: Draw, { key, row }: LaneDraw): EarlierDraw | undefined {
+export function findDrawInLane(
+  state: SequenceState,
+  draw: Draw,
+  { key, row }: LaneDraw,
+  level: number,
+): EarlierDraw | undefined {
   if (row === undefined) return undefined;
   const { newest, memo } = row;
   if (newest.turn !== key.turn || newest.nonce !== key.nonce || newest.prefix !== key.prefix) return undefined;
   const earlier = { memo, request: parseFingerprint(memo.fingerprint) };
-  return isForgotten(state, draw, earlier) ? undefined : earlier;
+  return isForgotten(state, draw, earlier, level) ? undefined : earlier;
 }
 
 /** Refuses a turn that may have drawn before: its lane has moved on, or expired. */

@@ -51,7 +51,7 @@ function findByKey(
 ): EarlierDraw | undefined {
   if (draw.idempotencyKey === "") return undefined;
   if (lane !== undefined) {
-    const newest = findDrawInLane(state, draw, lane);
+    const newest = findDrawInLane(state, draw, lane, context.level);
     if (newest !== undefined || !lane.mayPredateLanes) return newest;
   }
   return findDrawByKey(state, draw, given, context, document);

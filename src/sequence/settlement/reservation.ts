@@ -44,6 +44,9 @@ export interface Holder {
   enter(numbers: Confirmation): void;
 }
 
+/** Below this level, confirming a reservation again returned its numbers even if they were void by then. */
+const VOID_STAYS_VOID_LEVEL = 7;
+
 const NO_HOLDER: Holder = { documentRef: "", has: () => true, problem: () => undefined, enter: () => undefined };
 
 /** Confirms or releases a reservation. A retry gets the same result. */
@@ -61,7 +64,7 @@ export function settleReservation(
   }
   const { drawn, prefix, settled } = reservation;
   const isWhole = named.counter === undefined && named.fullNumber === "";
-  if (isWhole && settled !== undefined) return replaySettlement(state, id, reservation, to, holder);
+  if (isWhole && settled !== undefined) return replaySettlement(state, id, reservation, to, holder, context.level);
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("CONFLICT", "reservation", `the sequence ${prefix} was deleted since`);
   if (drawn === undefined) {
@@ -113,6 +116,7 @@ function replaySettlement(
   reservation: Reservation,
   to: Outcome,
   holder: Holder,
+  level: number,
 ): Settlement | Refused {
   const { settled, drawn, prefix } = reservation;
   invariant(settled !== undefined, "the reservation was settled");
@@ -125,7 +129,14 @@ function replaySettlement(
     return refused("CONFLICT", "documentRef", `the reservation ${id} was confirmed ${whose} before`);
   }
   if (drawn === undefined) return noNumbers(prefix);
-  return settlementOf({ reservation, drawn, ...reservationFormat(state, reservation, drawn) }, settled.ranges);
+  const format = reservationFormat(state, reservation, drawn);
+  const settlement = settlementOf({ reservation, drawn, ...format }, settled.ranges);
+  const series = state.series(prefix, drawn.period, drawn.scopeKey);
+  if (to === "released" || level < VOID_STAYS_VOID_LEVEL || series?.epoch !== drawn.epoch) return settlement;
+  const voided = ownStretches(state, { series, ...format }, settled.ranges).find(({ mark }) => mark?.state === "void");
+  if (voided === undefined) return settlement;
+  const number = numberRenderer(format.definition, format.date, reservation.scope)(voided.first);
+  return refused("CONFLICT", "reservation", `${number} was voided after the reservation ${id} was confirmed`);
 }
 
 /** The result for a ticket that never drew numbers. */
