@@ -62,6 +62,7 @@ records:
   Closing: { of: Closing }
   ClosedPeriod: { of: ClosePeriodResponse, extends: Closing, fields: message period }
   ExplainedRecords: { of: ExplainResponse }
+  CorrectedDate: { of: CorrectDateResponse }
   ImportedSeries: { of: ImportedSeries }
   ImportedNumbers: { of: ImportNumbersResponse, fields: taken_over repeated series }
   Checkpoint: { of: Checkpoint }
@@ -118,6 +119,7 @@ options:
   CheckpointOptions: { of: ListCheckpointsRequest, fields: prefix after limit, in: typescript python }
   DeleteOptions: { of: DeleteSequenceRequest, fields: reason! force expected_version who }
   ExplainOptions: { of: ExplainRequest, fields: reason! document_ref who }
+  CorrectDateOptions: { of: CorrectDateRequest, fields: reason! full_number document_ref who }
   ClosingOptions: { of: ClosePeriodRequest, fields: mode! reason! who }
   OldNumber:
     { of: OldNumber, fields: full_number! count document_ref document_date, in: typescript python, plain: true }
@@ -188,6 +190,8 @@ calls:
   delete_sequence: { rpc: DeleteSequence, takes: prefix, options: DeleteOptions, gives: DeletedSequence, send: once }
   close_period: { rpc: ClosePeriod, takes: prefix period, options: ClosingOptions, gives: ClosedPeriod, send: once }
   explain: { rpc: Explain, takes: prefix, options: ExplainOptions, gives: ExplainedRecords, send: once }
+  correct_date:
+    { rpc: CorrectDate, takes: prefix document_date, options: CorrectDateOptions, gives: CorrectedDate, send: once }
   closings: { rpc: ListClosings, takes: prefix, part: closings, gives: Closing, send: read }
   checkpoints:
     {

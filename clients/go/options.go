@@ -148,6 +148,18 @@ type ExplainOptions struct {
 	GeneratedBy   string
 }
 
+// CorrectDateOptions are all optional but Reason. See Ptr.
+type CorrectDateOptions struct {
+	Reason string
+	// The document's number. Give this or `document_ref`.
+	FullNumber string
+	// A document that has exactly one number.
+	DocumentRef   string
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
 // ClosingOptions are all optional but Mode and Reason. See Ptr.
 type ClosingOptions struct {
 	// soft: save for administrators; hard: for good; open: what was closed softly is open again.

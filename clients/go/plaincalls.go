@@ -102,6 +102,13 @@ func (c *Client) Explain(ctx context.Context, prefix string, options ExplainOpti
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.Explain, explainedRecordsOf)
 }
 
+// CorrectDate corrects a document's date, in an open period and within its number's series (operators). Repeating it
+// changes nothing.
+func (c *Client) CorrectDate(ctx context.Context, prefix string, documentDate string, options CorrectDateOptions) (CorrectedDate, error) {
+	request := correctDateRequest(prefix, documentDate, options)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.CorrectDate, correctedDateOf)
+}
+
 // Closings lists the closed days, ascending.
 func (c *Client) Closings(ctx context.Context, prefix string) ([]Closing, error) {
 	request := closingsRequest(prefix)

@@ -228,6 +228,19 @@ func explainRequest(prefix string, options ExplainOptions) *sequentialid.Explain
 	}
 }
 
+func correctDateRequest(prefix string, documentDate string, options CorrectDateOptions) *sequentialid.CorrectDateRequest {
+	return &sequentialid.CorrectDateRequest{
+		Prefix:        prefix,
+		FullNumber:    options.FullNumber,
+		DocumentRef:   options.DocumentRef,
+		DocumentDate:  documentDate,
+		Reason:        options.Reason,
+		ClientId:      options.ClientID,
+		CorrelationId: options.CorrelationID,
+		GeneratedBy:   options.GeneratedBy,
+	}
+}
+
 func closingsRequest(prefix string) *sequentialid.ListClosingsRequest {
 	return &sequentialid.ListClosingsRequest{
 		Prefix: prefix,

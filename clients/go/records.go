@@ -466,6 +466,25 @@ func explainedRecordsOf(message *sequentialid.ExplainResponse) ExplainedRecords 
 	}
 }
 
+// CorrectedDate is what CorrectDate answers.
+type CorrectedDate struct {
+	FullNumber string
+	// YYYY-MM-DD.
+	OldDocumentDate string
+	DocumentDate    string
+	// False if the document had that date already.
+	Changed bool
+}
+
+func correctedDateOf(message *sequentialid.CorrectDateResponse) CorrectedDate {
+	return CorrectedDate{
+		FullNumber:      message.GetFullNumber(),
+		OldDocumentDate: message.GetOldDocumentDate(),
+		DocumentDate:    message.GetDocumentDate(),
+		Changed:         message.GetChanged(),
+	}
+}
+
 // ImportedSeries is part of an answer.
 type ImportedSeries struct {
 	Period          string

@@ -2,9 +2,7 @@ import type { PeriodReport } from "../api/periods/report-schema.js";
 
 /** The wording of a period's report, shared by the command line and the console. */
 
-export interface SignedReport extends PeriodReport {
-  readonly checkpoints: readonly { readonly link: string; readonly public_key: string }[];
-}
+export type SignedReport = PeriodReport;
 
 type Row = readonly string[];
 

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { stockCommand } from "../shop/cli/stock-command.js";
 import { auditCommand } from "./audit/audit.js";
 import { closeCommand, reportCommand } from "./audit/close.js";
+import { correctDateCommand } from "./audit/correct-date.js";
 import { eventsCommand } from "./audit/events.js";
 import { checkpointsCommand, exportCommand, summaryCommand } from "./audit/export.js";
 import { gapsCommand, validateCommand } from "./audit/gaps.js";
@@ -45,6 +46,7 @@ export async function folioProgram(version: string, parameters: readonly string[
     resetCommand(),
     reportCommand(),
     closeCommand(),
+    correctDateCommand(),
     periodsCommand(),
     auditCommand(),
     eventsCommand(),

@@ -14,3 +14,12 @@ export interface Checkpoint {
 export function checkpointText({ clusterId, prefix, record, link, time }: Checkpoint): string {
   return JSON.stringify({ cluster_id: clusterId, prefix, record, link, time });
 }
+
+/** The text that is signed to seal a period's report: all its fields, sorted by name so that their order doesn't matter. */
+export function sealText(report: object): string {
+  const sorted = (_name: string, value: unknown) =>
+    typeof value === "object" && value !== null && !Array.isArray(value)
+      ? Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)))
+      : value;
+  return `period report\n${JSON.stringify(report, sorted)}`;
+}

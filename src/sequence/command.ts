@@ -6,6 +6,7 @@ import { CHANGE_KEY } from "./commands/change-key.js";
 import { CLOSE_PERIOD } from "./commands/close-period.js";
 import { CONFIGURE } from "./commands/configure.js";
 import { CONFIRM } from "./commands/confirm.js";
+import { CORRECT_DATE } from "./commands/correct-date.js";
 import { DELETE } from "./commands/delete.js";
 import { DRAW } from "./commands/draw.js";
 import { TAKE_OVER } from "./commands/import.js";
@@ -55,6 +56,7 @@ export const COMMANDS = {
   noteMember: NOTE_MEMBER,
   noteBackup: NOTE_BACKUP,
   explain: EXPLAIN,
+  correctDate: CORRECT_DATE,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };
 
 export const LEVEL_NEEDED =

@@ -9,6 +9,7 @@ import type { SharedNumber } from "./definition/overlap-index.js";
 import type { ScopeValues } from "./definition/template/template.js";
 import type { NumberSlot } from "./format/parse.js";
 import type { Refused } from "./rejection.js";
+import type { PeriodAnswer, PeriodQuery, PeriodReportAnswer, PeriodReportQuery } from "./report/query.js";
 import type { GapsAnswer, GapsQuery, ValidationAnswer, ValidationQuery } from "./slot-query.js";
 import type { KeyHoldersAnswer } from "./state/api-keys.js";
 import type { Drawn } from "./state/draw-request.js";
@@ -33,6 +34,8 @@ export type Query =
   | CounterQuery
   /** Numbers with this counter in any series, of one sequence or of all. */
   | { readonly kind: "counterSearch"; readonly prefix: string | undefined; readonly counter: number }
+  | PeriodQuery
+  | PeriodReportQuery
   | GapsQuery
   | ValidationQuery
   | AuditQuery
@@ -221,7 +224,7 @@ export interface FoundNumber extends NumberSlot {
   readonly fullNumber: string;
   /** Its state now, or just before it was drawn again. */
   readonly state: SlotState;
-  /** The day it was drawn for, in the sequence's time zone. */
+  /** The document's date, after any corrections. */
   readonly date: CivilDate;
   /** false: it was drawn again since, or its sequence was deleted or reset by force. */
   readonly isCurrent: boolean;
@@ -342,6 +345,8 @@ export type QueryAnswer =
   | TakeOverRehearsalAnswer
   | DocumentAnswer
   | NumberAnswer
+  | PeriodAnswer
+  | PeriodReportAnswer
   | GapsAnswer
   | ValidationAnswer
   | AuditAnswer

@@ -1,11 +1,12 @@
-import { type Days, daysOfPeriod } from "../../sequence/definition/closed-periods.js";
-import type { Definition } from "../../sequence/definition/definition.js";
+import { includesDay } from "../../sequence/definition/closed-periods.js";
 import { dayStart } from "../../sequence/definition/time-zone.js";
 import type { ExportQuery } from "../../sequence/query.js";
+import { RecordDays } from "../../sequence/report/calendar.js";
+import { NumbersByDate } from "../../sequence/report/numbers-by-date.js";
 import type { Backend, Consistency, ProposeOptions } from "../backend.js";
 import { answerOf } from "../endpoint/results.js";
-import { invalidField, Problem } from "../schema/problem.js";
-import { NumbersByDocument } from "./by-document-date.js";
+import { Problem } from "../schema/problem.js";
+import { type ResolvedPeriod, resolvePeriod } from "./resolve-period.js";
 
 /** ms since the epoch, inclusive / exclusive. */
 export interface ExportedTimes {
@@ -118,38 +119,16 @@ class WrittenPages<Written> implements AsyncIterableIterator<Written, undefined>
   }
 }
 
-/** By the calendar of the sequence. @throws Problem */
+/** Converts a period to times, in the sequence's time zone. @throws Problem */
 export async function timesOfPeriod(backend: Backend, prefix: string, period: string): Promise<ExportedTimes> {
-  const { definition, days } = await daysChosen(backend, prefix, period);
-  if (days === undefined) return {};
+  const { definition, days } = await resolvePeriod(backend, prefix, period);
   const { zoneTransitions } = definition;
   return { from: dayStart(days.first, zoneTransitions), to: dayStart(days.last + 1, zoneTransitions) };
 }
 
-export interface ChosenDays {
-  readonly definition: Definition;
-  /** undefined: all of them. */
-  readonly days: Days | undefined;
-}
-
-/** The days that a period names. @param name of the field. @throws Problem */
-export async function daysChosen(
-  backend: Backend,
-  prefix: string,
-  period: string | undefined,
-  name = "period",
-): Promise<ChosenDays> {
-  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
-  const { definition } = answerOf(answer, "definition", prefix);
-  if (period === undefined) return { definition, days: undefined };
-  const days = daysOfPeriod(definition, period);
-  if (days === undefined) throw invalidField(name, "a period that exists, as 2026, 2026-Q4, 2026-11 or 2026-11-20");
-  return { definition, days };
-}
-
-/** Of a page's records those that tell what happened to the numbers whose documents are of a period. */
-export function ofDocuments({ definition, days }: ChosenDays): (line: string) => boolean {
-  const isChosen = (day: number) => days === undefined || (day >= days.first && day <= days.last);
-  const numbers = new NumbersByDocument(definition, (day) => (isChosen(day) ? "chosen" : undefined));
-  return (line) => numbers.read(JSON.parse(line));
+/** Returns a filter for the lines of an export, oldest first. It passes the records about the numbers of a period's documents. */
+export function documentFilter({ calendars, days }: ResolvedPeriod): (line: string) => boolean {
+  const dates = new RecordDays(calendars);
+  const numbers = new NumbersByDate((record) => (includesDay(days, dates.documentDay(record)) ? "inside" : undefined));
+  return (line) => numbers.read(JSON.parse(line)).length > 0;
 }

@@ -11,8 +11,9 @@ import { invalidField } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { EXPORT_TYPES, exportWriter } from "./export-formats.js";
-import { daysChosen, ofDocuments, RecordExports, timesOfPeriod } from "./export-pages.js";
+import { documentFilter, RecordExports, timesOfPeriod } from "./export-pages.js";
 import { auditFilter } from "./filter.js";
+import { resolvePeriod } from "./resolve-period.js";
 
 const querystring = Type.Object(
   {
@@ -60,7 +61,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
       const isAsked =
         documentPeriod === undefined
           ? () => true
-          : ofDocuments(await daysChosen(backend, prefix, documentPeriod, "document_period"));
+          : documentFilter(await resolvePeriod(backend, prefix, documentPeriod, "document_period"));
       const write = await exportWriter(format);
       const pages = exports.pages({ prefix, ...filter }, whileWaiting(reply), ({ lines, next }) =>
         write({ lines: lines.filter(isAsked), next }),

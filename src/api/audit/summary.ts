@@ -1,11 +1,16 @@
 import { type Static, Type } from "typebox";
-import { civilFromDays, padded } from "../../sequence/definition/civil-date.js";
-import type { Backend, ProposeOptions } from "../backend.js";
+import { includesDay } from "../../sequence/definition/closed-periods.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
+import { RecordDays } from "../../sequence/report/calendar.js";
+import { type DatedSeries, NumbersByDate, stateAt } from "../../sequence/report/numbers-by-date.js";
+import { monthText, type SeriesName } from "../../sequence/report/records.js";
+import { sizeOf } from "../../sequence/state/slot-ranges.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
+import { answerOf } from "../endpoint/results.js";
 import { summaryExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
-import { type DocumentCount, NumbersByDocument, numberFinder } from "./by-document-date.js";
-import { daysChosen, RecordExports } from "./export-pages.js";
+import { RecordExports } from "./export-pages.js";
+import { resolvePeriod } from "./resolve-period.js";
 
 const countSchema = Type.Object({
   month: Type.String({ description: "Of the documents" }),
@@ -19,7 +24,9 @@ const countSchema = Type.Object({
   cancelled: Type.Integer({ description: "Of these, void or released" }),
 });
 
-/** What authorities ask for at the end of a month or year. */
+type MonthCount = Static<typeof countSchema>;
+
+/** The figures that tax authorities ask for at the end of a month or year. */
 export const SUMMARISE_NUMBERS = defineEndpoint({
   name: "summariseNumbers",
   route: "GET /summary/:prefix",
@@ -32,48 +39,59 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   response: Type.Object({ prefix: Type.String(), months: Type.Array(countSchema) }),
   example: { response: summaryExample },
   handler: async ({ prefix, period }, { backend, shared, readOptions }) => {
-    const { definition, days } = await daysChosen(backend, prefix, period);
-    const isChosen = (day: number) => days === undefined || (day >= days.first && day <= days.last);
-    const numbers = new NumbersByDocument(definition, (day) => (isChosen(day) ? monthOf(day) : undefined));
+    const { calendars, days } = await resolvePeriod(backend, prefix, period);
+    const dates = new RecordDays(calendars);
+    const numbers = new NumbersByDate((record) => {
+      const day = dates.documentDay(record);
+      return includesDay(days, day) ? monthText(day) : undefined;
+    });
     for await (const lines of shared(RecordExports).pages({ prefix }, readOptions, (page) => page.lines)) {
       for (const line of lines) numbers.read(JSON.parse(line));
     }
-    const months: Static<typeof countSchema>[] = [];
-    for (const count of numbers.counts(Date.now())) months.push(await written(backend, prefix, count, readOptions));
-    return { prefix, months: months.sort(byMonth) };
+    const fullNumber = async ({ period, scope_key: scopeKey, epoch }: SeriesName, counter: number) => {
+      const query = { kind: "counter", prefix, counter, period, scope: EMPTY_SCOPE, scopeKey } as const;
+      const found = answerOf((await backend.query(query, "local", readOptions)).answer, "number", prefix).numbers;
+      return found.findLast(({ draw }) => (draw.epoch ?? 0) === epoch)?.fullNumber ?? "";
+    };
+    const months: MonthCount[] = [];
+    for (const series of numbers.series.values()) {
+      const { name } = series;
+      for (const count of countByMonth(series, Date.now())) {
+        const [first, last] = await Promise.all([
+          fullNumber(name, count.first_counter),
+          fullNumber(name, count.last_counter),
+        ]);
+        months.push({
+          period: name.period,
+          scope_key: name.scope_key,
+          first_full_number: first,
+          last_full_number: last,
+          ...count,
+        });
+      }
+    }
+    return { prefix, months: months.sort((one, other) => (sortKey(one) < sortKey(other) ? -1 : 1)) };
   },
 });
 
-function monthOf(day: number): string {
-  const { year, month } = civilFromDays(day);
-  return `${padded(year, 4)}-${padded(month, 2)}`;
+/** Open reservations are no documents yet, so they don't count. */
+function countByMonth({ numbers }: DatedSeries, now: number) {
+  const months = new Map<
+    string,
+    Pick<MonthCount, "month" | "first_counter" | "last_counter" | "total" | "cancelled">
+  >();
+  for (const range of numbers) {
+    const state = stateAt(range, now);
+    if (state === "reserved") continue;
+    const { group: month, first, last } = range;
+    const count = months.get(month) ?? { month, first_counter: first, last_counter: last, total: 0, cancelled: 0 };
+    count.total += sizeOf(range);
+    if (state !== "in_use") count.cancelled += sizeOf(range);
+    months.set(month, { ...count, last_counter: last });
+  }
+  return months.values();
 }
 
-function byMonth(one: Static<typeof countSchema>, other: Static<typeof countSchema>): number {
-  const [a, b] = [one, other].map(({ month, period, scope_key }) => `${month}/${period}/${scope_key}`);
-  return String(a) < String(b) ? -1 : 1;
-}
-
-async function written(
-  backend: Backend,
-  prefix: string,
-  { group, period, scopeKey, epoch, first, last, total, cancelled }: DocumentCount,
-  options: ProposeOptions,
-): Promise<Static<typeof countSchema>> {
-  /** Records don't hold the text of reserved numbers, or of those inside a range. */
-  const textOf = async ({ counter, text }: DocumentCount["first"]): Promise<string> => {
-    if (text !== "") return text;
-    return (await numberFinder(backend, prefix, options)({ period, scopeKey, epoch }, counter))?.fullNumber ?? "";
-  };
-  return {
-    month: group,
-    period,
-    scope_key: scopeKey,
-    first_full_number: await textOf(first),
-    last_full_number: await textOf(last),
-    first_counter: first.counter,
-    last_counter: last.counter,
-    total,
-    cancelled,
-  };
+function sortKey({ month, period, scope_key }: MonthCount): string {
+  return `${month}/${period}/${scope_key}`;
 }

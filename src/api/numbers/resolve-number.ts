@@ -34,7 +34,7 @@ export async function namedNumber(
   given: NamingFields,
   backend: Backend,
   releasing: Provenance | undefined,
-): Promise<NumberNamed & { readonly reservation: string; readonly date?: string }> {
+): Promise<NumberNamed & { readonly reservation: string }> {
   const { reservation_id: id, counter, full_number: fullNumber = "", message_id: messageId = "" } = given;
   if (id !== undefined) {
     const [prefix = "", reservation = ""] = id.split("~");
@@ -60,7 +60,7 @@ export async function namedNumber(
   const { period, scopeKey } = found;
   // Pins this draw of the number, in case another caller draws it again before the command is applied.
   const named = { prefix, period, scopeKey, counter: found.counter, fullNumber: found.fullNumber, messageId: owner };
-  return { ...named, reservation: "", ...(releasing === undefined ? {} : { date: formatCivilDate(found.date) }) };
+  return { ...named, reservation: "", date: formatCivilDate(found.date) };
 }
 
 /** The number's current draw and the one before. */

@@ -1,22 +1,22 @@
 import { Type } from "typebox";
+import { resolvePeriod } from "../audit/resolve-period.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { closedPeriodField, periodModeField, prefixField, reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
 
-const WHAT_IT_MEANS: Readonly<Record<string, string>> = {
+const EFFECTS: Readonly<Record<string, string>> = {
   soft: "only administrators draw numbers for documents of these days",
-  hard: "documents of these days take no more numbers, for good",
+  hard: "the numbers of these days can no longer change",
   open: "documents of these days take numbers again",
 };
 
-/** Closes the books of a period, or opens them again. */
 export const CLOSE_PERIOD = defineEndpoint({
   name: "closePeriod",
   rpc: "closePeriod",
   route: "POST /periods/:prefix/close",
   access: "operator",
   tag: "administration",
-  summary: "Close a period softly or for good, or open one that was closed softly",
+  summary: "Close a period softly or for good, or reopen one that was closed softly",
   request: {
     prefix: prefixField,
     period: closedPeriodField,
@@ -41,14 +41,21 @@ export const CLOSE_PERIOD = defineEndpoint({
       last_day: "2026-11-30",
     },
   },
-  handler: async ({ prefix, period, mode, reason }, { propose }) => {
-    const closed = await propose({ kind: "closePeriod", prefix, period, mode, reason }, "periodClosed");
+  handler: async ({ prefix, period, mode, reason }, { backend, propose }) => {
+    // Only the days of a fiscal year depend on settings.
+    const { days = undefined } = /^[0-9]{4}$/.test(period) ? await resolvePeriod(backend, prefix, period) : {};
+    const closed = await propose({ kind: "closePeriod", prefix, period, mode, reason, days }, "periodClosed");
+    const { firstDay, lastDay, hardUntil = lastDay } = closed;
+    const isInFuture = hardUntil < firstDay;
+    const effective = isInFuture ? "soft" : mode;
+    const message = `${firstDay} to ${isInFuture ? lastDay : hardUntil}: ${EFFECTS[effective]}`;
+    const later = `. A hard close ends today: later days up to ${lastDay} are closed softly, and can be reopened`;
     return {
-      message: `${closed.firstDay} to ${closed.lastDay}: ${WHAT_IT_MEANS[closed.mode]}`,
-      period: closed.period,
-      mode: closed.mode,
-      first_day: closed.firstDay,
-      last_day: closed.lastDay,
+      message: hardUntil < lastDay ? message + later : message,
+      period,
+      mode: effective,
+      first_day: firstDay,
+      last_day: lastDay,
     };
   },
 });

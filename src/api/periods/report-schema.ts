@@ -1,6 +1,7 @@
 import { type Static, Type } from "typebox";
+import { checkpointSchema } from "../audit/checkpoints.js";
 
-/** A period's report without its proof. The command line and the console lay it out (admin/period-report.ts). */
+/** The schema of a period's report. The command line and the console lay it out (admin/period-report.ts). */
 
 const textOrNull = (description: string) => Type.Union([Type.String(), Type.Null()], { description });
 
@@ -16,6 +17,7 @@ const counts = {
 const range = {
   period: Type.String(),
   scope_key: Type.String(),
+  epoch: Type.Integer({ description: "How often the counter had been forced back" }),
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   first_full_number: Type.String({ description: "Just the counter, if the text of a skipped number is unknown" }),
@@ -48,6 +50,26 @@ const gap = Type.Object({
 
 const change = Type.Object({ ...cause, kind: Type.String(), description: Type.String() });
 
+const otherPeriod = Type.Object({
+  ...range,
+  count: Type.Integer(),
+  state: Type.String({ description: "drawn or skipped" }),
+  dated: Type.String({ description: "`earlier`, `later` or `earlier and later`, judging by the first and the last" }),
+  first_date: Type.String(),
+  last_date: Type.String(),
+});
+
+const calendar = Type.Object({
+  from_message_id: Type.String(),
+  utc_offsets: Type.Array(
+    Type.Object({ from: Type.Integer({ description: "ms since 1970" }), seconds: Type.Integer() }),
+  ),
+  reset_rule: Type.String(),
+  fiscal_year_start: Type.Integer(),
+  fiscal_year_start_day: Type.Integer(),
+  step: Type.Integer(),
+});
+
 export const periodReport = Type.Object({
   prefix: Type.String(),
   description: Type.String(),
@@ -62,14 +84,25 @@ export const periodReport = Type.Object({
   series: Type.Array(series, { description: "One for each counter that has numbers in the period" }),
   gaps: Type.Array(gap, { description: "Void, released and skipped numbers" }),
   open: Type.Array(gap, { description: "Reserved numbers that can still be confirmed" }),
-  other_periods: Type.Array(Type.Object({ ...range, count: Type.Integer(), dated: Type.String() }), {
-    description: "Numbers between the first and the last whose documents are dated `earlier` or `later`",
+  other_periods: Type.Array(otherPeriod, {
+    description: "Numbers between the previous and the last one that count for other periods",
   }),
-  changes: Type.Array(change, { description: "Resets, changed settings and explanations" }),
+  jumps: Type.Array(Type.Object({ ...range, count: Type.Integer(), reason: Type.String() }), {
+    description: "Counters that were neither drawn nor skipped, because a change of settings raised the counter",
+  }),
+  changes: Type.Array(change, { description: "Resets, changed settings, corrected dates and explanations" }),
   mode: Type.String({ description: "open, soft or hard" }),
+  hard_until: textOrNull("The last day of the period that is closed for good"),
+  previous_open_month: textOrNull("The previous month that has records, if it isn't closed"),
   closed: Type.Union([change, Type.Null()], { description: "The record that first closed the whole period" }),
   after_close: Type.Array(change, { description: "What happened to the period and its numbers since then" }),
   omitted: Type.Integer({ description: "Entries that didn't fit in the lists. The counts include them" }),
+  first_record: Type.Integer({ description: "The records from this one to `record` prove the figures" }),
+  first_record_time: Type.String({ description: "Pass it as `from` to GET /export to get them" }),
+  calendars: Type.Array(calendar, { description: "The settings by which those records were dated" }),
+  checkpoints: Type.Array(checkpointSchema, { description: "The signed checkpoint at `record`" }),
+  earlier: Type.Array(checkpointSchema, { description: "As in GET /checkpoints" }),
+  seal: Type.String({ description: "A signature over all other fields, with the checkpoint's key" }),
 });
 
 export type PeriodReport = Static<typeof periodReport>;

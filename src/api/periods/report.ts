@@ -1,14 +1,14 @@
-import { Type } from "typebox";
-import { invariant } from "../../lib/assert.js";
+import { instantText } from "../../sequence/audit-line.js";
+import { sealText } from "../../sequence/checkpoint-text.js";
+import { daysFromCivil } from "../../sequence/definition/civil-date.js";
 import { dayText } from "../../sequence/definition/closed-periods.js";
-import { numberFinder } from "../audit/by-document-date.js";
-import { checkpointSchema, signedCheckpoints } from "../audit/checkpoints.js";
-import { daysChosen, RecordExports } from "../audit/export-pages.js";
+import { localDate } from "../../sequence/definition/time-zone.js";
+import { signedCheckpoints } from "../audit/checkpoints.js";
+import { resolvePeriod } from "../audit/resolve-period.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
+import { answerOf } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
-import { ReportLists } from "./report-lists.js";
-import { PeriodRecords } from "./report-records.js";
 import { periodReport } from "./report-schema.js";
 
 const counts = { total: 98, in_use: 98, void: 0, released: 0, reserved: 0, skipped: 0 };
@@ -18,12 +18,20 @@ const example = {
   ...{ record: 1201, time: "2026-12-02T08:14:00.000Z", ...counts },
   series: [
     {
-      ...{ period: "2026", scope_key: "", first_counter: 1001, last_counter: 1098, ...counts },
+      ...{ period: "2026", scope_key: "", epoch: 0, first_counter: 1001, last_counter: 1098, ...counts },
       ...{ first_full_number: "INV2026-1001", last_full_number: "INV2026-1098" },
       ...{ previous_full_number: "INV2026-1000", next_full_number: "INV2026-1099" },
     },
   ],
   ...{ gaps: [], open: [], other_periods: [], changes: [], mode: "open", closed: null, after_close: [], omitted: 0 },
+  ...{ jumps: [], hard_until: null, previous_open_month: null },
+  ...{ first_record: 1099, first_record_time: "2026-11-02T07:45:00.000Z", seal: "8Jq0…Bg==" },
+  calendars: [
+    {
+      ...{ from_message_id: "0-0", utc_offsets: [{ from: 1_792_890_000_000, seconds: 3600 }] },
+      ...{ reset_rule: "yearly", fiscal_year_start: 1, fiscal_year_start_day: 1, step: 1 },
+    },
+  ],
   checkpoints: checkpointsExample.checkpoints,
   earlier: [],
 };
@@ -36,40 +44,35 @@ export const REPORT_PERIOD = defineEndpoint({
   tag: "audit",
   summary: "The closing report of a period: its numbers, every gap, what is still open, later changes, and the proof",
   request: { prefix: prefixField, period: closedPeriodField },
-  // Every record is read before the first byte of the answer.
+  // Records from before level 7 are all read once, before the first byte of the response.
   extraTimeoutMs: 600_000,
-  response: Type.Object({
-    ...periodReport.properties,
-    checkpoints: Type.Array(checkpointSchema, { description: "The signed checkpoint at `record`" }),
-    earlier: Type.Array(checkpointSchema, { description: "As in GET /checkpoints" }),
-  }),
+  response: periodReport,
   example: { request: { period: "2026-11" }, response: example },
-  handler: async ({ prefix, period }, { backend, signer, shared, readOptions }) => {
-    const { definition, days } = await daysChosen(backend, prefix, period);
-    invariant(days !== undefined, "a named period has days");
+  handler: async ({ prefix, period }, { backend, signer, readOptions }) => {
     // The checkpoint comes first, and later records are left out: the report says exactly what is signed.
     const { checkpoints, earlier = [] } = await signedCheckpoints({ backend, signer }, { prefix, after: "", limit: 1 });
     const { record = 0, time = new Date().toISOString() } = checkpoints[0] ?? {};
-    const records = new PeriodRecords(definition, days);
-    for await (const lines of shared(RecordExports).pages({ prefix }, readOptions, (page) => page.lines)) {
-      for (const line of lines) {
-        const read = JSON.parse(line);
-        if (read.record <= record) records.read(read);
-      }
-    }
-    return {
+    const { definition, days, calendars } = await resolvePeriod(backend, prefix, period);
+    const query = { kind: "periodReport", prefix, days, calendars, record, time: Date.parse(time) } as const;
+    const found = answerOf((await backend.query(query, "local", readOptions)).answer, "periodReport", prefix);
+    const report = {
       prefix,
       description: definition.description,
       time_zone: definition.timeZone,
       period,
       first_day: dayText(days.first),
       last_day: dayText(days.last),
-      is_over: records.dayOf(time) > days.last,
+      is_over: daysFromCivil(localDate(query.time, definition.zoneTransitions)) > days.last,
       record,
       time,
-      ...(await new ReportLists(records, numberFinder(backend, prefix, readOptions)).write(Date.parse(time))),
+      ...found.lists,
+      previous_open_month: found.previousOpenMonth ?? null,
+      first_record: found.firstRecord,
+      first_record_time: instantText(found.firstRecordTime),
+      calendars: found.calendars,
       checkpoints,
       earlier,
     };
+    return { ...report, seal: (await signer.sign(sealText(report))).signature };
   },
 });

@@ -11,6 +11,7 @@ import {
   type ClosingOptions,
   type ConfigChange,
   type ConfirmOptions,
+  type CorrectDateOptions,
   type DeleteOptions,
   type DrawOptions,
   type ExplainOptions,
@@ -29,6 +30,7 @@ import {
   checkpointPageOf,
   closedPeriodOf,
   closingOf,
+  correctedDateOf,
   deletedSequenceOf,
   drawnBatchOf,
   drawnNumberOf,
@@ -44,6 +46,7 @@ import {
   type CheckpointPage,
   type ClosedPeriod,
   type Closing,
+  type CorrectedDate,
   type DeletedSequence,
   type DrawnBatch,
   type DrawnNumber,
@@ -64,6 +67,7 @@ import {
   closePeriodRequest,
   closingsRequest,
   confirmRequest,
+  correctDateRequest,
   deleteSequenceRequest,
   explainRequest,
   gapsRequest,
@@ -221,6 +225,16 @@ export class PlainCalls {
     const request = explainRequest(prefix, options);
     const response = await this.caller.run("explain", request, { repeatability: "once", options });
     return explainedRecordsOf(response);
+  }
+
+  /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
+  async correctDate(prefix: string, documentDate: string, options: CorrectDateOptions): Promise<CorrectedDate> {
+    prefix = checkValue(prefix, "text!", "prefix");
+    documentDate = checkValue(documentDate, "text!", "documentDate");
+    options = checkObject(options, shapes.CorrectDateOptions, "options");
+    const request = correctDateRequest(prefix, documentDate, options);
+    const response = await this.caller.run("correctDate", request, { repeatability: "once", options });
+    return correctedDateOf(response);
   }
 
   /** Lists the closed days, ascending. */

@@ -161,6 +161,17 @@ export interface ExplainOptions extends CallOptions {
   readonly generatedBy?: string;
 }
 
+export interface CorrectDateOptions extends CallOptions {
+  readonly reason: string;
+  /** The document's number. Give this or `document_ref`. */
+  readonly fullNumber?: string;
+  /** A document that has exactly one number. */
+  readonly documentRef?: string;
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
 export interface ClosingOptions extends CallOptions {
   /** soft: save for administrators; hard: for good; open: what was closed softly is open again. */
   readonly mode: "soft" | "hard" | "open";

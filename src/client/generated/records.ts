@@ -449,6 +449,24 @@ export function explainedRecordsOf(message: wire.ExplainResponse): ExplainedReco
   };
 }
 
+export interface CorrectedDate {
+  readonly fullNumber: string;
+  /** YYYY-MM-DD. */
+  readonly oldDocumentDate: string;
+  readonly documentDate: string;
+  /** False if the document had that date already. */
+  readonly changed: boolean;
+}
+
+export function correctedDateOf(message: wire.CorrectDateResponse): CorrectedDate {
+  return {
+    fullNumber: message.fullNumber,
+    oldDocumentDate: message.oldDocumentDate,
+    documentDate: message.documentDate,
+    changed: message.changed,
+  };
+}
+
 export interface ImportedSeries {
   readonly period: string;
   readonly scopeKey: string;

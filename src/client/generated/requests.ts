@@ -9,6 +9,7 @@ import {
   type ClosingOptions,
   type ConfigChange,
   type ConfirmOptions,
+  type CorrectDateOptions,
   type DeleteOptions,
   type DrawOptions,
   type EventsOptions,
@@ -242,6 +243,19 @@ export function explainRequest(prefix: string, options: ExplainOptions): wire.Ex
     prefix: prefix ?? "",
     reason: options.reason ?? "",
     documentRef: options.documentRef ?? "",
+    clientId: options.clientId ?? "",
+    correlationId: options.correlationId ?? "",
+    generatedBy: options.generatedBy ?? "",
+  };
+}
+
+export function correctDateRequest(prefix: string, documentDate: string, options: CorrectDateOptions): wire.CorrectDateRequest {
+  return {
+    prefix: prefix ?? "",
+    fullNumber: options.fullNumber ?? "",
+    documentRef: options.documentRef ?? "",
+    documentDate: documentDate ?? "",
+    reason: options.reason ?? "",
     clientId: options.clientId ?? "",
     correlationId: options.correlationId ?? "",
     generatedBy: options.generatedBy ?? "",

@@ -199,6 +199,16 @@ export const shapes = {
     deadlineMs: "number",
     requestId: "text",
   },
+  CorrectDateOptions: {
+    clientId: "text",
+    correlationId: "text",
+    generatedBy: "text",
+    reason: "text!",
+    fullNumber: "text",
+    documentRef: "text",
+    deadlineMs: "number",
+    requestId: "text",
+  },
   ClosingOptions: {
     clientId: "text",
     correlationId: "text",

@@ -565,6 +565,29 @@ export interface ExplainResponse {
   messageId: string;
 }
 
+export interface CorrectDateRequest {
+  prefix: string;
+  /** The document's number. Give this or `document_ref`. */
+  fullNumber: string;
+  /** A document that has exactly one number. */
+  documentRef: string;
+  /** The correct date, YYYY-MM-DD. */
+  documentDate: string;
+  reason: string;
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+}
+
+export interface CorrectDateResponse {
+  fullNumber: string;
+  /** YYYY-MM-DD. */
+  oldDocumentDate: string;
+  documentDate: string;
+  /** False if the document had that date already. */
+  changed: boolean;
+}
+
 export interface ImportNumbersRequest {
   prefix: string;
   /** 1 to 1000; ascending within each series. */
@@ -6316,6 +6339,245 @@ export const ExplainResponse: MessageFns<ExplainResponse> = {
   },
 };
 
+function createBaseCorrectDateRequest(): CorrectDateRequest {
+  return {
+    prefix: "",
+    fullNumber: "",
+    documentRef: "",
+    documentDate: "",
+    reason: "",
+    clientId: "",
+    correlationId: "",
+    generatedBy: "",
+  };
+}
+
+export const CorrectDateRequest: MessageFns<CorrectDateRequest> = {
+  encode(message: CorrectDateRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.fullNumber !== "") {
+      writer.uint32(18).string(message.fullNumber);
+    }
+    if (message.documentRef !== "") {
+      writer.uint32(26).string(message.documentRef);
+    }
+    if (message.documentDate !== "") {
+      writer.uint32(34).string(message.documentDate);
+    }
+    if (message.reason !== "") {
+      writer.uint32(42).string(message.reason);
+    }
+    if (message.clientId !== "") {
+      writer.uint32(50).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(58).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(66).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CorrectDateRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCorrectDateRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.documentRef = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.documentDate = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CorrectDateRequest>): CorrectDateRequest {
+    return CorrectDateRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CorrectDateRequest>): CorrectDateRequest {
+    const message = createBaseCorrectDateRequest();
+    message.prefix = object.prefix ?? "";
+    message.fullNumber = object.fullNumber ?? "";
+    message.documentRef = object.documentRef ?? "";
+    message.documentDate = object.documentDate ?? "";
+    message.reason = object.reason ?? "";
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseCorrectDateResponse(): CorrectDateResponse {
+  return { fullNumber: "", oldDocumentDate: "", documentDate: "", changed: false };
+}
+
+export const CorrectDateResponse: MessageFns<CorrectDateResponse> = {
+  encode(message: CorrectDateResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.fullNumber !== "") {
+      writer.uint32(10).string(message.fullNumber);
+    }
+    if (message.oldDocumentDate !== "") {
+      writer.uint32(18).string(message.oldDocumentDate);
+    }
+    if (message.documentDate !== "") {
+      writer.uint32(26).string(message.documentDate);
+    }
+    if (message.changed !== false) {
+      writer.uint32(32).bool(message.changed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CorrectDateResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCorrectDateResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.oldDocumentDate = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.documentDate = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.changed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CorrectDateResponse>): CorrectDateResponse {
+    return CorrectDateResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CorrectDateResponse>): CorrectDateResponse {
+    const message = createBaseCorrectDateResponse();
+    message.fullNumber = object.fullNumber ?? "";
+    message.oldDocumentDate = object.oldDocumentDate ?? "";
+    message.documentDate = object.documentDate ?? "";
+    message.changed = object.changed ?? false;
+    return message;
+  },
+};
+
 function createBaseImportNumbersRequest(): ImportNumbersRequest {
   return {
     prefix: "",
@@ -8735,6 +8997,16 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: ExplainResponse): Buffer => Buffer.from(ExplainResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ExplainResponse => ExplainResponse.decode(value),
   },
+  /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
+  correctDate: {
+    path: "/sequentialid.SequentialIDService/CorrectDate" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CorrectDateRequest): Buffer => Buffer.from(CorrectDateRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CorrectDateRequest => CorrectDateRequest.decode(value),
+    responseSerialize: (value: CorrectDateResponse): Buffer => Buffer.from(CorrectDateResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CorrectDateResponse => CorrectDateResponse.decode(value),
+  },
   /**
    * Takes over numbers that another system issued (administrators); their series count on behind them. To send them again
    * changes nothing.
@@ -8840,6 +9112,8 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   listClosings: handleUnaryCall<ListClosingsRequest, ListClosingsResponse>;
   /** Adds an explanation to the records of a sequence, or of one of its documents. */
   explain: handleUnaryCall<ExplainRequest, ExplainResponse>;
+  /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
+  correctDate: handleUnaryCall<CorrectDateRequest, CorrectDateResponse>;
   /**
    * Takes over numbers that another system issued (administrators); their series count on behind them. To send them again
    * changes nothing.
@@ -9157,6 +9431,22 @@ export interface SequentialIDServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ExplainResponse) => void,
+  ): ClientUnaryCall;
+  /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
+  correctDate(
+    request: CorrectDateRequest,
+    callback: (error: ServiceError | null, response: CorrectDateResponse) => void,
+  ): ClientUnaryCall;
+  correctDate(
+    request: CorrectDateRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: CorrectDateResponse) => void,
+  ): ClientUnaryCall;
+  correctDate(
+    request: CorrectDateRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: CorrectDateResponse) => void,
   ): ClientUnaryCall;
   /**
    * Takes over numbers that another system issued (administrators); their series count on behind them. To send them again

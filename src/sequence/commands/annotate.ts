@@ -1,11 +1,20 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
+import { daysFromCivil } from "../definition/civil-date.js";
+import { dayText, FREEZE_LEVEL } from "../definition/closed-periods.js";
+import { periodOf } from "../definition/period.js";
+import { localDate } from "../definition/time-zone.js";
+import { dateOf } from "../draws/select-series.js";
 import { type Refused, refused } from "../rejection.js";
-import { messageIdOf } from "../state/idempotency-record.js";
+import { correctedDay } from "../slots/slot-dates.js";
+import { markOf } from "../slots/slots.js";
+import { messageIdOf, parseFingerprint } from "../state/idempotency-record.js";
+import { equalDocument } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
+import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Adds to the records of a sequence what their readers should know. It changes nothing else. */
+/** Adds an explanation to a sequence's records. It changes nothing else. */
 export interface Explain {
   readonly kind: "explain";
   readonly provenance: Provenance;
@@ -17,11 +26,13 @@ export interface Explain {
 
 export interface Explained {
   readonly kind: "explained";
-  /** Of the record. */
+  /** The record's message id. */
   readonly messageId: string;
+  /** The date of the explained document, YYYY-MM-DD: the explanation appears in that period's report. */
+  readonly documentDate?: string | undefined;
 }
 
-const AUDIT_FIELDS = { reason: "text", documentRef: "text" } as const;
+const AUDIT_FIELDS = { reason: "text", documentRef: "text", documentDate: "text" } as const;
 
 export const EXPLAIN: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   result: "explained",
@@ -29,11 +40,15 @@ export const EXPLAIN: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "explain", provenance, ...message }),
   apply: applyExplain,
-  toRecord: () => ({}),
-  fromRecord: (_record, _command, place) => ({ kind: "explained", messageId: messageIdOf(place) }),
+  toRecord: ({ documentDate }) => ({ documentDate }),
+  fromRecord: ({ documentDate }, _command, place) => ({
+    kind: "explained",
+    messageId: messageIdOf(place),
+    ...(documentDate && { documentDate }),
+  }),
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: (_record, { reason, documentRef }) => ({ reason, documentRef }),
+    detailsOf: ({ documentDate }, { reason, documentRef }) => ({ reason, documentRef, documentDate }),
   },
 };
 
@@ -42,8 +57,31 @@ function applyExplain(
   { prefix, documentRef }: Explain,
   context: CommandContext,
 ): Explained | Refused {
-  if (state.sequence(prefix) === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  const sequence = state.sequence(prefix);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
   state.indexAudit(prefix, context.index);
   if (documentRef !== "") state.indexExplanation(prefix, context.index);
-  return { kind: "explained", messageId: messageIdOf(context) };
+  const day = context.level < FREEZE_LEVEL ? undefined : documentDay(state, prefix, documentRef, context.level);
+  state.dates.touch(day ?? daysFromCivil(localDate(context.time, sequence.definition.zoneTransitions)));
+  return {
+    kind: "explained",
+    messageId: messageIdOf(context),
+    ...(day !== undefined && { documentDate: dayText(day) }),
+  };
+}
+
+/** The date of a document's latest draw, even if its numbers were voided since; undefined if it never had one. */
+function documentDay(state: SequenceState, prefix: string, documentRef: string, level: number): number | undefined {
+  const memo =
+    state.documentDraw(prefix, equalDocument({ documentRef }, level)) ?? state.documentDraw(prefix, documentRef);
+  if (memo === undefined) return undefined;
+  const definition = state.definitionVersion(prefix, memo.definitionVersion);
+  const { documentDate, scope } = parseFingerprint(memo.fingerprint);
+  const date = dateOf(definition, documentDate, memo.place.time);
+  if (date === undefined) return undefined;
+  const series = state.series(prefix, periodOf(date, definition), scopeKeyOf(definition.scope, scope));
+  const counter = memo.ranges[0]?.first ?? 0;
+  const corrected =
+    series?.epoch === memo.epoch ? correctedDay(state, series, counter, markOf(state, series, counter)) : undefined;
+  return corrected ?? daysFromCivil(date);
 }

@@ -1,28 +1,35 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
+import { daysFromCivil } from "../definition/civil-date.js";
 import {
-  CLOSING_MODES,
   CLOSINGS_MAX,
   closingIn,
+  type Days,
   daysOfPeriod,
   dayText,
-  withDays,
+  FREEZE_LEVEL,
+  frozenProblem,
+  withClosing,
 } from "../definition/closed-periods.js";
+import { localDate } from "../definition/time-zone.js";
 import { enterAudit } from "../draws/allocate.js";
 import { invalid, type Refused, refused } from "../rejection.js";
+import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Documents of a period take no more numbers of the sequence, or do so again. */
+/** Closes or reopens a period of a sequence. */
 export interface ClosePeriod {
   readonly kind: "closePeriod";
   readonly provenance: Provenance;
   readonly prefix: string;
   /** Any year, quarter, month, week or day, whatever the reset rule. */
   readonly period: string;
-  /** soft or hard; open: what was closed softly is open again. */
+  /** soft, hard, or open to undo a soft close. */
   readonly mode: string;
   readonly reason: string;
+  /** The days that an earlier close gave this name. Only the journal has them, so the API looks them up. */
+  readonly days?: Days | undefined;
 }
 
 export interface PeriodClosed {
@@ -30,50 +37,66 @@ export interface PeriodClosed {
   readonly prefix: string;
   readonly period: string;
   readonly mode: string;
-  /** YYYY-MM-DD, the first and the last day of the period. */
+  /** The days that it applies to, YYYY-MM-DD. */
   readonly firstDay: string;
   readonly lastDay: string;
-  /** false: it was so already. */
+  /** The day of a hard close that came before the period's end. Later days are closed softly. */
+  readonly hardUntil?: string | undefined;
+  /** false: the days were in that state already. */
   readonly changed: boolean;
 }
 
-const AUDIT_FIELDS = { period: "text", mode: "text", firstDay: "text", lastDay: "text", reason: "text" } as const;
+const AUDIT_FIELDS = {
+  period: "text",
+  mode: "text",
+  firstDay: "text",
+  lastDay: "text",
+  hardUntil: "text",
+  reason: "text",
+} as const;
 
 export const CLOSE_PERIOD: CommandKind<ClosePeriod, PeriodClosed, typeof AUDIT_FIELDS> = {
   result: "periodClosed",
   level: 3,
   toMessage: (command) => command,
-  fromMessage: (message, provenance) => ({ kind: "closePeriod", provenance, ...message }),
+  fromMessage: (message, provenance) => ({ kind: "closePeriod", provenance, ...message, days: message.days }),
   apply: applyClosePeriod,
-  toRecord: ({ firstDay, lastDay, changed }) => ({ firstDay, lastDay, changed }),
-  fromRecord: (record, { prefix, period, mode }) => ({ kind: "periodClosed", prefix, period, mode, ...record }),
+  toRecord: ({ firstDay, lastDay, hardUntil, changed }) => ({ firstDay, lastDay, hardUntil, changed }),
+  fromRecord: ({ hardUntil, ...record }, { prefix, period, mode }) => ({
+    kind: "periodClosed",
+    prefix,
+    period,
+    mode,
+    ...record,
+    ...(hardUntil && { hardUntil }),
+  }),
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: ({ firstDay, lastDay, changed }, { period, mode, reason }) =>
-      changed ? { period, mode, firstDay, lastDay, reason } : undefined,
+    detailsOf: ({ firstDay, lastDay, hardUntil, changed }, { period, mode, reason }) =>
+      changed ? { period, mode, firstDay, lastDay, hardUntil, reason } : undefined,
   },
 };
 
 function applyClosePeriod(
   state: SequenceState,
-  { prefix, period, mode: wanted }: ClosePeriod,
-  context: CommandContext,
+  command: ClosePeriod,
+  { index, time, level }: CommandContext,
 ): PeriodClosed | Refused {
-  const mode = CLOSING_MODES.find((one) => one === wanted);
-  if (mode === undefined && wanted !== "open") return invalid("mode", "mode must be soft, hard or open");
+  const { prefix, period, mode } = command;
+  if (!["soft", "hard", "open"].includes(mode)) return invalid("mode", "mode must be soft, hard or open");
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
   const { definition, closings } = sequence;
-  const days = daysOfPeriod(definition, period);
-  if (days === undefined) {
+  const asked = (level < FREEZE_LEVEL ? undefined : command.days) ?? daysOfPeriod(definition, period);
+  if (asked === undefined) {
     return invalid("period", `"${period}" is no period: expected 2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20`);
   }
-  const kept = closingIn(closings, days, "hard");
-  if (kept !== undefined && mode === undefined) {
-    const detail = `${prefix} is closed for good from ${dayText(kept.first)} to ${dayText(kept.last)}`;
-    return refused("CONFLICT", "period", detail);
-  }
-  const next = withDays(closings, days, mode);
+  const days = mode === "open" ? daysToReopen(sequence, period, asked, level) : asked;
+  if ("kind" in days) return days;
+  // A mistyped period must not stop invoicing for good.
+  const today = daysFromCivil(localDate(time, definition.zoneTransitions));
+  const isEarly = mode === "hard" && level >= FREEZE_LEVEL && today < days.last;
+  const next = withClosing(closings, days, mode, isEarly ? today : days.last);
   if (next.length > CLOSINGS_MAX) {
     const detail = `${prefix} has ${CLOSINGS_MAX} closings that do not touch each other, and can have no more`;
     return refused("CONFLICT", "period", detail);
@@ -82,8 +105,24 @@ function applyClosePeriod(
   if (changed) {
     sequence.closings = next;
     state.putClosings(sequence);
-    enterAudit(state, sequence, context.index);
+    enterAudit(state, sequence, index);
   }
-  const [firstDay, lastDay] = [dayText(days.first), dayText(days.last)];
-  return { kind: "periodClosed", prefix, period, mode: wanted, firstDay, lastDay, changed };
+  const dates = {
+    firstDay: dayText(days.first),
+    lastDay: dayText(days.last),
+    ...(isEarly && { hardUntil: dayText(today) }),
+  };
+  return { kind: "periodClosed", prefix, period, mode, ...dates, changed };
+}
+
+/** If a period is closed for good in part, the softly closed days after that part can be reopened. */
+function daysToReopen(sequence: Sequence, period: string, days: Days, level: number): Days | Refused {
+  const { definition, closings } = sequence;
+  const hard = closingIn(closings, days, "hard");
+  if (hard === undefined) return days;
+  const detail = `${definition.prefix} is closed for good from ${dayText(hard.first)} to ${dayText(hard.last)}`;
+  if (level < FREEZE_LEVEL) return refused("CONFLICT", "period", detail);
+  const later = { first: (closingIn(closings.toReversed(), days, "hard") ?? hard).last + 1, last: days.last };
+  if (later.first <= later.last && closingIn(closings, later, "soft") !== undefined) return later;
+  return frozenProblem(sequence, days, "period", `${period} can't be reopened`) ?? days;
 }

@@ -49,6 +49,7 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
     provenance,
     ...message,
     counter: message.counter,
+    date: message.date,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
   apply: applyConfirm,

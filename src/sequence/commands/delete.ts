@@ -1,5 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
+import { ALL_DAYS, FREEZE_LEVEL, frozenProblem } from "../definition/closed-periods.js";
 import { profiledDeleteProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
 import { type Refused, refused } from "../rejection.js";
@@ -55,6 +56,8 @@ function applyDelete(state: SequenceState, command: Delete, context: CommandCont
   const { definition, ledger } = sequence;
   const stale = versionProblem(prefix, definition.version, expectedVersion);
   if (stale !== undefined) return stale;
+  const frozen = frozenProblem(sequence, ALL_DAYS, "prefix", `${prefix} can't be deleted, not even with force`);
+  if (frozen !== undefined && context.level >= FREEZE_LEVEL) return frozen;
   if (ledger.highest !== NOTHING_ISSUED && !force) {
     const detail = `numbers up to ${ledger.highest} were issued already: a later ${prefix} would hand some of them out again, which needs force`;
     return refused("CONFLICT", "force", detail);

@@ -15,6 +15,7 @@ import { dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/sel
 import { reachedElsewhere } from "../draws/series-spellings.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { addFill, type Parts } from "../slots/fills.js";
+import { dateSkipped, frozenGapProblem, skippedDays } from "../slots/slot-dates.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { documentFingerprint, messageIdOf } from "../state/idempotency-record.js";
 import { enterDraw, floorFor } from "../state/ledger.js";
@@ -150,7 +151,7 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   if (problem !== undefined) return problem;
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
-  const { definition, template, closings, ledger } = sequence;
+  const { definition, template, ledger } = sequence;
   const stale = versionProblem(prefix, definition.version, given.expectedVersion);
   if (stale !== undefined) return stale;
   const { step, maximum } = definition;
@@ -174,7 +175,8 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   );
   const unfit =
     futureProblem(definition, documentDate, place.day, context.time) ??
-    closedProblem(definition, closings, place.day, given.provenance.isAdministrator === true) ??
+    closedProblem(sequence, place.day, given.provenance, context.level) ??
+    frozenGapProblem(state, old, parts.skipped, { field: "first", level: context.level }) ??
     validityProblem(definition, place.date) ??
     orderProblem(state, old, parts, floor, context.level) ??
     profiledDrawProblem(definition, range, { ...place, scope }, context.level);
@@ -239,6 +241,8 @@ function importNumbers(
     enterDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
     enterAudit(state, sequence, index);
   }
+  for (const day of [...skippedDays(state, series, parts.skipped), place.day]) state.dates.touch(day);
+  if (skipped !== undefined) dateSkipped(state, series, skipped, { day: place.day, level: context.level });
   if (fresh !== undefined) series.takenUntil = fresh.last;
   series.lastGenerated = time;
   series.lastDay = lastDay;

@@ -24,8 +24,6 @@ export interface Release extends NumberNamed, ReservationRef {
   /** "" if the number is not named through a reservation. */
   readonly reservation: string;
   readonly reason: string;
-  /** The date that the number was drawn for, YYYY-MM-DD. Only the journal has it, so the API looks it up. */
-  readonly date?: string | undefined;
   /** Only for a release that names a number. */
   readonly idempotencyKey?: string | undefined;
 }

@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import type { CivilDate } from "../definition/civil-date.js";
-import { dayText, isClosedForGood } from "../definition/closed-periods.js";
+import { type Days, dayText, FREEZE_LEVEL, frozenProblem, isClosedForGood } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodOf, periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
@@ -13,10 +13,19 @@ import { dateProblem, scopeProblem } from "../draws/select-series.js";
 import { reachedElsewhere } from "../draws/series-spellings.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { freezePool } from "../slots/pool.js";
-import { enterReach, floorFor } from "../state/ledger.js";
+import { dateReset, frozenResetProblem } from "../slots/slot-dates.js";
+import { enterReach, floorFor, type Sequence } from "../state/ledger.js";
 import { EQUAL_TEXT_LEVEL, equalScope, type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { enterReset, guardCurrent, type NumberRange, planReset, takeUpFloor } from "../state/series.js";
+import {
+  enterReset,
+  guardCurrent,
+  type NumberRange,
+  planReset,
+  type Series,
+  type SeriesReset,
+  takeUpFloor,
+} from "../state/series.js";
 import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 
@@ -53,6 +62,8 @@ export interface ResetDone {
   readonly scopeKey?: string;
   /** The version of the definition in force. */
   readonly version?: number;
+  /** The day that the skipped slots count for, if a hard close moved it; YYYY-MM-DD. */
+  readonly documentDate?: string | undefined;
 }
 
 const AUDIT_FIELDS = {
@@ -64,6 +75,7 @@ const AUDIT_FIELDS = {
   reason: "text",
   force: "flag",
   skipped: "range",
+  documentDate: "text",
 } as const;
 
 export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
@@ -86,10 +98,15 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
   }),
   apply: applyReset,
   toRecord: ({ scopeKey = "", version = 0, ...done }) => ({ ...done, scopeKey, version }),
-  fromRecord: (record, { prefix }) => ({ kind: "reset", prefix, ...record }),
+  fromRecord: ({ documentDate, ...record }, { prefix }) => ({
+    kind: "reset",
+    prefix,
+    ...record,
+    ...(documentDate && { documentDate }),
+  }),
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: ({ period, epoch, scopeKey, oldValue, newValue, skipped }, { reason, force }) => ({
+    detailsOf: ({ period, epoch, scopeKey, oldValue, newValue, skipped, documentDate }, { reason, force }) => ({
       period,
       epoch,
       scopeKey,
@@ -98,6 +115,7 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
       reason,
       force,
       skipped,
+      documentDate,
     }),
   },
 };
@@ -120,13 +138,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (problem !== undefined) return problem;
 
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
-  if (isClosedForGood(sequence.closings, days)) {
-    return refused(
-      "CONFLICT",
-      "period",
-      `${prefix} is closed for good from ${dayText(days.first)} to ${dayText(days.last)}`,
-    );
-  }
+  if (isClosedForGood(sequence.closings, days)) return closedPeriodRefusal(sequence, days, context.level);
 
   const period = periodOf(date, definition);
   const scopeKey = scopeKeyOf(definition.scope, scope);
@@ -135,7 +147,9 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
     floorFor(ledger, found, periodStartDays(date, definition)),
     reachedElsewhere(state, { definition, place: { period }, scope, found }, reset, context.level),
   );
-  const plan = planReset(definition, found, floor, reset);
+  const plan =
+    frozenResetProblem(state, { sequence, found, days, floor }, newValue, context.level) ??
+    planReset(definition, found, floor, reset);
   if ("kind" in plan) return plan;
   const unfit = profiledResetProblem(definition, found, { ...reset, ...plan }, context.level);
   if (unfit !== undefined) return unfit;
@@ -143,11 +157,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   takeUpFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.level >= EQUAL_TEXT_LEVEL;
   enterReset(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
-  if (context.level >= EXPLAINED_LEVEL) {
-    // The epoch's first number needs a row of its own, also where this entry drew from the one before.
-    if (plan.newEpoch) series.lastIndex = 0;
-    if (plan.skipped !== undefined) state.indexSlot(series, plan.skipped.first, context.index);
-  }
+  if (context.level >= EXPLAINED_LEVEL) indexReset(state, series, plan, context.index);
   if (reset.mayBeIssued === true) {
     guardCurrent(series);
     series.wasRestored = context.level >= STRICT_IMPORT_LEVEL;
@@ -161,7 +171,35 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   state.putSeries(series);
   const { oldValue, skipped } = plan;
   const { version } = definition;
-  return { kind: "reset", prefix, period, epoch: series.epoch, oldValue, newValue, skipped, scopeKey, version };
+  const moved = dateReset(state, { sequence, series, days }, { first: oldValue + 1, last: newValue }, context);
+  return {
+    kind: "reset",
+    prefix,
+    period,
+    epoch: series.epoch,
+    oldValue,
+    newValue,
+    skipped,
+    scopeKey,
+    version,
+    ...moved,
+  };
+}
+
+function indexReset(state: SequenceState, series: Series, { newEpoch, skipped }: SeriesReset, index: number): void {
+  // The epoch's first number needs its own row, even if this entry also drew from the previous epoch.
+  if (newEpoch) series.lastIndex = 0;
+  if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
+}
+
+function closedPeriodRefusal(sequence: Sequence, days: Days, level: number): Refused {
+  const frozen =
+    level < FREEZE_LEVEL ? undefined : frozenProblem(sequence, days, "period", "the counter can't be reset");
+  const { prefix } = sequence.definition;
+  return (
+    frozen ??
+    refused("CONFLICT", "period", `${prefix} is closed for good from ${dayText(days.first)} to ${dayText(days.last)}`)
+  );
 }
 
 /** From this level on, a reset is indexed by the slots it skipped. */

@@ -3,27 +3,33 @@ import { civilFromDays, daysFromCivil, formatCivilDate } from "./civil-date.js";
 import type { Definition, ResetRule } from "./definition.js";
 import { dayOfPeriod, periodEndDays } from "./period.js";
 
-/** soft: only administrators can draw. hard: no draws at all, and it can't be reopened. */
+/** soft: only administrators can draw. hard: nothing changes, and it can't be reopened. */
 export const CLOSING_MODES = ["soft", "hard"] as const;
 export type ClosingMode = (typeof CLOSING_MODES)[number];
 
-/** Days whose documents take no more numbers, first and last included, in days since 1970-01-01. */
+/** From this level on, a hard close freezes the numbers and gaps of its days, and ends with the day of the close. */
+export const FREEZE_LEVEL = 7;
+
+/** A range of closed days. */
 export interface Closing extends Days {
   readonly mode: ClosingMode;
 }
 
+/** Days since 1970-01-01, both included. */
 export interface Days {
   readonly first: number;
   readonly last: number;
 }
 
-/** Every draw may look at all of them. Neighbours are one, so whole years closed month by month count once. */
+export const ALL_DAYS: Days = { first: Number.NEGATIVE_INFINITY, last: Number.POSITIVE_INFINITY };
+
+/** Every draw may check all closings. Adjacent ones are merged, so years that were closed month by month count once. */
 export const CLOSINGS_MAX = 500;
 
-/** How a period may be named, whatever the sequence's own reset rule: books are closed by the month where numbers go by the year. */
+/** Any of these periods can be closed, whatever the sequence's reset rule: books close monthly even if numbers restart yearly. */
 const PERIOD_RULES: readonly ResetRule[] = ["yearly", "quarterly", "monthly", "weekly", "daily"];
 
-/** The days of 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20; undefined for any other text. */
+/** Resolves 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20; undefined for any other text. */
 export function daysOfPeriod(definition: Definition, period: string): Days | undefined {
   for (const resetRule of PERIOD_RULES) {
     const rule = { ...definition, datedYears: 0, resetRule };
@@ -34,8 +40,24 @@ export function daysOfPeriod(definition: Definition, period: string): Days | und
 }
 
 /**
- * The closings once these days are closed, or open again. What is closed for good stays so.
- * @param mode undefined: open
+ * Applies a close or a reopening, as its record describes it.
+ * @param mode soft, hard or open
+ * @param hardUntil the days after this one are only closed softly
+ */
+export function withClosing(
+  closings: readonly Closing[],
+  days: Days,
+  mode: string,
+  hardUntil = days.last,
+): readonly Closing[] {
+  if (mode !== "hard") return withDays(closings, days, mode === "soft" ? mode : undefined);
+  const soft = hardUntil < days.last ? withDays(closings, days, "soft") : closings;
+  return hardUntil < days.first ? soft : withDays(soft, { first: days.first, last: hardUntil }, "hard");
+}
+
+/**
+ * Closes or reopens days. Days that are closed for good stay so.
+ * @param mode undefined: reopen them
  */
 export function withDays(closings: readonly Closing[], days: Days, mode: ClosingMode | undefined): readonly Closing[] {
   const kept = closings.flatMap((closing) =>
@@ -47,7 +69,7 @@ export function withDays(closings: readonly Closing[], days: Days, mode: Closing
   return joined(all.sort((one, other) => one.first - other.first));
 }
 
-/** What is left of some days without others. */
+/** Subtracts the second range from the first. */
 function outside<One extends Days>(one: One, { first, last }: Days): One[] {
   if (one.last < first || one.first > last) return [one];
   const before = one.first < first ? [{ ...one, last: first - 1 }] : [];
@@ -67,7 +89,7 @@ function joined(ascending: readonly Closing[]): readonly Closing[] {
   return closings;
 }
 
-/** The closing that any of these days is in. */
+/** Finds the first closing that contains any of the days. */
 export function closingIn(
   closings: readonly Closing[],
   { first, last }: Days,
@@ -76,24 +98,58 @@ export function closingIn(
   return closings.find((one) => one.first <= last && one.last >= first && (mode === undefined || one.mode === mode));
 }
 
-/** Whether nothing can be drawn for any of the days. */
+/** Whether all of the days are closed for good. */
 export function isClosedForGood(closings: readonly Closing[], days: Days): boolean {
   return closings.some(({ first, last, mode }) => mode === "hard" && first <= days.first && last >= days.last);
 }
 
-/** Why nothing is drawn for a document of that day; undefined: it may be. */
+interface Books {
+  readonly definition: Pick<Definition, "prefix">;
+  readonly closings: readonly Closing[];
+}
+
+/** Refuses a draw or an import for a closed day. */
 export function closedProblem(
-  { prefix }: Definition,
-  closings: readonly Closing[],
+  { definition: { prefix }, closings }: Books,
   day: number,
-  isAdministrator: boolean,
+  { isAdministrator }: { readonly isAdministrator?: boolean | undefined },
+  level: number,
 ): Refused | undefined {
   if (closings.length === 0) return undefined;
   const closing = closingIn(closings, { first: day, last: day });
-  if (closing === undefined || (closing.mode === "soft" && isAdministrator)) return undefined;
-  const who = closing.mode === "soft" ? "only administrators draw numbers for them" : "for good";
+  if (closing === undefined || (closing.mode === "soft" && isAdministrator === true)) return undefined;
+  const hard = level < FREEZE_LEVEL ? "for good" : "for good. Date the document, or a credit note, in an open period";
+  const who = closing.mode === "soft" ? "only administrators draw numbers for them" : hard;
   const detail = `${dayText(day)} is closed: the books of ${prefix} are closed from ${dayText(closing.first)} to ${dayText(closing.last)}, ${who}`;
   return refused("CONFLICT", "documentDate", detail);
+}
+
+/**
+ * Refuses a change if any of the days is closed for good, and names the alternative.
+ * @param change starts the message, such as "INV-4 can't be voided"
+ */
+export function frozenProblem(
+  { definition, closings }: Books,
+  days: Days,
+  field: string,
+  change: string,
+): Refused | undefined {
+  const closing = closingIn(closings, days, "hard");
+  if (closing === undefined) return undefined;
+  const closed = `${definition.prefix} is closed for good from ${dayText(closing.first)} to ${dayText(closing.last)}`;
+  return refused(
+    "CONFLICT",
+    field,
+    `${change}: ${closed}. To correct a document, issue a credit note in an open period`,
+  );
+}
+
+export function includesDay({ first, last }: Days, day: number): boolean {
+  return day >= first && day <= last;
+}
+
+export function nearestDay({ first, last }: Days, day: number): number {
+  return Math.min(last, Math.max(first, day));
 }
 
 export function dayText(day: number): string {

@@ -68,7 +68,7 @@ export function planAllocation(
       ? farDateProblem(definition, wanted.documentDate, place.day, context.time)
       : undefined;
   if (isFar !== undefined) return isFar;
-  const isClosed = closedProblem(definition, sequence.closings, place.day, given.provenance.isAdministrator === true);
+  const isClosed = closedProblem(sequence, place.day, given.provenance, context.level);
   if (isClosed !== undefined) return isClosed;
   const isInvalid = validityProblem(definition, place.date);
   if (isInvalid !== undefined) return isInvalid;
@@ -141,6 +141,7 @@ export function takeNumbers(
   if (context.level >= DATE_ORDER_LEVEL) series.lastDay = place.day;
   if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, standing);
   const ranges = rangesOf(reuse, fresh, definition.step);
+  state.dates.touch(place.day);
   enterDraw(ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
   indexAllocation(state, sequence, series, fresh, index);
   const drawn: Drawn = {

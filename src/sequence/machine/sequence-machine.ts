@@ -106,7 +106,8 @@ export class SequenceMachine implements Machine {
     const audited = context.level < CHAIN_LEVEL ? undefined : auditEntryOf(command, kept, context, this.history);
     // What concerns no sequence stands in the chain of all entries only.
     const linked = audited === undefined || audited.prefix === CLUSTER ? undefined : audited;
-    if (linked !== undefined) this.chain.add(linked, context);
+    const touchedDays = this.tables.dates.takeTouched();
+    if (linked !== undefined) this.chain.add(linked, context, touchedDays);
     this.tables.endCommand(context.index, linked?.prefix);
     if (command.provenance.traceparent !== undefined) this.onTraced?.(command, context);
     return result.kind === "clockSetBack" ? { result, record, nextTime: result.to } : { result, record };

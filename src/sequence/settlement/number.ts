@@ -2,13 +2,14 @@ import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { enterAudit } from "../draws/allocate.js";
 import { invalid, type Refused, refused } from "../rejection.js";
-import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, stateOf, stretchesOf } from "../slots/slots.js";
+import { correctedDay } from "../slots/slot-dates.js";
+import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import type { Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { missingDocument } from "./document-holder.js";
 import type { Settlement } from "./result.js";
-import { type SettledState, settleSlots, settlingProblem } from "./transitions.js";
+import { type SettledState, type Slots, settleSlots, settlingProblem } from "./transitions.js";
 
 /** One number of a series. */
 export interface NumberNamed {
@@ -21,30 +22,51 @@ export interface NumberNamed {
   readonly fullNumber: string;
   /** The draw that must still own the number; "" for any. */
   readonly messageId: string;
+  /** The number's document date, YYYY-MM-DD. Only the journal has it, so the API looks it up. */
+  readonly date?: string | undefined;
 }
 
-/** Confirms, releases or voids a number, regardless of which caller drew it. */
-export function settleNumber(
-  state: SequenceState,
-  named: NumberNamed & { readonly date?: string | undefined },
-  to: SettledState,
-  context: CommandContext,
-): Settlement | Refused {
+interface FoundSlot extends Omit<Slots, "stretches"> {
+  readonly slot: Stretch;
+  /** The number, for error messages. */
+  readonly name: string;
+}
+
+/** Finds a drawn number in the state. */
+export function findNumber(state: SequenceState, named: NumberNamed, level: number): FoundSlot | Refused {
   const { prefix, period, scopeKey, counter } = named;
   if (counter === undefined) return invalid("counter", "a counter or a full number says which number is meant");
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
   const name = named.fullNumber === "" ? `number ${counter} of ${prefix}` : named.fullNumber;
   const series = state.series(prefix, period, scopeKey);
-  const run = series && runOf(state, series, counter, context.level);
-  if (series === undefined || run === undefined)
+  const run = series && runOf(state, series, counter, level);
+  const [slot] = series && run ? stretchesOf(state, series, { first: counter, last: counter, step: run.step }) : [];
+  if (series === undefined || slot === undefined)
     return refused("NOT_FOUND", "counter", neverDrawn(name, series, counter));
-  const stretches = [...stretchesOf(state, series, { first: counter, last: counter, step: run.step })];
-  const mark = stretches[0]?.mark;
+  const { mark } = slot;
   if (mark !== undefined && isOthers(mark, named.messageId)) {
     const detail = `${name} went on to another draw: it belongs to ${messageIdOf(mark.life)} now`;
     return refused("CONFLICT", "messageId", detail);
   }
+  const date = parseCivilDate(named.date ?? "");
+  // A correction may have been applied since the API looked the date up.
+  const day = correctedDay(state, series, counter, mark) ?? (date && daysFromCivil(date));
+  return { sequence, series, slot, name, day };
+}
+
+/** Confirms, releases or voids a number, regardless of which caller drew it. */
+export function settleNumber(
+  state: SequenceState,
+  named: NumberNamed,
+  to: SettledState,
+  context: CommandContext,
+): Settlement | Refused {
+  const found = findNumber(state, named, context.level);
+  if ("kind" in found) return found;
+  const { prefix, period, scopeKey } = named;
+  const { sequence, series, slot, name, day } = found;
+  const { mark, first: counter } = slot;
   const settlement = {
     prefix,
     period,
@@ -55,8 +77,7 @@ export function settleNumber(
     drawn: false,
   };
   if (stateOf(mark, context.steadyTime) === to) return { ...settlement, repeated: true, earlier: [] };
-  const date = parseCivilDate(named.date ?? "");
-  const slots = { sequence, series, stretches, day: date && daysFromCivil(date) };
+  const slots = { sequence, series, stretches: [slot], day };
   const confirmsReserved = to === "confirmed" && mark?.state === "reserved";
   const problem =
     settlingProblem(state, slots, to, context, () => name) ??

@@ -5,6 +5,7 @@ import { dayOfPeriod } from "../definition/period.js";
 import { type Refused, refused } from "../rejection.js";
 import { isPoolFull, POOL_RANGES_MAX, putIntoPool, takeFromPool, tidyPool } from "../slots/pool.js";
 import { isClosedDay, NO_REUSE_LIMITS, pooledDay, type ReuseLimits, reuseLimits } from "../slots/reuse-limits.js";
+import { frozenSlotProblem } from "../slots/slot-dates.js";
 import { FIRST_DRAW, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Series } from "../state/series.js";
@@ -27,7 +28,7 @@ export interface Slots {
 /** Why the slots can't move to the state `to`; undefined if they can. */
 export function settlingProblem(
   state: SequenceState,
-  { sequence, series, stretches }: Slots,
+  { sequence, series, stretches, day }: Slots,
   to: SettledState,
   { steadyTime, level }: CommandContext,
   nameOf: (counter: number) => string,
@@ -35,6 +36,11 @@ export function settlingProblem(
   for (const { first, mark } of stretches) {
     const from = stateOf(mark, steadyTime);
     if (!mayBecome(from, to)) return refused("CONFLICT", "counter", `${nameOf(first)} is ${from}: ${REASONS[from]}`);
+    // A hard close lets open reservations be settled, and a confirmation changes no figure.
+    if (from === "reserved" || to === "confirmed") continue;
+    const change = `${nameOf(first)} can't be ${to === "void" ? "voided" : to}`;
+    const frozen = frozenSlotProblem(sequence, series, day, { field: "counter", change, level });
+    if (frozen !== undefined) return frozen;
   }
   if (to !== "released" || !isPoolFull(state, series, steadyTime, limitsOf(sequence, series, level))) return undefined;
   const detail = `${POOL_RANGES_MAX} released numbers of the series wait to be drawn again, which is as many as may be`;
@@ -56,6 +62,7 @@ export function settleSlots(
   to: SettledState,
   { index, ordinal, steadyTime, level }: CommandContext,
 ): Pick<Settlement, "earlier" | "isClosed"> {
+  state.dates.touch(day);
   const change = { index, ordinal };
   const earlier: LastChange[] = [];
   const limits = limitsOf(sequence, series, level);

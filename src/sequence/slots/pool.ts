@@ -109,7 +109,9 @@ export function putIntoPool(state: SequenceState, series: Series, range: PoolRan
 /** Removes slots from the pool, and returns how many were in it. */
 export function takeFromPool(state: SequenceState, series: Series, range: SlotRange, level: number): number {
   if (series.pooled === 0) return 0;
-  return changePool(state, series, range, undefined, level).reduce((count, taken) => count + sizeOf(taken), 0);
+  const taken = changePool(state, series, range, undefined, level);
+  for (const { day } of taken) state.dates.touch(day);
+  return taken.reduce((count, one) => count + sizeOf(one), 0);
 }
 
 function changePool(

@@ -1,4 +1,5 @@
 import type { Closing, Days } from "../definition/closed-periods.js";
+import type { Series } from "./series.js";
 import type { SlotRange } from "./slot-ranges.js";
 import type { MarkedState } from "./slot-states.js";
 
@@ -51,4 +52,26 @@ export interface EarliestFree {
   /** The cache is only valid for these closings and days. */
   readonly closings: readonly Closing[];
   readonly days: Days;
+}
+
+/** A number's date after a correction, in days since 1970-01-01. It only applies to the draw `life`. */
+export interface CorrectedDate {
+  readonly day: number;
+  readonly life: ChangePlace;
+}
+
+/** The day that skipped slots count for, in days since 1970-01-01. */
+export interface SkippedDay extends SlotRange {
+  readonly day: number;
+}
+
+/** The stored days of one epoch's slots (slots/slot-dates.ts). */
+export interface SlotDates {
+  /** Notes that the current command changes slots of this day; undefined: of an unknown day. Reports find the command by it. */
+  touch(day: number | undefined): void;
+  corrected(series: Series, counter: number): CorrectedDate | undefined;
+  putCorrected(series: Series, counter: number, date: CorrectedDate): void;
+  /** Ascending. Put them after changing them. */
+  skipped(series: Series): SkippedDay[];
+  putSkipped(series: Series, ranges: SkippedDay[]): void;
 }

@@ -8,7 +8,7 @@ import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
 import type { Segment, Series } from "./series.js";
 import type { Settings } from "./settings.js";
-import type { Pool, SlotMark } from "./slot-mark.js";
+import type { Pool, SlotDates, SlotMark } from "./slot-mark.js";
 
 /**
  * Everything that apply reads and changes, synchronously. Sequences, series and the key usage are changed in place and
@@ -48,6 +48,7 @@ export interface SequenceState {
   /** A finished run by its number. Their counters ascend. */
   sealedSegment(series: Series, ordinal: number): Segment;
   readonly fills: Fills;
+  readonly dates: SlotDates;
 
   /** The row of marks that starts at slot `first` in the series' epoch (slots.ts). Put it after changing it. */
   slotMarks(series: Series, first: number): SlotMark[];

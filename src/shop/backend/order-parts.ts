@@ -130,7 +130,13 @@ export class OrderParts {
     const { period, scopeKey, counter, fullNumber, draw } = found;
     const named = { prefix: draw.prefix, period, scopeKey, counter, fullNumber, messageId: draw.messageId };
     const reason = `order ${order.id} was cancelled${why && `: ${why}`}`;
-    const command: Void = { kind: "void", provenance: provenanceOf(author), ...named, reason };
+    const command: Void = {
+      kind: "void",
+      provenance: provenanceOf(author),
+      ...named,
+      date: formatCivilDate(found.date),
+      reason,
+    };
     return { number: sequencePart(command), numberGone: false };
   }
 

@@ -32,7 +32,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
   await t.test("whether they are released before or after the close, and the release says why", async (t) => {
     begin("INV");
     await giveBack("INV", 1);
-    world.apply(closePeriod("INV", "2026-10", "hard"));
+    world.apply(closePeriod("INV", "2026-10", "soft"));
     t.match(await giveBack("INV", 4), { state: "released", note: /closed period.*not reused/ });
     t.equal((await giveBack("INV", 3))["note"], undefined);
     await world.restart();
@@ -87,7 +87,7 @@ t.test("a closed month's released numbers make room in a full pool", (t) => {
   const of = (counter: number) => release({ prefix: "INV", counter, date: OCTOBER.documentDate });
   world.entry(Array.from({ length: POOL_RANGES_MAX }, (_, place) => of(2 * place + 1)));
   t.match(world.refused(of(2)), { code: "NOT_EXECUTED" });
-  world.apply(closePeriod("INV", "2026-10", "hard"));
+  world.apply(closePeriod("INV", "2026-10", "soft"));
   t.match(world.apply(of(2)), { kind: "released" });
   t.end();
 });

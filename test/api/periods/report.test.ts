@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Backend } from "../../../src/api/backend.js";
-import { LISTED_MAX } from "../../../src/api/periods/report-records.js";
 import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
+import { LISTED_MAX } from "../../../src/sequence/report/period-records.js";
 import {
   batch,
   closePeriod,
@@ -22,7 +22,7 @@ t.test("the report of a period", async (t) => {
   const domain = await domainBackend(t, world);
   let beforeExport = (): unknown => undefined;
   const query: Backend["query"] = (asked, consistency) => {
-    if (asked.kind === "export") beforeExport();
+    if (asked.kind === "periodReport") beforeExport();
     return domain.query(asked, consistency);
   };
   const { app } = await startTestServer(t, { backend: { ...domain, query } });
@@ -67,16 +67,18 @@ t.test("the report of a period", async (t) => {
   await t.test("lists what happened to it after the close, and nothing about other periods", async (t) => {
     world.apply(closePeriod("I", "2020-11-30", "soft"));
     t.has(await report("I"), { mode: "open", closed: null });
-    world.entry([closePeriod("I", "2020-11", "soft"), closePeriod("I", "2020-10", "hard"), voided("I", 9), draw("I")]);
+    world.entry([closePeriod("I", "2020-11", "soft"), closePeriod("I", "2020-10", "soft"), voided("I", 9), draw("I")]);
     t.same((await report("I")).after_close, []);
     world.apply(draw("I", { ...november, documentRef: "late", provenance: { ...NOBODY, isAdministrator: true } }));
-    world.entry([voided("I", 3), closePeriod("I", "2020-11", "open"), closePeriod("I", "2020-11", "hard")]);
+    world.entry([voided("I", 3), closePeriod("I", "2020-11", "open")]);
     world.reset("I", 0, { force: true });
+    world.apply(closePeriod("I", "2020-11", "hard"));
     const found = await report("I");
     t.has(found, { mode: "hard", closed: { description: "2020-11 closed", reason: "audited" } });
     t.same(said(found.after_close), [
-      ...["I-13 drawn for late", "I-3 voided", "2020-11 reopened", "2020-11 closed permanently"],
+      ...["I-13 drawn for late", "I-3 voided", "2020-11 reopened"],
       "counter moved from 13 to 0 by force: numbers can be issued twice",
+      "2020-11 closed permanently",
     ]);
   });
 

@@ -36,6 +36,7 @@ t.test("a bookkeeper reviews November, closes it, and keeps a report that proves
   t.match((await types("report INV 11/2026")).stdout, /since it was closed.*INV2026-0003 voided/s);
   t.match((await script("report INV 2026-11 -o csv")).stdout, /INV2026-0003,1,void/);
 
+  world.time = Date.UTC(2026, 11, 2);
   t.match(JSON.parse((await script([...close, "--hard", "--yes"])).stdout), { mode: "hard" });
   t.equal(saved("INV-2026-11.txt"), first, "the first report stays");
   t.match(saved("INV-2026-11_2.txt"), /can't be reopened.*--checkpoint INV-2026-11_2.json/s);

@@ -48,7 +48,15 @@ const settings: fc.Arbitrary<DefinitionChange> = fc.record(
 );
 const optional = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined });
 
-const named = { prefix, period: text, scopeKey: text, counter: optional(number), fullNumber: text, messageId: text };
+const named = {
+  prefix,
+  period: text,
+  scopeKey: text,
+  counter: optional(number),
+  fullNumber: text,
+  messageId: text,
+  date: optional(text),
+};
 
 type FieldsOf<One> = One extends unknown ? Omit<Whole<One>, "kind" | "provenance"> : never;
 
@@ -111,14 +119,19 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
   }),
   confirm: fc.record({ ...named, reservation: text, documentRef: text }),
   release: fc.record({
-    date: optional(text),
     ...named,
     reservation: text,
     reason: text,
     idempotencyKey: optional(text.filter((key) => key !== "")),
   }),
   void: fc.record({ ...named, reason: text }),
-  closePeriod: fc.record({ prefix, period: text, mode: text, reason: text }),
+  closePeriod: fc.record({
+    prefix,
+    period: text,
+    mode: text,
+    reason: text,
+    days: optional(fc.record({ first: fc.integer(), last: fc.integer() })),
+  }),
   takeOver: fc.record({
     prefix,
     first: number,
@@ -131,6 +144,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     expectedVersion: number,
     behind: optional(number),
   }),
+  correctDate: fc.record({ ...named, counter: number, documentDate: text, reason: text }),
   explain: fc.record({ prefix, reason: text, documentRef: text }),
   noteBackup: fc.record({ index: number, bytes: number }),
   noteMember: fc.record({ action: text, nodeId: number, address: text }),

@@ -53,6 +53,7 @@ t.test("a busy series is one record per flush, and one index row per entry", asy
     slotKey(series, 51),
     "m1/s/SG//",
     "m1/t/SG",
+    "m1/w/SG/2026-11/0000000000000001",
   ]);
 });
 

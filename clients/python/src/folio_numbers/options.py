@@ -178,6 +178,16 @@ class ExplainOptions(CallOptions, total=False):
     generated_by: Optional[str]
 
 
+class CorrectDateOptions(CallOptions, total=False):
+    #: The document's number. Give this or `document_ref`.
+    full_number: Optional[str]
+    #: A document that has exactly one number.
+    document_ref: Optional[str]
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
 class ClosingOptions(CallOptions, total=False):
     client_id: Optional[str]
     correlation_id: Optional[str]

@@ -97,6 +97,15 @@ class PlainCalls:
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return self._run(calls.change("Explain", wire.ExplainRequest(), fields, records.explained_records_of))
 
+    def correct_date(
+        self, prefix: str, document_date: str, *, reason: str, **given: Unpack[options.CorrectDateOptions]
+    ) -> records.CorrectedDate:
+        """Corrects a document's date, in an open period and within its number's series (operators). Repeating it
+        changes nothing.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "document_date": document_date, "reason": reason, **given}
+        return self._run(calls.change("CorrectDate", wire.CorrectDateRequest(), fields, records.corrected_date_of))
+
     def closings(self, prefix: str, **given: Unpack[options.CallOptions]) -> tuple[records.Closing, ...]:
         """Lists the closed days, ascending."""
         fields: dict[str, object] = {"prefix": prefix, **given}
@@ -202,6 +211,15 @@ class AsyncPlainCalls:
         """Adds an explanation to the records of a sequence, or of one of its documents."""
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return await self._run(calls.change("Explain", wire.ExplainRequest(), fields, records.explained_records_of))
+
+    async def correct_date(
+        self, prefix: str, document_date: str, *, reason: str, **given: Unpack[options.CorrectDateOptions]
+    ) -> records.CorrectedDate:
+        """Corrects a document's date, in an open period and within its number's series (operators). Repeating it
+        changes nothing.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "document_date": document_date, "reason": reason, **given}
+        return await self._run(calls.change("CorrectDate", wire.CorrectDateRequest(), fields, records.corrected_date_of))
 
     async def closings(self, prefix: str, **given: Unpack[options.CallOptions]) -> tuple[records.Closing, ...]:
         """Lists the closed days, ascending."""

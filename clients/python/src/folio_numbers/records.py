@@ -475,6 +475,25 @@ def explained_records_of(message: wire.ExplainResponse) -> ExplainedRecords:
 
 
 @dataclass(frozen=True)
+class CorrectedDate:
+    full_number: str
+    #: YYYY-MM-DD.
+    old_document_date: str
+    document_date: str
+    #: False if the document had that date already.
+    changed: bool
+
+
+def corrected_date_of(message: wire.CorrectDateResponse) -> CorrectedDate:
+    return CorrectedDate(
+        full_number=message.full_number,
+        old_document_date=message.old_document_date,
+        document_date=message.document_date,
+        changed=message.changed,
+    )
+
+
+@dataclass(frozen=True)
 class ImportedSeries:
     period: str
     scope_key: str

@@ -117,11 +117,12 @@ export class AuditExport {
       invariant(entry !== undefined, "an audit row stands for an entry that left a block");
       if (entry.time >= to && entry.index > this.#machine.tables.clockSetBackAt())
         return { lines, isOver: true, reached };
-      const { link, records } = linkOf(row);
+      const link = linkOf(row);
       // Once begun, whatever follows belongs to it: the chain has no holes.
       if (after > 0 || lines.length > 0 || entry.time >= from) {
-        for (const line of await this.#linesOf(entry, prefix, { previous, link, records }, pause)) {
-          lines.push(line);
+        const read = await entryLines(this.#state, this.#machine, { prefix, row, entry }, pause);
+        for (const [place, line] of read.entries()) {
+          lines.push(link !== "" && place === read.length - 1 ? withLinks(line, { previous, link }) : line);
           length += line.length;
         }
       }
@@ -135,43 +136,43 @@ export class AuditExport {
   async #linkBefore(prefix: string, index: number): Promise<string> {
     const range = { ...auditRange(prefix, { first: 0, last: index - 1 }), limit: 1, reverse: true };
     const [row] = await scanRows(this.#state, range);
-    return row === undefined ? "" : linkOf(row).link;
-  }
-
-  async #linesOf(
-    entry: JournalEntry,
-    prefix: string,
-    { previous, link, records }: { readonly previous: string; readonly link: string; readonly records: number },
-    pause: Pause,
-  ): Promise<string[]> {
-    const audited: AuditEntry[] = [];
-    for (const command of entry.commands) {
-      const one = this.#auditEntryOf(command, entry, prefix);
-      if (one !== undefined && audited.push(one) % COMMANDS_PER_SLICE === 0) await pause();
-    }
-    const instant = instantText(entry.time);
-    return audited.map((one, place) => {
-      if (link === "") return canonicalAuditLine(one, { record: 0, instant });
-      const text = canonicalAuditLine(one, { record: records - audited.length + place + 1, instant });
-      return place === audited.length - 1 ? withLinks(text, { previous, link }) : text;
-    });
-  }
-
-  #auditEntryOf(
-    { machine, ordinal, payload, record }: JournalEntry["commands"][number],
-    { index, time }: JournalEntry,
-    prefix: string,
-  ): AuditEntry | undefined {
-    if (machine !== this.#machine.id || record.length === 0 || prefixOfCommand(payload) !== prefix) return undefined;
-    return auditEntryOf(decodeCommand(payload), decodeResult(record), { index, ordinal, time }, this.#machine.history);
+    return row === undefined ? "" : linkOf(row);
   }
 }
 
-/** Of before there were chains an audit row is empty. */
-function linkOf({ value }: StateRow): { readonly link: string; readonly records: number } {
-  if (value.length === 0) return { link: "", records: 0 };
-  const { link, records } = StoredAuditLink.decode(value);
-  return { link: Buffer.from(link).toString("hex"), records };
+/** Renders the records that an audit row stands for, without their links. */
+export async function entryLines(
+  state: StateStore,
+  machine: SequenceMachine,
+  {
+    prefix,
+    row,
+    entry = readJournal(state, auditIndexOf(row.key)),
+  }: { prefix: string; row: StateRow; entry?: JournalEntry | undefined },
+  pause: Pause,
+): Promise<string[]> {
+  invariant(entry !== undefined, "an audit row stands for an entry that left a block");
+  const { index, time } = entry;
+  const audited: AuditEntry[] = [];
+  for (const { machine: id, ordinal, payload, record } of entry.commands) {
+    if (id !== machine.id || record.length === 0 || prefixOfCommand(payload) !== prefix) continue;
+    const one = auditEntryOf(decodeCommand(payload), decodeResult(record), { index, ordinal, time }, machine.history);
+    if (one !== undefined && audited.push(one) % COMMANDS_PER_SLICE === 0) await pause();
+  }
+  const { records } = decodeAuditRow(row);
+  const instant = instantText(time);
+  return audited.map((one, place) =>
+    canonicalAuditLine(one, { record: records === 0 ? 0 : records - audited.length + place + 1, instant }),
+  );
+}
+
+/** Audit rows from before the chain are empty, which decodes as level 0 without records. */
+export function decodeAuditRow({ value }: StateRow): StoredAuditLink {
+  return StoredAuditLink.decode(value);
+}
+
+function linkOf(row: StateRow): string {
+  return Buffer.from(decodeAuditRow(row).link).toString("hex");
 }
 
 function headOf(prefix: string, earlier: EarlierRecords): ChainHead {

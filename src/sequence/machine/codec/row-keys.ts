@@ -31,6 +31,9 @@ import type { Series } from "../../state/series.js";
  * | m1/j/prefix/period/scope/epoch/first | StoredSlotIndex: the entry that filled slots from that one on |
  * | m1/e/prefix/period/scope/epoch/first | StoredMarks: what became of slots from that one on |
  * | m1/p/prefix/period/scope/epoch | StoredPool: numbers that may be drawn again |
+ * | m1/u/prefix/period/scope/epoch/counter | StoredCorrectedDate |
+ * | m1/q/prefix/period/scope/epoch | StoredSkippedDays |
+ * | m1/w/prefix/month/entry | the entry affects that month; one byte if the following entries do too, up to the month's next row |
  * | m1/o/entry-ordinal | StoredReservation, forever |
  */
 export const SETTINGS_KEY = "m1/settings";
@@ -167,6 +170,27 @@ export function marksRangeUpTo(series: SeriesPlace, epoch: number, counter: numb
 export function marksRangeFrom(series: Series): RowRange {
   const path = `m1/e/${seriesPath(series)}/${fixed(series.epoch)}`;
   return { gte: `${path}/`, lt: `${path}0` };
+}
+
+export function correctedDateKey(series: Series, counter: number): string {
+  return `m1/u/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(counter)}`;
+}
+
+export function skippedDaysKey(series: Series): string {
+  return `m1/q/${seriesPath(series)}/${fixed(series.epoch)}`;
+}
+
+export function monthKey(prefix: string, month: string, index: number): string {
+  return `m1/w/${prefix}/${month}/${indexKey(index)}`;
+}
+
+/** The rows of the month index, both months included. */
+export function monthRange(prefix: string, first: string, last: string): RowRange {
+  return { gte: `m1/w/${prefix}/${first}/`, lt: `m1/w/${prefix}/${last}0` };
+}
+
+export function monthOfKey(key: string): string {
+  return key.split("/").at(-2) ?? "";
 }
 
 export function poolKey(series: Series): string {

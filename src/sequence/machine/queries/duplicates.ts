@@ -3,7 +3,8 @@ import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { RepeatedNumber } from "../../slot-query.js";
 import type { NumberRange, Series } from "../../state/series.js";
-import { epochOfFills, epochOfRow, fillsRange, runsRange } from "../codec/row-keys.js";
+import type { Pause } from "../audit/reader.js";
+import { epochOfFills, epochOfRow, fillsRange, runsRange, type SeriesPlace } from "../codec/row-keys.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
 
 /** As many slots of a series are looked at one by one. */
@@ -58,19 +59,7 @@ export class RepeatedNumberSearch {
 
   /** Slots that several epochs drew from, ascending. */
   async #drawnAgain(series: Series): Promise<readonly Run[]> {
-    const runs: (Run & { readonly epoch: number })[] = [];
-    for await (const { key, value } of eachRow(
-      this.#state,
-      { ...runsRange(series), limit: ROWS_PER_SCAN },
-      this.#reading.pause,
-    )) {
-      runs.push({ ...StoredSegment.decode(value), epoch: epochOfRow(key) });
-    }
-    for await (const { key, value } of eachRow(this.#state, { ...fillsRange(series), limit: 1 }, this.#reading.pause)) {
-      for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key) });
-    }
-    if (series.segment !== undefined) runs.push({ ...series.segment, epoch: series.epoch });
-    runs.sort((one, other) => one.first - other.first);
+    const runs = await allRuns(this.#state, series, this.#reading.pause, series);
     const found: Run[] = [];
     // How far each epoch has come, from the lowest counter on.
     const reached = new Map<number, number>();
@@ -88,4 +77,23 @@ export class RepeatedNumberSearch {
 
 interface Run extends NumberRange {
   readonly step: number;
+}
+
+/**
+ * Lists the runs and fills of all epochs of a series, by their first counter. The caller has flushed the state.
+ * @param current the series as it is now, whose open run has no row yet
+ */
+export async function allRuns(state: StateStore, place: SeriesPlace, pause: Pause, current: Series | undefined) {
+  const runs: (Run & { readonly epoch: number })[] = [];
+  const open = current?.segment && { ...current.segment, epoch: current.epoch };
+  for await (const { key, value } of eachRow(state, { ...runsRange(place), limit: ROWS_PER_SCAN }, pause)) {
+    runs.push({ ...StoredSegment.decode(value), epoch: epochOfRow(key) });
+  }
+  for await (const { key, value } of eachRow(state, { ...fillsRange(place), limit: 1 }, pause)) {
+    for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key) });
+  }
+  // The open run may have been sealed meanwhile.
+  if (open !== undefined && !runs.some(({ first, epoch }) => first === open.first && epoch === open.epoch))
+    runs.push(open);
+  return runs.sort((one, other) => one.first - other.first);
 }

@@ -4,7 +4,7 @@ import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../
 import type { SlotState } from "../../state/slot-states.js";
 import type { Pause } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
-import { SlotHistory, type SlotLife } from "./slot-history.js";
+import { documentDate, SlotHistory, type SlotLife } from "./slot-history.js";
 
 /** A deleted sequence doesn't record which versions issued numbers, so the last ones are tried. */
 const FORMER_VERSIONS_MAX = 100;
@@ -124,7 +124,7 @@ export class NumberSearch {
         fullNumber: this.#machine.history.renderers.renderer(definition, date, scope)(counter),
         ...slot,
         state: isOver ? "released" : stateOf(life, steadyTime),
-        date,
+        date: documentDate(life),
         isCurrent: next === undefined && life.epoch === series?.epoch,
         draw,
         changes,
@@ -148,7 +148,7 @@ export class NumberSearch {
 
 /** @param steadyTime decides whether a reservation has run out */
 function stateOf({ draw, changes, freeAt }: SlotLife, steadyTime: number): SlotState {
-  const { kind } = changes.at(-1) ?? draw;
+  const { kind } = changes.findLast((change) => change.kind !== "dateCorrected") ?? draw;
   if (kind === "reserved") return freeAt <= steadyTime ? "released" : "reserved";
   return STATES[kind] ?? "issued";
 }

@@ -47,6 +47,7 @@ import type { KnownNumbers } from "../tables/overlap-cache.js";
 import type { SequenceTables } from "../tables/tables.js";
 import { GapScan } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
+import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
 
 /** A series as it stands now, for a status or a preview. */
@@ -89,6 +90,7 @@ export class SequenceQueries {
   readonly #events: AuditReader;
   readonly #eventNumbers: EventNumbers;
   readonly #cursors: EventCursors;
+  readonly #periods: PeriodQueries;
   readonly #node: ReadingNode;
   readonly #machine: SequenceMachine;
 
@@ -103,6 +105,7 @@ export class SequenceQueries {
     this.#knownNumbers = machine.knownNumbers;
     this.#events = new AuditReader(state, machine, node);
     this.#eventNumbers = new EventNumbers(state, machine);
+    this.#periods = new PeriodQueries(state, machine, node);
     this.#cursors = new EventCursors(state);
     this.#numbers = new NumberSearch(state, machine, node.pause);
     this.#machine = machine;
@@ -166,6 +169,10 @@ export class SequenceQueries {
         return { kind: "definition", definition: sequence.definition };
       case "closings":
         return { kind: "closings", closings: sequence.closings };
+      case "period":
+        return this.#periods.period(sequence, query.period, pause);
+      case "periodReport":
+        return this.#periods.report(sequence, query, pause);
       case "gaps":
         return this.#survey(pause).gaps(query, this.#steadyTime(now));
       case "counter":

@@ -1,7 +1,7 @@
 import { StoredSlotIndex } from "../../../generated/folio/sequence/v1/sequence.js";
 import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateRange, StateRow, StateStore } from "../../../raft/storage/state-store.js";
-import type { CivilDate } from "../../definition/civil-date.js";
+import { type CivilDate, parseCivilDate } from "../../definition/civil-date.js";
 import type { Definition } from "../../definition/definition.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import type { NumberSlot } from "../../format/parse.js";
@@ -204,6 +204,11 @@ export class SlotHistory {
     const [row] = await scanRows(this.#state, { ...range, limit: 1, reverse: true });
     return row;
   }
+}
+
+/** The document's date: the one that the number was drawn for, unless it was corrected. */
+export function documentDate({ date, changes }: SlotLife): CivilDate {
+  return parseCivilDate(changes.findLast(({ kind }) => kind === "dateCorrected")?.documentDate ?? "") ?? date;
 }
 
 function holds({ ranges, definition }: Taking, counter: number): boolean {

@@ -68,6 +68,7 @@ import {
   encodePool,
   encodeReservation,
 } from "../codec/slot-rows.js";
+import { DateTable } from "./dates.js";
 import { FillTable } from "./fills.js";
 import { storedUnderKey } from "./keyed-table.js";
 import { LaneTable } from "./lanes.js";
@@ -98,6 +99,7 @@ export interface DefinitionListener {
 export class SequenceTables implements SequenceState {
   readonly lanes: LaneTable;
   readonly fills: FillTable;
+  readonly dates: DateTable;
   readonly #state: Rows;
   readonly #listener: DefinitionListener | undefined;
   readonly #sequences: Table<Sequence>;
@@ -120,6 +122,7 @@ export class SequenceTables implements SequenceState {
   constructor(state: Rows, listener?: DefinitionListener, sequencesKept = SEQUENCES_KEPT) {
     this.#state = state;
     this.#listener = listener;
+    this.dates = new DateTable(state);
     this.fills = new FillTable(state, this.#writer);
     this.#sequences = new Table({
       capacity: sequencesKept,
@@ -146,6 +149,7 @@ export class SequenceTables implements SequenceState {
     this.#pools.clear();
     this.lanes.clear();
     this.fills.clear();
+    this.dates.clear();
     // A command that threw may have stopped halfway.
     this.#audited.length = 0;
     this.#writer.finish();
@@ -169,6 +173,7 @@ export class SequenceTables implements SequenceState {
     this.#pools.flush();
     this.lanes.flush();
     this.fills.flush();
+    this.dates.flush();
     if (!this.#keyUsageIsDirty) return;
     this.#keyUsageIsDirty = false;
     this.#state.put(KEY_USAGE_KEY, encodeKeyUsage(this.#keyUsage));

@@ -20,6 +20,7 @@ export interface Command {
     | { $case: "release"; value: Release }
     | { $case: "void"; value: Void }
     | { $case: "closePeriod"; value: ClosePeriod }
+    | { $case: "correctDate"; value: CorrectDate }
     | { $case: "takeOver"; value: TakeOver }
     | { $case: "changeKey"; value: ChangeKey }
     | { $case: "noteMember"; value: NoteMember }
@@ -217,7 +218,11 @@ export interface Confirm {
   messageId: string;
   documentRef: string;
   composed: Texts | undefined;
-  decomposed: Texts | undefined;
+  decomposed:
+    | Texts
+    | undefined;
+  /** The number's document date, YYYY-MM-DD. Ignored below level 7. */
+  date?: string | undefined;
 }
 
 export interface Release {
@@ -242,6 +247,21 @@ export interface Void {
   fullNumber: string;
   messageId: string;
   reason: string;
+  /** The number's document date, YYYY-MM-DD. Ignored below level 7. */
+  date?: string | undefined;
+}
+
+export interface CorrectDate {
+  prefix: string;
+  period: string;
+  scopeKey: string;
+  counter: number;
+  fullNumber: string;
+  messageId: string;
+  /** The number's document date so far, and the correct one, YYYY-MM-DD. */
+  date?: string | undefined;
+  documentDate: string;
+  reason: string;
 }
 
 /** Documents of a year, quarter, month, week or day take no more numbers, or do so again. */
@@ -251,6 +271,14 @@ export interface ClosePeriod {
   /** soft: save for administrators; hard: for good; open. */
   mode: string;
   reason: string;
+  /** The days that an earlier close of this name had. Ignored below level 7. */
+  days?: DayRange | undefined;
+}
+
+/** Days since 1970-01-01, both included. */
+export interface DayRange {
+  first: number;
+  last: number;
 }
 
 /** Numbers that another system issued before. */
@@ -326,6 +354,7 @@ export interface Result {
     | { $case: "released"; value: Settled }
     | { $case: "voided"; value: Settled }
     | { $case: "periodClosed"; value: PeriodClosed }
+    | { $case: "dateCorrected"; value: DateCorrected }
     | { $case: "takenOver"; value: TakenOver }
     | { $case: "keyChanged"; value: KeyChanged }
     | { $case: "memberChanged"; value: MemberChanged }
@@ -449,7 +478,11 @@ export interface ResetDone {
   scopeKey: string;
   version: number;
   /** The slots that no document will ever carry; empty when none were skipped. */
-  skipped: Range | undefined;
+  skipped:
+    | Range
+    | undefined;
+  /** The day that they count for, if a hard close moved it; YYYY-MM-DD. */
+  documentDate?: string | undefined;
 }
 
 export interface Configured {
@@ -489,6 +522,34 @@ export interface PeriodClosed {
   lastDay: string;
   /** false: it was so already. */
   changed: boolean;
+  /** The day of a hard close that came before the period's end. Later days are closed softly. */
+  hardUntil?: string | undefined;
+}
+
+export interface DateCorrected {
+  epoch: number;
+  oldDocumentDate: string;
+  /** Empty: nothing changed. */
+  earlier: LastChange[];
+}
+
+export interface StoredCorrectedDate {
+  /** Days since 1970-01-01. */
+  day: number;
+  /** The draw that it belongs to; index 0: the slot's first. */
+  index: number;
+  ordinal: number;
+}
+
+export interface StoredSkippedDays {
+  ranges: SkippedDay[];
+}
+
+export interface SkippedDay {
+  first: number;
+  last: number;
+  /** Days since 1970-01-01. */
+  day: number;
 }
 
 /** The days whose documents take no more numbers of a sequence, ascending. */
@@ -793,6 +854,8 @@ export interface StoredAuditHead {
   index: number;
   link: Uint8Array;
   records: number;
+  /** The month that is open in the month index, YYYY-MM. */
+  month: string;
 }
 
 /** The last backup that was found whole. */
@@ -811,6 +874,8 @@ export interface StoredClock {
 
 /** All of it is in the command. */
 export interface Explained {
+  /** The date of the document that it is about, from level 7 on; YYYY-MM-DD. */
+  documentDate?: string | undefined;
 }
 
 function createBaseCommand(): Command {
@@ -855,6 +920,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "closePeriod":
         ClosePeriod.encode(message.body.value, writer.uint32(162).fork()).join();
+        break;
+      case "correctDate":
+        CorrectDate.encode(message.body.value, writer.uint32(170).fork()).join();
         break;
       case "takeOver":
         TakeOver.encode(message.body.value, writer.uint32(802).fork()).join();
@@ -982,6 +1050,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.body = { $case: "closePeriod", value: ClosePeriod.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.body = { $case: "correctDate", value: CorrectDate.decode(reader, reader.uint32()) };
             continue;
           }
           case 100: {
@@ -2633,6 +2709,7 @@ function createBaseConfirm(): Confirm {
     documentRef: "",
     composed: undefined,
     decomposed: undefined,
+    date: undefined,
   };
 }
 
@@ -2667,6 +2744,9 @@ export const Confirm: MessageFns<Confirm> = {
     }
     if (message.decomposed !== undefined) {
       Texts.encode(message.decomposed, writer.uint32(82).fork()).join();
+    }
+    if (message.date !== undefined) {
+      writer.uint32(90).string(message.date);
     }
     return writer;
   },
@@ -2762,6 +2842,14 @@ export const Confirm: MessageFns<Confirm> = {
             }
 
             message.decomposed = Texts.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.date = reader.string();
             continue;
           }
         }
@@ -2934,7 +3022,16 @@ export const Release: MessageFns<Release> = {
 };
 
 function createBaseVoid(): Void {
-  return { prefix: "", period: "", scopeKey: "", counter: undefined, fullNumber: "", messageId: "", reason: "" };
+  return {
+    prefix: "",
+    period: "",
+    scopeKey: "",
+    counter: undefined,
+    fullNumber: "",
+    messageId: "",
+    reason: "",
+    date: undefined,
+  };
 }
 
 export const Void: MessageFns<Void> = {
@@ -2959,6 +3056,9 @@ export const Void: MessageFns<Void> = {
     }
     if (message.reason !== "") {
       writer.uint32(66).string(message.reason);
+    }
+    if (message.date !== undefined) {
+      writer.uint32(74).string(message.date);
     }
     return writer;
   },
@@ -3032,6 +3132,158 @@ export const Void: MessageFns<Void> = {
             message.reason = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.date = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCorrectDate(): CorrectDate {
+  return {
+    prefix: "",
+    period: "",
+    scopeKey: "",
+    counter: 0,
+    fullNumber: "",
+    messageId: "",
+    date: undefined,
+    documentDate: "",
+    reason: "",
+  };
+}
+
+export const CorrectDate: MessageFns<CorrectDate> = {
+  encode(message: CorrectDate, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.period !== "") {
+      writer.uint32(18).string(message.period);
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(26).string(message.scopeKey);
+    }
+    if (message.counter !== 0) {
+      writer.uint32(32).uint64(message.counter);
+    }
+    if (message.fullNumber !== "") {
+      writer.uint32(42).string(message.fullNumber);
+    }
+    if (message.messageId !== "") {
+      writer.uint32(50).string(message.messageId);
+    }
+    if (message.date !== undefined) {
+      writer.uint32(58).string(message.date);
+    }
+    if (message.documentDate !== "") {
+      writer.uint32(66).string(message.documentDate);
+    }
+    if (message.reason !== "") {
+      writer.uint32(74).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CorrectDate {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCorrectDate();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.counter = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.messageId = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.date = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.documentDate = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3046,7 +3298,7 @@ export const Void: MessageFns<Void> = {
 };
 
 function createBaseClosePeriod(): ClosePeriod {
-  return { prefix: "", period: "", mode: "", reason: "" };
+  return { prefix: "", period: "", mode: "", reason: "", days: undefined };
 }
 
 export const ClosePeriod: MessageFns<ClosePeriod> = {
@@ -3062,6 +3314,9 @@ export const ClosePeriod: MessageFns<ClosePeriod> = {
     }
     if (message.reason !== "") {
       writer.uint32(34).string(message.reason);
+    }
+    if (message.days !== undefined) {
+      DayRange.encode(message.days, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -3109,6 +3364,71 @@ export const ClosePeriod: MessageFns<ClosePeriod> = {
             }
 
             message.reason = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.days = DayRange.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDayRange(): DayRange {
+  return { first: 0, last: 0 };
+}
+
+export const DayRange: MessageFns<DayRange> = {
+  encode(message: DayRange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.first !== 0) {
+      writer.uint32(8).sint64(message.first);
+    }
+    if (message.last !== 0) {
+      writer.uint32(16).sint64(message.last);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DayRange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDayRange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.first = longToNumber(reader.sint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.last = longToNumber(reader.sint64());
             continue;
           }
         }
@@ -3641,6 +3961,9 @@ export const Result: MessageFns<Result> = {
       case "periodClosed":
         PeriodClosed.encode(message.body.value, writer.uint32(162).fork()).join();
         break;
+      case "dateCorrected":
+        DateCorrected.encode(message.body.value, writer.uint32(170).fork()).join();
+        break;
       case "takenOver":
         TakenOver.encode(message.body.value, writer.uint32(802).fork()).join();
         break;
@@ -3767,6 +4090,14 @@ export const Result: MessageFns<Result> = {
             }
 
             message.body = { $case: "periodClosed", value: PeriodClosed.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.body = { $case: "dateCorrected", value: DateCorrected.decode(reader, reader.uint32()) };
             continue;
           }
           case 100: {
@@ -4755,7 +5086,16 @@ export const KeyChanged: MessageFns<KeyChanged> = {
 };
 
 function createBaseResetDone(): ResetDone {
-  return { oldValue: 0, newValue: 0, epoch: 0, period: "", scopeKey: "", version: 0, skipped: undefined };
+  return {
+    oldValue: 0,
+    newValue: 0,
+    epoch: 0,
+    period: "",
+    scopeKey: "",
+    version: 0,
+    skipped: undefined,
+    documentDate: undefined,
+  };
 }
 
 export const ResetDone: MessageFns<ResetDone> = {
@@ -4780,6 +5120,9 @@ export const ResetDone: MessageFns<ResetDone> = {
     }
     if (message.skipped !== undefined) {
       Range.encode(message.skipped, writer.uint32(58).fork()).join();
+    }
+    if (message.documentDate !== undefined) {
+      writer.uint32(162).string(message.documentDate);
     }
     return writer;
   },
@@ -4851,6 +5194,14 @@ export const ResetDone: MessageFns<ResetDone> = {
             }
 
             message.skipped = Range.decode(reader, reader.uint32());
+            continue;
+          }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.documentDate = reader.string();
             continue;
           }
         }
@@ -5165,7 +5516,7 @@ export const BackupNoted: MessageFns<BackupNoted> = {
 };
 
 function createBasePeriodClosed(): PeriodClosed {
-  return { firstDay: "", lastDay: "", changed: false };
+  return { firstDay: "", lastDay: "", changed: false, hardUntil: undefined };
 }
 
 export const PeriodClosed: MessageFns<PeriodClosed> = {
@@ -5178,6 +5529,9 @@ export const PeriodClosed: MessageFns<PeriodClosed> = {
     }
     if (message.changed !== false) {
       writer.uint32(24).bool(message.changed);
+    }
+    if (message.hardUntil !== undefined) {
+      writer.uint32(34).string(message.hardUntil);
     }
     return writer;
   },
@@ -5217,6 +5571,264 @@ export const PeriodClosed: MessageFns<PeriodClosed> = {
             }
 
             message.changed = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.hardUntil = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDateCorrected(): DateCorrected {
+  return { epoch: 0, oldDocumentDate: "", earlier: [] };
+}
+
+export const DateCorrected: MessageFns<DateCorrected> = {
+  encode(message: DateCorrected, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.epoch !== 0) {
+      writer.uint32(8).uint32(message.epoch);
+    }
+    if (message.oldDocumentDate !== "") {
+      writer.uint32(18).string(message.oldDocumentDate);
+    }
+    for (const v of message.earlier) {
+      LastChange.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DateCorrected {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDateCorrected();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.epoch = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.oldDocumentDate = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.earlier.push(LastChange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredCorrectedDate(): StoredCorrectedDate {
+  return { day: 0, index: 0, ordinal: 0 };
+}
+
+export const StoredCorrectedDate: MessageFns<StoredCorrectedDate> = {
+  encode(message: StoredCorrectedDate, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.day !== 0) {
+      writer.uint32(8).sint64(message.day);
+    }
+    if (message.index !== 0) {
+      writer.uint32(16).uint64(message.index);
+    }
+    if (message.ordinal !== 0) {
+      writer.uint32(24).uint32(message.ordinal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredCorrectedDate {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredCorrectedDate();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.day = longToNumber(reader.sint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.ordinal = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredSkippedDays(): StoredSkippedDays {
+  return { ranges: [] };
+}
+
+export const StoredSkippedDays: MessageFns<StoredSkippedDays> = {
+  encode(message: StoredSkippedDays, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.ranges) {
+      SkippedDay.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredSkippedDays {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredSkippedDays();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.ranges.push(SkippedDay.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSkippedDay(): SkippedDay {
+  return { first: 0, last: 0, day: 0 };
+}
+
+export const SkippedDay: MessageFns<SkippedDay> = {
+  encode(message: SkippedDay, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.first !== 0) {
+      writer.uint32(8).sint64(message.first);
+    }
+    if (message.last !== 0) {
+      writer.uint32(16).sint64(message.last);
+    }
+    if (message.day !== 0) {
+      writer.uint32(24).sint64(message.day);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SkippedDay {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSkippedDay();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.first = longToNumber(reader.sint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.last = longToNumber(reader.sint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.day = longToNumber(reader.sint64());
             continue;
           }
         }
@@ -7996,7 +8608,7 @@ export const StoredAuditLink: MessageFns<StoredAuditLink> = {
 };
 
 function createBaseStoredAuditHead(): StoredAuditHead {
-  return { index: 0, link: new Uint8Array(0), records: 0 };
+  return { index: 0, link: new Uint8Array(0), records: 0, month: "" };
 }
 
 export const StoredAuditHead: MessageFns<StoredAuditHead> = {
@@ -8009,6 +8621,9 @@ export const StoredAuditHead: MessageFns<StoredAuditHead> = {
     }
     if (message.records !== 0) {
       writer.uint32(24).uint64(message.records);
+    }
+    if (message.month !== "") {
+      writer.uint32(34).string(message.month);
     }
     return writer;
   },
@@ -8048,6 +8663,14 @@ export const StoredAuditHead: MessageFns<StoredAuditHead> = {
             }
 
             message.records = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.month = reader.string();
             continue;
           }
         }
@@ -8178,11 +8801,14 @@ export const StoredClock: MessageFns<StoredClock> = {
 };
 
 function createBaseExplained(): Explained {
-  return {};
+  return { documentDate: undefined };
 }
 
 export const Explained: MessageFns<Explained> = {
-  encode(_: Explained, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: Explained, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.documentDate !== undefined) {
+      writer.uint32(10).string(message.documentDate);
+    }
     return writer;
   },
 
@@ -8199,6 +8825,14 @@ export const Explained: MessageFns<Explained> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.documentDate = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;

@@ -1,0 +1,27 @@
+import { ALL_DAYS, type Days } from "../../sequence/definition/closed-periods.js";
+import type { PeriodAnswer } from "../../sequence/report/query.js";
+import type { Backend } from "../backend.js";
+import { answerOf } from "../endpoint/results.js";
+import { invalidField } from "../schema/problem.js";
+
+export interface ResolvedPeriod extends PeriodAnswer {
+  readonly days: Days;
+}
+
+/**
+ * Finds the days of a period. A closed fiscal year keeps the days that it had when it was closed.
+ * @param period undefined: all days
+ * @throws Problem
+ */
+export async function resolvePeriod(
+  backend: Backend,
+  prefix: string,
+  period: string | undefined,
+  field = "period",
+): Promise<ResolvedPeriod> {
+  const { answer } = await backend.query({ kind: "period", prefix, period: period ?? "" }, "linearizable");
+  const resolved = answerOf(answer, "period", prefix);
+  const days = period === undefined ? ALL_DAYS : resolved.days;
+  if (days === undefined) throw invalidField(field, "a period that exists, as 2026, 2026-Q4, 2026-11 or 2026-11-20");
+  return { ...resolved, days };
+}

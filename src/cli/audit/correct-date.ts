@@ -1,0 +1,36 @@
+import { Command } from "commander";
+import type { Responses } from "../../api/endpoints.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { writeLine, writeRecord } from "../output/output.js";
+
+interface CorrectDateOptions extends ConnectionOptions {
+  readonly reason: string;
+  readonly generatedBy?: string;
+}
+
+/** `folio correct-date PREFIX NUMBER DATE` */
+export function correctDateCommand(): Command {
+  const command = new Command("correct-date")
+    .description("correct a document's date in an open period; its number stays (operators)")
+    .argument("<prefix>", "the sequence")
+    .argument("<number>", "the document's full number")
+    .argument("<date>", "the correct date, as YYYY-MM-DD")
+    .requiredOption("--reason <text>", "why, for the audit trail (required)")
+    .option("--generated-by <text>", "your name, for the audit trail");
+  return talksToServer(command, [
+    "FOLIO_API_KEY=admin-demo folio correct-date INV INV2026-0042 2026-11-30 --reason 'dated 30 November on paper'",
+  ]).action(async (prefix: string, number: string, date: string, options: CorrectDateOptions) => {
+    const body = {
+      full_number: number,
+      document_date: date,
+      reason: options.reason,
+      generated_by: options.generatedBy,
+    };
+    const call = { method: "POST", path: `/dates/${segment(prefix)}`, body, repeatability: "once" } as const;
+    const response = (await connect(options).call(call)) as Responses["correctDate"];
+    if (options.output !== "table") return writeRecord(options.output, response);
+    const { full_number: name, old_document_date: from, document_date: to, changed } = response;
+    writeLine(changed ? `${name} is now dated ${to} instead of ${from}.` : `${name} is already dated ${to}.`);
+  });
+}

@@ -1,0 +1,127 @@
+import type { CommandContext } from "../apply-context.js";
+import type { CommandKind } from "../command-kind.js";
+import { type CivilDate, civilFromDays, daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
+import { closingIn, dayText, frozenProblem } from "../definition/closed-periods.js";
+import { periodOf } from "../definition/period.js";
+import { localDate } from "../definition/time-zone.js";
+import { enterAudit } from "../draws/allocate.js";
+import { farDateProblem, validityProblem } from "../draws/select-series.js";
+import { invalid, type Refused, refused } from "../rejection.js";
+import { findNumber, type NumberNamed } from "../settlement/number.js";
+import { FIRST_DRAW, type LastChange, markSlots, stateOf } from "../slots/slots.js";
+import type { Sequence } from "../state/ledger.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
+
+/** Moves a number that is in use to another document date. The number itself doesn't change. */
+export interface CorrectDate extends NumberNamed {
+  readonly kind: "correctDate";
+  readonly provenance: Provenance;
+  readonly counter: number;
+  /** The correct date, YYYY-MM-DD. */
+  readonly documentDate: string;
+  readonly reason: string;
+}
+
+export interface DateCorrected {
+  readonly kind: "dateCorrected";
+  readonly epoch: number;
+  readonly oldDocumentDate: string;
+  /** Empty if the number had that date already, so that nothing changed. */
+  readonly earlier: readonly LastChange[];
+}
+
+const AUDIT_FIELDS = {
+  period: "text",
+  epoch: "integer",
+  scopeKey: "text",
+  ranges: "ranges",
+  firstFullNumber: "text",
+  lastFullNumber: "text",
+  oldDocumentDate: "text",
+  documentDate: "text",
+  reason: "text",
+} as const;
+
+export const CORRECT_DATE: CommandKind<CorrectDate, DateCorrected, typeof AUDIT_FIELDS> = {
+  result: "dateCorrected",
+  level: 7,
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({ kind: "correctDate", provenance, ...message, date: message.date }),
+  apply: applyCorrectDate,
+  toRecord: ({ epoch, oldDocumentDate, earlier }) => ({ epoch, oldDocumentDate, earlier: [...earlier] }),
+  fromRecord: (record) => ({ kind: "dateCorrected", ...record }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: ({ epoch, oldDocumentDate, earlier }, command) => {
+      if (earlier.length === 0) return undefined;
+      const { period, scopeKey, counter, fullNumber, documentDate, reason } = command;
+      const texts = { firstFullNumber: fullNumber, lastFullNumber: fullNumber };
+      const ranges = [{ first: counter, last: counter }];
+      return { period, epoch, scopeKey, ranges, ...texts, oldDocumentDate, documentDate, reason };
+    },
+  },
+};
+
+function applyCorrectDate(
+  state: SequenceState,
+  command: CorrectDate,
+  context: CommandContext,
+): DateCorrected | Refused {
+  const date = parseCivilDate(command.documentDate);
+  if (date === undefined) return invalid("documentDate", "the document date must be a day that exists, as YYYY-MM-DD");
+  const found = findNumber(state, command, context.level);
+  if ("kind" in found) return found;
+  const { sequence, series, slot, name, day: oldDay } = found;
+  if (oldDay === undefined) return invalid("date", "the number's current date is missing");
+  const { mark, ...range } = slot;
+  const status = stateOf(mark, context.steadyTime);
+  if (status !== "issued" && status !== "confirmed") {
+    return refused("CONFLICT", "fullNumber", `${name} is ${status}: only a number that is in use has a document date`);
+  }
+  const day = daysFromCivil(date);
+  const result = { kind: "dateCorrected", epoch: series.epoch, oldDocumentDate: dayText(oldDay) } as const;
+  if (day === oldDay) return { ...result, earlier: [] };
+  const { definition } = sequence;
+  const isAhead = day > daysFromCivil(localDate(context.time, definition.zoneTransitions));
+  const problem =
+    closedDayProblem(sequence, oldDay, `the date of ${name} can't be corrected`) ??
+    closedDayProblem(sequence, day, `${name} can't move to ${command.documentDate}`) ??
+    otherSeriesProblem(state, sequence, { name, period: series.period, from: civilFromDays(oldDay), to: date }) ??
+    (isAhead ? farDateProblem(definition, command.documentDate, day, context.time) : undefined) ??
+    validityProblem(definition, date);
+  if (problem !== undefined) return problem;
+
+  const life = mark?.life ?? FIRST_DRAW;
+  const change = { index: context.index, ordinal: context.ordinal };
+  markSlots(state, series, { ...range, state: status, life, change, freeAt: 0 });
+  state.dates.putCorrected(series, range.first, { day, life });
+  state.dates.touch(oldDay);
+  state.dates.touch(day);
+  // A chronological series must not continue with a date before this one.
+  series.lastDay = Math.max(series.lastDay ?? day, day);
+  state.putSeries(series);
+  enterAudit(state, sequence, context.index);
+  return { ...result, earlier: [{ first: range.first, last: range.last, ...(mark?.change ?? FIRST_DRAW) }] };
+}
+
+function closedDayProblem(sequence: Sequence, day: number, change: string): Refused | undefined {
+  const days = { first: day, last: day };
+  if (closingIn(sequence.closings, days, "soft") === undefined) {
+    return frozenProblem(sequence, days, "documentDate", change);
+  }
+  return refused("CONFLICT", "documentDate", `${change}: ${dayText(day)} is closed. Reopen its period first`);
+}
+
+/** The series may follow a reset rule that has changed since, so every rule that issued numbers is tried. */
+function otherSeriesProblem(
+  state: SequenceState,
+  { definition, ledger }: Sequence,
+  { name, period, from, to }: { name: string; period: string; from: CivilDate; to: CivilDate },
+): Refused | undefined {
+  const earlier = ledger.pastForms.map(({ version }) => state.definitionVersion(definition.prefix, version));
+  const rule = [definition, ...earlier].find((one) => periodOf(from, one) === period);
+  if (rule !== undefined && periodOf(to, rule) === period) return undefined;
+  const detail = `${name} is a number of ${period}, so its date must be in ${period}. Void it, and draw a number for the correct date`;
+  return refused("CONFLICT", "documentDate", detail);
+}

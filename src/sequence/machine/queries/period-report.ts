@@ -1,0 +1,156 @@
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import { instantText } from "../../audit-line.js";
+import { daysFromCivil } from "../../definition/civil-date.js";
+import { closingIn, type Days, daysOfPeriod } from "../../definition/closed-periods.js";
+import type { Definition } from "../../definition/definition.js";
+import { type Calendar, RecordDays, toCalendar } from "../../report/calendar.js";
+import { PeriodRecords } from "../../report/period-records.js";
+import type { PeriodAnswer, PeriodReportAnswer, PeriodReportQuery } from "../../report/query.js";
+import { type ExportedRecord, monthText, readDay } from "../../report/records.js";
+import { type ReportLookups, ReportWriter } from "../../report/report.js";
+import type { Sequence } from "../../state/ledger.js";
+import { newSeries, type Series } from "../../state/series.js";
+import { MonthIndex } from "../audit/month-index.js";
+import type { Pause, ReadingNode } from "../audit/reader.js";
+import { type SeriesPlace, seriesKey } from "../codec/row-keys.js";
+import { seriesOfRow } from "../codec/rows.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import { allRuns } from "./duplicates.js";
+import { documentDate, SlotHistory } from "./slot-history.js";
+
+/** Reads what belongs to a period: its days, and its report. */
+export class PeriodQueries {
+  readonly #state: StateStore;
+  readonly #machine: SequenceMachine;
+  readonly #index: MonthIndex;
+  /** Settles when the previous report has ended: one is built at a time. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#index = new MonthIndex(state, machine, node);
+  }
+
+  /** Resolves a period's name, and lists the calendars that the sequence has had. */
+  async period({ definition, closings }: Sequence, period: string, pause: Pause): Promise<PeriodAnswer> {
+    const { prefix } = definition;
+    const changed = this.#calendarChanges(definition);
+    const records: ExportedRecord[] = [];
+    if (changed.length > 1) await this.#index.read(prefix, undefined, (read) => records.push(...read), pause);
+    const calendars = changed.map((one) => {
+      const isStart = ({ kind, version }: ExportedRecord) =>
+        (kind === "configured" && version === one.version) || (kind === "deleted" && version === one.version - 1);
+      return toCalendar(one, String(records.find(isStart)?.["message_id"] ?? "0-0"));
+    });
+    // A closed fiscal year keeps its days when the start of the year changes.
+    const closing = records.findLast(
+      (one) => one["kind"] === "periodClosed" && one["period"] === period && one["mode"] !== "open",
+    );
+    const [first, last] = ["first_day", "last_day"].map((field) => closing && readDay(closing, field));
+    const isClosed = first !== undefined && last !== undefined && closingIn(closings, { first, last }) !== undefined;
+    return {
+      kind: "period",
+      definition,
+      calendars,
+      days: isClosed ? { first, last } : daysOfPeriod(definition, period),
+    };
+  }
+
+  /** The first version of the definition, and each one that changed its calendar. */
+  #calendarChanges({ prefix, version }: Definition): readonly Definition[] {
+    const versions = Array.from({ length: version }, (_, place) =>
+      this.#machine.tables.definitionVersion(prefix, place + 1),
+    );
+    const texts = versions.map((one) => JSON.stringify(toCalendar(one, "")));
+    return versions.filter((_, place) => texts[place] !== texts[place - 1]);
+  }
+
+  report(sequence: Sequence, query: PeriodReportQuery, pause: Pause): Promise<PeriodReportAnswer> {
+    const report = this.#turn.then(pause).then(() => this.#report(sequence, query, pause));
+    this.#turn = report.catch(() => undefined);
+    return report;
+  }
+
+  async #report(sequence: Sequence, query: PeriodReportQuery, pause: Pause): Promise<PeriodReportAnswer> {
+    const { prefix, days, calendars, time } = query;
+    const dates = new RecordDays(calendars);
+    const records = new PeriodRecords(dates, days);
+    let first: ExportedRecord | undefined;
+    const visit = (entry: readonly ExportedRecord[]) => {
+      for (const record of entry)
+        if (Number(record["record"]) <= query.record && records.read(record)) first ??= entry[0];
+    };
+    await this.#index.read(prefix, { first: monthText(days.first), last: monthText(days.last) }, visit, pause);
+    const lists = await new ReportWriter(records, this.#lookups(prefix, dates, pause), time).write();
+    // Records from before the audit chain can only be proved all together.
+    const since = first?.["record"] === 0 ? 0 : first === undefined ? time : Date.parse(String(first["time"]));
+    return {
+      kind: "periodReport",
+      lists,
+      firstRecord: Number(first?.["record"] ?? query.record + 1),
+      firstRecordTime: since,
+      calendars: calendars.map((calendar) => trimOffsets(calendar, since, time)),
+      previousOpenMonth: await this.#previousOpenMonth(sequence, days, pause),
+    };
+  }
+
+  async #previousOpenMonth({ definition, closings }: Sequence, { first }: Days, pause: Pause) {
+    const month = await this.#index.monthBefore(definition.prefix, monthText(first), pause);
+    const last = month === undefined ? undefined : daysOfPeriod(definition, month)?.last;
+    return last === undefined || closingIn(closings, { first: last, last }) ? undefined : month;
+  }
+
+  #lookups(prefix: string, dates: RecordDays, pause: Pause): ReportLookups {
+    const history = new SlotHistory(this.#state, this.#machine, pause);
+    const {
+      tables,
+      history: { renderers },
+    } = this.#machine;
+    return {
+      number: async ({ period, scope_key: scopeKey, epoch }, counter) => {
+        const life = (await history.of(prefix, { period, scopeKey, counter })).findLast((one) => one.epoch === epoch);
+        if (life === undefined) return undefined;
+        return {
+          day: daysFromCivil(documentDate(life)),
+          documentRef: [life.draw, ...life.changes].findLast(({ documentRef }) => documentRef)?.documentRef ?? "",
+          write: (one, date = life.date) => renderers.renderer(life.definition, date, life.scope)(one),
+        };
+      },
+      runs: async ({ period, scope_key: scopeKey, epoch }) => {
+        tables.flush();
+        const runs = await allRuns(
+          this.#state,
+          { prefix, period, scopeKey },
+          pause,
+          storedSeries(this.#state, { prefix, period, scopeKey }),
+        );
+        return runs.filter((run) => run.epoch === epoch);
+      },
+      skipped: async ({ period, scope_key: scopeKey, epoch }, range) => {
+        const passed = await history.passedBy(newSeries(prefix, period, scopeKey, epoch), range);
+        return passed.map(({ record: { kind, messageId, time, documentDate: date }, ...slots }) => {
+          const record = { kind, period, message_id: messageId, time: instantText(time), document_date: date };
+          return { ...slots, day: dates.documentDay(record) };
+        });
+      },
+    };
+  }
+}
+
+/** Unlike the tables, this also finds the series of a deleted sequence. */
+function storedSeries(state: StateStore, place: SeriesPlace): Series | undefined {
+  const key = seriesKey(place);
+  const value = state.get(key);
+  return value && seriesOfRow({ key, value });
+}
+
+/** Keeps the offsets that were in force between two times. A zone has hundreds. */
+function trimOffsets(calendar: Calendar, from: number, to: number): Calendar {
+  const offsets = calendar.utc_offsets;
+  const start = Math.max(
+    0,
+    offsets.findLastIndex((offset) => offset.from <= from),
+  );
+  return { ...calendar, utc_offsets: offsets.slice(start).filter((offset) => offset.from <= to) };
+}

@@ -1,0 +1,109 @@
+import { instantText } from "../audit-line.js";
+import { type SlotRange, sizeOf } from "../state/slot-ranges.js";
+import { type DatedNumbers, stateAt } from "./numbers-by-date.js";
+import { type Change, LISTED_MAX, type PeriodRecords } from "./period-records.js";
+import type { ExportedRecord, SeriesName } from "./records.js";
+
+/** A period's figures, computed from records alone: a node adds texts to them, and `folio verify` compares a saved report with them. */
+export type Figures = ReturnType<typeof computeFigures>;
+
+export interface PeriodRange extends SlotRange {
+  readonly state: DatedNumbers["state"] | "skipped";
+  /** The record that put the numbers in this state; undefined for numbers in use. */
+  readonly cause: ExportedRecord | undefined;
+  readonly freeAt?: number | undefined;
+}
+
+/** What one counter contributes to a period. */
+export interface PeriodSeries {
+  readonly name: SeriesName;
+  /** Ascending. */
+  readonly ranges: readonly PeriodRange[];
+}
+
+/** @param now ms since the epoch: reservations that expired by then count as released */
+export function periodSeries({ numbers, skipped }: PeriodRecords, now: number): readonly PeriodSeries[] {
+  const all = new Map<string, { name: SeriesName; ranges: PeriodRange[] }>();
+  for (const [id, { name, numbers: drawn }] of numbers.series) {
+    all.set(id, { name, ranges: drawn.map((range) => ({ ...range, state: stateAt(range, now) })) });
+  }
+  for (const [id, { name, ranges }] of skipped) {
+    const gaps = ranges.map((range): PeriodRange => ({ ...range, state: "skipped" }));
+    all.set(id, {
+      name,
+      ranges: [...(all.get(id)?.ranges ?? []), ...gaps].sort((one, other) => one.first - other.first),
+    });
+  }
+  return [...all.values()];
+}
+
+export function computeFigures(records: PeriodRecords, all: readonly PeriodSeries[]) {
+  let { omitted } = records;
+  const limited = <Item>(items: readonly Item[]): Item[] => {
+    omitted += Math.max(0, items.length - LISTED_MAX);
+    return items.slice(0, LISTED_MAX);
+  };
+  const inState = (...states: readonly PeriodRange["state"][]) =>
+    limited(
+      all.flatMap(({ name, ranges }) =>
+        ranges.filter(({ state }) => states.includes(state)).map((range) => ({ name, range })),
+      ),
+    ).map(({ name, range }) => gapFigures(name, range));
+  const { closed } = records;
+  const lists = {
+    series: limited(all.flatMap(seriesFigures)),
+    gaps: inState("void", "released", "skipped"),
+    open: inState("reserved"),
+    changes: records.changes.map(changeFigures),
+    closed: closed === undefined ? null : changeFigures({ record: closed }),
+    after_close: records.afterClose.map(changeFigures),
+  };
+  return { ...countByState(all.flatMap(({ ranges }) => ranges)), ...lists, ...records.closing, omitted };
+}
+
+/** A counter that only skipped numbers in the period has gaps, but no line of its own. */
+function seriesFigures({ name, ranges }: PeriodSeries) {
+  const drawn = ranges.filter(({ state }) => state !== "skipped");
+  const [first, last] = [drawn.at(0)?.first, drawn.at(-1)?.last];
+  if (first === undefined || last === undefined) return [];
+  return [{ ...name, first_counter: first, last_counter: last, ...countByState(ranges) }];
+}
+
+function gapFigures(name: SeriesName, range: PeriodRange) {
+  const { state, cause = {}, freeAt } = range;
+  const expiresAt = freeAt === undefined ? null : instantText(freeAt);
+  return {
+    ...name,
+    ...rangeFigures(range),
+    ...causeFigures(cause),
+    ...(state === "released" && expiresAt !== null ? { time: expiresAt, reason: "the reservation expired" } : {}),
+    state,
+    expires_at: expiresAt,
+  };
+}
+
+/** The count is rounded because a range that was cut after a change of step may not end on a step. */
+export function rangeFigures(range: SlotRange) {
+  return { first_counter: range.first, last_counter: range.last, count: Math.floor(sizeOf(range)) };
+}
+
+function changeFigures({ record }: Change) {
+  return { ...causeFigures(record), kind: String(record["kind"]) };
+}
+
+export function causeFigures(record: ExportedRecord) {
+  const text = (name: string) => String(record[name] ?? "");
+  return {
+    record: Number(record["record"]),
+    time: text("time"),
+    principal: text("principal"),
+    generated_by: text("generated_by"),
+    reason: text("reason"),
+  };
+}
+
+function countByState(ranges: readonly PeriodRange[]) {
+  const counts = { in_use: 0, void: 0, released: 0, reserved: 0, skipped: 0 };
+  for (const range of ranges) counts[range.state] += rangeFigures(range).count;
+  return { total: counts.in_use + counts.void + counts.released + counts.reserved, ...counts };
+}

@@ -1,0 +1,93 @@
+import type { NumberRange } from "../state/series.js";
+import { placeFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";
+import { type ExportedRecord, isDraw, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
+
+export interface DatedNumbers extends SlotRange {
+  readonly group: string;
+  readonly state: "in_use" | "void" | "released" | "reserved";
+  /** When a reservation expires, ms since the epoch. */
+  readonly freeAt: number | undefined;
+  /** The record that reserved, released or voided the numbers, if causes are kept. */
+  readonly cause: ExportedRecord | undefined;
+}
+
+export interface DatedSeries {
+  readonly name: SeriesName;
+  /** Ascending. */
+  readonly numbers: DatedNumbers[];
+}
+
+type Status = Pick<DatedNumbers, "state" | "freeAt" | "cause">;
+
+const IN_USE: Status = { state: "in_use", freeAt: undefined, cause: undefined };
+
+/** Follows the numbers of a sequence through its records, grouped by their documents' dates. */
+export class NumbersByDate {
+  /** By `seriesId`. */
+  readonly series = new Map<string, DatedSeries>();
+  readonly #groupOf: (record: ExportedRecord) => string | undefined;
+  readonly #keepsCauses: boolean;
+
+  /** @param groupOf names the group of the numbers that a record draws or redates; undefined: they aren't followed */
+  constructor(groupOf: (record: ExportedRecord) => string | undefined, { keepsCauses = false } = {}) {
+    this.#groupOf = groupOf;
+    this.#keepsCauses = keepsCauses;
+  }
+
+  /** Whether any number of the range is followed. */
+  has(id: string, { first, last }: NumberRange): boolean {
+    const numbers = this.series.get(id)?.numbers ?? [];
+    return first <= last && (numbers[placeFrom(numbers, first)]?.first ?? Number.POSITIVE_INFINITY) <= last;
+  }
+
+  /** @returns the followed numbers that the record changed, as they were before, and those that it added */
+  read(record: ExportedRecord): readonly DatedNumbers[] {
+    const ranges = readRanges(record);
+    if (ranges.length === 0) return [];
+    const { kind } = record;
+    if (isDraw(record) || kind === "dateCorrected") return this.#add(record, ranges);
+    const numbers = this.series.get(seriesId(record))?.numbers ?? [];
+    const state = kind === "voided" ? "void" : "released";
+    const status: Status = kind === "confirmed" ? IN_USE : { state, freeAt: undefined, cause: this.#cause(record) };
+    const found = ranges.flatMap((range) => replaceSlots(numbers, range, undefined, areAlike));
+    for (const one of found) replaceSlots(numbers, one, { ...one, ...status }, areAlike);
+    return found;
+  }
+
+  /** A released number that is drawn again leaves its earlier group, as does one whose date is corrected. */
+  #add(record: ExportedRecord, ranges: readonly SlotRange[]): readonly DatedNumbers[] {
+    const group = this.#groupOf(record);
+    const id = seriesId(record);
+    if (group !== undefined && !this.series.has(id)) this.series.set(id, { name: seriesName(record), numbers: [] });
+    const numbers = this.series.get(id)?.numbers;
+    if (numbers === undefined) return [];
+    const { state, freeAt, cause } = record["kind"] === "reserved" ? this.#reserved(record) : IN_USE;
+    const changed: DatedNumbers[] = [];
+    for (const { first, last, step } of ranges) {
+      const added = group === undefined ? undefined : { first, last, step, group, state, freeAt, cause };
+      changed.push(...replaceSlots(numbers, { first, last }, added, areAlike));
+      if (added !== undefined) changed.push(added);
+    }
+    return changed;
+  }
+
+  #reserved(record: ExportedRecord): Status {
+    const freeAt = Date.parse(String(record["time"])) + Number(record["limit_ms"] ?? 0);
+    return { state: "reserved", freeAt, cause: this.#cause(record) };
+  }
+
+  #cause(record: ExportedRecord): ExportedRecord | undefined {
+    return this.#keepsCauses ? record : undefined;
+  }
+}
+
+/** The state at a time, ms since the epoch: an expired reservation counts as released. */
+export function stateAt({ state, freeAt }: DatedNumbers, now: number): DatedNumbers["state"] {
+  return freeAt !== undefined && freeAt <= now ? "released" : state;
+}
+
+function areAlike(one: DatedNumbers, other: DatedNumbers): boolean {
+  return (
+    one.group === other.group && one.state === other.state && one.freeAt === other.freeAt && one.cause === other.cause
+  );
+}

@@ -1,0 +1,151 @@
+import { type Closing, type Days, dayText, includesDay, withClosing } from "../definition/closed-periods.js";
+import { placeFrom, replaceSlots, type SlotRange, within } from "../state/slot-ranges.js";
+import type { RecordDays } from "./calendar.js";
+import { NumbersByDate } from "./numbers-by-date.js";
+import { type ExportedRecord, readDay, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
+
+/** The most entries in each list of a report. Each costs a lookup. */
+export const LISTED_MAX = 5000;
+
+export interface SkippedRange extends SlotRange {
+  readonly cause: ExportedRecord;
+}
+
+export interface Change {
+  readonly record: ExportedRecord;
+  /** It settles a reservation that was open when the period was closed. */
+  readonly settlesOpen?: boolean;
+}
+
+/** Records of these kinds are listed in the period in which they were written. */
+const SEQUENCE_CHANGES: ReadonlySet<unknown> = new Set(["reset", "configured", "deleted"]);
+
+/**
+ * Reads a sequence's records, oldest first, and keeps what counts for one period. Records that don't affect the period may be left
+ * out: a node reads only those that its month index names, and an auditor's file starts with the first one that does.
+ */
+export class PeriodRecords {
+  readonly numbers: NumbersByDate;
+  /** The skipped numbers that count for the period, by `seriesId`. */
+  readonly skipped = new Map<string, { readonly name: SeriesName; readonly ranges: SkippedRange[] }>();
+  readonly changes: Change[] = [];
+  readonly afterClose: Change[] = [];
+  /** The record that first closed the whole period. */
+  closed: ExportedRecord | undefined;
+  omitted = 0;
+  readonly days: Days;
+  readonly #dates: RecordDays;
+  readonly #countsSkipped: boolean;
+  #closings: readonly Closing[] = [];
+
+  /** @param countsSkipped false for reports of versions that assigned skipped numbers by another rule */
+  constructor(dates: RecordDays, days: Days, { countsSkipped = true } = {}) {
+    this.#dates = dates;
+    this.days = days;
+    this.#countsSkipped = countsSkipped;
+    const groupOf = (record: ExportedRecord) => (this.#includes(dates.documentDay(record)) ? "inside" : undefined);
+    this.numbers = new NumbersByDate(groupOf, { keepsCauses: true });
+  }
+
+  /** The weakest mode among the period's days, and the last day that is closed for good. */
+  get closing(): { readonly mode: string; readonly hard_until: string | null } {
+    const { first, last } = this.days;
+    const own = this.#closings
+      .map((one) => ({ ...one, first: Math.max(first, one.first), last: Math.min(last, one.last) }))
+      .filter((one) => one.first <= one.last);
+    const isClosed = own.reduce((days, one) => days + one.last - one.first + 1, 0) > last - first;
+    const weakest = own.every(({ mode }) => mode === "hard") ? "hard" : "soft";
+    const hard = own.findLast(({ mode }) => mode === "hard");
+    return { mode: isClosed ? weakest : "open", hard_until: hard === undefined ? null : dayText(hard.last) };
+  }
+
+  /** @returns whether the record affects the period */
+  read(record: ExportedRecord): boolean {
+    const { kind } = record;
+    const numbers = this.numbers.read(record);
+    const changesGaps = (kind === "reset" || kind === "takenOver") && this.#countsSkipped && this.#readSkipped(record);
+    const isClosing = this.#readClosing(record);
+    const isNoteworthy =
+      (kind === "dateCorrected" && numbers.length > 0) ||
+      (kind === "reset" && changesGaps) ||
+      (kind === "explained" && this.#isExplained(record)) ||
+      this.#mayRepeatNumbers(record);
+    const affects = numbers.length > 0 || changesGaps || isClosing || isNoteworthy;
+    if (this.closed !== undefined) {
+      const closedAt = Number(this.closed["record"]);
+      const settlesOpen = numbers.some(
+        ({ state, cause }) => state === "reserved" && Number(cause?.["record"]) < closedAt,
+      );
+      if (affects) this.#list(this.afterClose, { record, settlesOpen: settlesOpen && record["reused"] === undefined });
+    } else if (isClosing && this.closing.mode !== "open") this.closed = record;
+    else if (isNoteworthy || (SEQUENCE_CHANGES.has(kind) && this.#includes(this.#dates.writtenOn(record)))) {
+      this.#list(this.changes, { record });
+      return true;
+    }
+    return affects;
+  }
+
+  #includes(day: number): boolean {
+    return includesDay(this.days, day);
+  }
+
+  #list(list: Change[], change: Change): void {
+    if (list.length < LISTED_MAX) list.push(change);
+    else this.omitted++;
+  }
+
+  /** An explanation belongs to the period of its document. Without one, it belongs to the period that is open when it is written. */
+  #isExplained(record: ExportedRecord): boolean {
+    const hasDocument = record["document_date"] !== undefined;
+    return (hasDocument || this.closed === undefined) && this.#includes(this.#dates.documentDay(record));
+  }
+
+  /** Detects a deletion or a forced reset, after which numbers of the period can be issued again. */
+  #mayRepeatNumbers(record: ExportedRecord): boolean {
+    if (record["kind"] === "deleted") return this.numbers.series.size > 0;
+    if (record["kind"] !== "reset" || record["force"] !== true) return false;
+    const repeated = { first: Number(record["new_value"]) + 1, last: Number(record["old_value"]) };
+    for (let epoch = Number(record["epoch"]) - 1; epoch >= 0; epoch--) {
+      if (this.numbers.has(seriesId({ ...record, epoch }), repeated)) return true;
+    }
+    return false;
+  }
+
+  /** @returns whether the record closed or reopened any of the period's days */
+  #readClosing(record: ExportedRecord): boolean {
+    if (record["kind"] === "deleted") this.#closings = [];
+    if (record["kind"] !== "periodClosed") return false;
+    const [first, last, hardUntil] = ["first_day", "last_day", "hard_until"].map((field) => readDay(record, field));
+    if (first === undefined || last === undefined) return false;
+    this.#closings = withClosing(this.#closings, { first, last }, String(record["mode"]), hardUntil);
+    return first <= this.days.last && last >= this.days.first;
+  }
+
+  /** @returns whether the record added to the period's skipped numbers, or took some away */
+  #readSkipped(record: ExportedRecord): boolean {
+    const id = seriesId(record);
+    const ranges = this.skipped.get(id)?.ranges ?? [];
+    const isReset = record["kind"] === "reset";
+    const [oldValue, newValue] = [Number(record["old_value"]), Number(record["new_value"])];
+    const changed = isReset ? undoSkipped(ranges, newValue, record) : fillSkipped(ranges, readRanges(record));
+    const [named] = readRanges(record, "skipped", this.#dates.step(record));
+    // A reset's record repeats what earlier resets skipped since the last draw.
+    const added = named && isReset ? within(named, { first: oldValue + 1, last: newValue }) : named;
+    if (added === undefined || !this.#includes(this.#dates.documentDay(record))) return changed;
+    replaceSlots(ranges, added, { ...added, cause: record }, () => false);
+    this.skipped.set(id, { name: seriesName(record), ranges });
+    return true;
+  }
+}
+
+/** Removes the numbers that a reset goes back over. What is left of a range keeps its day, and gets the reset's reason. */
+function undoSkipped(ranges: SkippedRange[], newValue: number, reset: ExportedRecord): boolean {
+  const [cut] = ranges.splice(placeFrom(ranges, newValue + 1));
+  const rest = cut && within(cut, { first: cut.first, last: newValue });
+  if (rest !== undefined) ranges.push({ ...rest, cause: reset });
+  return cut !== undefined;
+}
+
+function fillSkipped(ranges: SkippedRange[], imported: readonly SlotRange[]): boolean {
+  return imported.flatMap((range) => replaceSlots(ranges, range, undefined, () => false)).length > 0;
+}

@@ -1,0 +1,55 @@
+import { civilFromDays, daysFromCivil, formatCivilDate, parseCivilDate } from "../definition/civil-date.js";
+import type { SlotRange } from "../state/slot-ranges.js";
+
+/** A parsed line of an export. */
+export type ExportedRecord = Readonly<Record<string, unknown>>;
+
+/** One epoch of a series, with the field names of records. */
+export interface SeriesName {
+  readonly period: string;
+  readonly scope_key: string;
+  readonly epoch: number;
+}
+
+export function seriesName({ period = "", scope_key = "", epoch = 0 }: ExportedRecord | SeriesName): SeriesName {
+  return { period: String(period), scope_key: String(scope_key), epoch: Number(epoch) };
+}
+
+export function seriesId({ period = "", scope_key = "", epoch = 0 }: ExportedRecord | SeriesName): string {
+  return `${period}/${epoch}/${scope_key}`;
+}
+
+/** Reads a field that holds a range or a list of ranges. */
+export function readRanges(record: ExportedRecord, field = "ranges", step = Number(record["step"] ?? 1)): SlotRange[] {
+  const value = record[field];
+  const ranges: SlotRange[] = [];
+  for (const range of Array.isArray(value) ? value : [value]) {
+    const { first_counter: first, last_counter: last } = range ?? {};
+    if (typeof first === "number" && typeof last === "number") ranges.push({ first, last, step });
+  }
+  return ranges;
+}
+
+/** Reads a field that holds a date, as days since 1970-01-01. */
+export function readDay(record: ExportedRecord, field: string): number | undefined {
+  const text = record[field];
+  const date = typeof text === "string" ? parseCivilDate(text) : undefined;
+  return date && daysFromCivil(date);
+}
+
+/** Whether the record gives numbers to a holder. */
+export function isDraw({ kind, drawn }: ExportedRecord): boolean {
+  return kind === "drawn" || kind === "takenOver" || kind === "reserved" || (kind === "confirmed" && drawn === true);
+}
+
+/** Formats the month of a day as YYYY-MM. */
+export function monthText(day: number): string {
+  return formatCivilDate(civilFromDays(day)).slice(0, "YYYY-MM".length);
+}
+
+/** Orders message ids as the log does. */
+export function compareMessageIds(one: string, other: string): number {
+  const [index = 0, ordinal = 0] = one.split("-").map(Number);
+  const [otherIndex = 0, otherOrdinal = 0] = other.split("-").map(Number);
+  return index - otherIndex || ordinal - otherOrdinal;
+}

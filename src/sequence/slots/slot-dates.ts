@@ -1,0 +1,145 @@
+import type { CommandContext } from "../apply-context.js";
+import { daysFromCivil } from "../definition/civil-date.js";
+import {
+  ALL_DAYS,
+  closingIn,
+  type Days,
+  dayText,
+  FREEZE_LEVEL,
+  frozenProblem,
+  nearestDay,
+} from "../definition/closed-periods.js";
+import { dayOfPeriod, periodEndDays, periodStartDays } from "../definition/period.js";
+import { localDate } from "../definition/time-zone.js";
+import type { Refused } from "../rejection.js";
+import { reuseFloor, type Sequence } from "../state/ledger.js";
+import { type NumberRange, planReset, type Series } from "../state/series.js";
+import type { SlotMark } from "../state/slot-mark.js";
+import { placeFrom, replaceSlots } from "../state/slot-ranges.js";
+import type { SequenceState } from "../state/state.js";
+import { isSamePlace } from "./slots.js";
+
+/**
+ * Every slot counts for exactly one day: a drawn one for its document's date, a skipped one for the date of the import or reset that
+ * skipped it. A hard close freezes the slots of its days. Days are counted from 1970-01-01; undefined is an unknown day.
+ */
+
+/** The corrected date of a number's current draw; undefined if it was never corrected. */
+export function correctedDay(
+  state: SequenceState,
+  series: Series,
+  counter: number,
+  mark: SlotMark | undefined,
+): number | undefined {
+  const corrected = mark && state.dates.corrected(series, counter);
+  return mark && corrected && isSamePlace(corrected.life, mark.life) ? corrected.day : undefined;
+}
+
+/** Refuses a change to slots of a hard-closed day. A slot with an unknown day may belong to any day of its series. */
+export function frozenSlotProblem(
+  sequence: Sequence,
+  series: Series,
+  day: number | undefined,
+  { field, change, level }: { readonly field: string; readonly change: string; readonly level: number },
+): Refused | undefined {
+  if (level < FREEZE_LEVEL || sequence.closings.length === 0) return undefined;
+  const days = day === undefined ? seriesDays(sequence, series) : { first: day, last: day };
+  return frozenProblem(sequence, days, field, change);
+}
+
+function seriesDays({ definition }: Sequence, { period }: Series): Days {
+  const date = dayOfPeriod(period, definition);
+  return date ? { first: periodStartDays(date, definition), last: periodEndDays(date, definition) } : ALL_DAYS;
+}
+
+/** Stores the day that newly skipped slots count for. */
+export function dateSkipped(
+  state: SequenceState,
+  series: Series,
+  { first, last }: NumberRange,
+  { day, level }: { readonly day: number; readonly level: number },
+): void {
+  if (level < FREEZE_LEVEL || first > last) return;
+  const skipped = state.dates.skipped(series);
+  replaceSlots(skipped, { first, last }, { first, last, step: 1, day }, (one, other) => one.day === other.day);
+  state.dates.putSkipped(series, skipped);
+}
+
+/** The days that skipped slots count for. Slots that were skipped below level 7 have an unknown day. */
+export function skippedDays(
+  state: SequenceState,
+  series: Series,
+  ranges: readonly NumberRange[],
+): ReadonlySet<number | undefined> {
+  const days = new Set<number | undefined>();
+  for (const { first, last } of ranges) {
+    const skipped = state.dates.skipped(series);
+    for (let next = first, place = placeFrom(skipped, first); next <= last; place++) {
+      const range = skipped[place];
+      if (range === undefined || range.first > next) days.add(undefined);
+      if (range === undefined || range.first > last) break;
+      days.add(range.day);
+      next = range.last + 1;
+    }
+  }
+  return days;
+}
+
+/** Refuses to fill or undo a gap of a hard-closed day. */
+export function frozenGapProblem(
+  state: SequenceState,
+  { sequence, found }: { readonly sequence: Sequence; readonly found: Series | undefined },
+  ranges: readonly NumberRange[],
+  { field, level }: { readonly field: string; readonly level: number },
+): Refused | undefined {
+  if (found === undefined || sequence.closings.length === 0) return undefined;
+  for (const day of skippedDays(state, found, ranges)) {
+    const problem = frozenSlotProblem(sequence, found, day, { field, change: "skipped numbers stay a gap", level });
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+}
+
+/** Refuses a reset that could repeat a number of a hard-closed day, or go back over one of its gaps. */
+export function frozenResetProblem(
+  state: SequenceState,
+  target: {
+    readonly sequence: Sequence;
+    readonly found: Series | undefined;
+    readonly days: Days;
+    readonly floor: number;
+  },
+  newValue: number,
+  level: number,
+): Refused | undefined {
+  const { sequence, found, days, floor } = target;
+  // Planned as if forced, so that the caller isn't told to try force in vain.
+  const plan = planReset(sequence.definition, found, floor, { newValue, force: true });
+  if (level < FREEZE_LEVEL || "kind" in plan) return undefined;
+  const { oldValue, newEpoch } = plan;
+  const field = "newValue";
+  if (!newEpoch) return frozenGapProblem(state, target, [{ first: newValue + 1, last: oldValue }], { field, level });
+  // Below a floor, series of other periods may have issued the same texts.
+  const atRisk = newValue < reuseFloor(sequence.ledger, days.first) ? ALL_DAYS : days;
+  return frozenProblem(sequence, atRisk, field, "numbers can't be issued again, not even with force");
+}
+
+/**
+ * Stores the day that the slots of a forward reset count for: the nearest day of the series' period that isn't closed for good.
+ * The caller has checked that there is one.
+ *
+ * @returns the day, unless reports can compute it from the time of the reset
+ */
+export function dateReset(
+  state: SequenceState,
+  { sequence, series, days }: { readonly sequence: Sequence; readonly series: Series; readonly days: Days },
+  skipped: NumberRange,
+  { time, level }: CommandContext,
+): { readonly documentDate?: string } {
+  if (level < FREEZE_LEVEL || skipped.first > skipped.last) return {};
+  const nearest = nearestDay(days, daysFromCivil(localDate(time, sequence.definition.zoneTransitions)));
+  const closing = closingIn(sequence.closings, { first: nearest, last: nearest }, "hard");
+  const day = closing === undefined ? nearest : closing.last < days.last ? closing.last + 1 : closing.first - 1;
+  dateSkipped(state, series, skipped, { day, level });
+  return day === nearest ? {} : { documentDate: dayText(day) };
+}
