@@ -1,7 +1,7 @@
 /** The ledger's data: every number is an object in a map. Only types come from src. */
 import type { Command, CommandResult, Reserve } from "../../../src/sequence/command.js";
 import type { DefinitionSettings } from "../../../src/sequence/definition/definition.js";
-import { DAY_MS, dateAt } from "./calendar.js";
+import { DAY_MS, dateAt, periodName } from "./calendar.js";
 
 export type Settings = DefinitionSettings;
 
@@ -187,8 +187,10 @@ export function startSeries(sequence: Sequence, period: string, scopeKey: string
   return series;
 }
 
-export function hasHardClose(sequence: Sequence | undefined): boolean {
-  return [...(sequence?.closedDays.values() ?? [])].includes("hard");
+/** Whether any day is closed for good: in the named period of the reset rule, or else at all. */
+export function hasHardClose({ closedDays, settings }: Sequence, period?: string): boolean {
+  const isIn = (date: string) => period === undefined || periodName(date, settings) === period;
+  return [...closedDays].some(([date, mode]) => mode === "hard" && isIn(date));
 }
 
 /** The manual describes this level. Below it, the ledger follows the results and only checks what every level promises. */

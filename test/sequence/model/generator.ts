@@ -6,7 +6,7 @@ import fc from "fast-check";
 import type { Command, Draw, Provenance, ScopeValues } from "../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import * as build from "../world.js";
-import type { Books, Holding } from "./books.js";
+import { type Books, findSeries } from "./books.js";
 import { DAY_MS, periodName, ZONE_OFFSETS_MS } from "./calendar.js";
 
 /** What a step may look at to build its command. */
@@ -167,15 +167,20 @@ const SEQUENCE_STEPS = {
   release: kind(9, { back: recent, namesDraw: pick(false, true) }, ({ back, namesDraw }, fields, scene) => {
     const number = numberOf(fields, scene, back, namesDraw);
     const { idempotencyKey } = requestOf(fields, scene);
-    return number && build.release({ ...number.named, date: number.date, idempotencyKey });
+    return number && build.release({ ...number, idempotencyKey });
   }),
   void: kind(7, { back: recent, offset: rarely(0, 1, -1, 30) }, ({ back, offset }, fields, scene) => {
-    const { named } = numberOf(fields, scene, back, false) ?? {};
+    const named = numberOf(fields, scene, back, false);
     return named && build.voided("", 0, { ...named, counter: Math.max(0, named.counter + offset) });
   }),
   confirm: kind(2, { back: recent, namesDraw: pick(false, true) }, ({ back, namesDraw }, fields, scene) => {
     const number = numberOf(fields, scene, back, namesDraw);
-    return number && build.confirm(number.named);
+    return number && build.confirm(number);
+  }),
+  correctDate: kind(3, { back: recent, namesDraw: pick(false, true) }, ({ back, namesDraw }, fields, scene) => {
+    const number = numberOf(fields, scene, back, namesDraw);
+    const { documentDate } = requestOf(fields, scene);
+    return number && { kind: "correctDate", ...number, fullNumber: "", documentDate, reason: "a typo" };
   }),
   import: kind(
     10,
@@ -278,7 +283,7 @@ export interface CommandStep {
   readonly does: string;
   readonly parameters: unknown;
   readonly fields: Fields;
-  /** It shares a log entry with the command before it. */
+  /** It shares a log entry with the command before it, so it is built without knowing that one's result. */
   readonly isJoined: boolean;
 }
 
@@ -331,8 +336,16 @@ export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
   });
 }
 
-export function toCommand({ does, parameters, fields }: CommandStep, scene: Scene): Command | undefined {
-  return STEPS[does]?.command(parameters, fields, scene);
+export function toCommand({ does, parameters, fields, isJoined }: CommandStep, scene: Scene): Command | undefined {
+  const command = STEPS[does]?.command(parameters, fields, scene);
+  if (command === undefined || !("messageId" in command) || ("reservation" in command && command.reservation !== "")) {
+    return command;
+  }
+  // Like the API, look up the number's date, and name its draw if another command may get in between.
+  const { prefix, period, scopeKey, counter = -1, messageId } = command;
+  const holding = findSeries(scene.books.sequence(prefix), period, scopeKey)?.slots.get(counter);
+  if (holding === undefined) return isJoined ? undefined : command;
+  return { ...command, date: holding.date, messageId: messageId || (isJoined ? holding.drawId : "") };
 }
 
 function newest<Item>(items: readonly Item[], back: number): Item | undefined {
@@ -365,15 +378,14 @@ function requestOf(fields: Fields, scene: Scene) {
   };
 }
 
-/** Names an earlier number. As in the API, the date is that of the number's newest draw. */
+/** Names an earlier number. */
 function numberOf(fields: Fields, scene: Scene, back: number, namesDraw: boolean) {
   const { prefix, provenance } = requestOf(fields, scene);
-  const holding: Holding | undefined = newest(scene.books.sequences.get(prefix)?.holdings ?? [], back);
+  const holding = newest(scene.books.sequences.get(prefix)?.holdings ?? [], back);
   if (holding === undefined) return undefined;
   const { series, counter, drawId } = holding;
   const { period, scopeKey } = series;
-  const named = { prefix, provenance, period, scopeKey, counter, messageId: namesDraw ? drawId : "" };
-  return { named, date: series.slots.get(counter)?.date };
+  return { prefix, provenance, period, scopeKey, counter, messageId: namesDraw ? drawId : "" };
 }
 
 function expectedVersion(which: "any" | "current" | "stale", current: number) {

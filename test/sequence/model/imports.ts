@@ -91,6 +91,7 @@ function doubts(
     "an earlier counter may have issued them": sequence.isRedefined || (series?.epoch ?? 0) > 0,
     "a document may not match": known.length > 0 && (documentRef !== "" || hasDrawn),
     "a profile has further rules": sequence.settings.profile !== "",
-    "a hard close has further rules": hasHardClose(sequence),
+    "they may fill a gap of a hard-closed day":
+      listed.some((one) => one <= (series?.current ?? -1)) && hasHardClose(sequence),
   };
 }

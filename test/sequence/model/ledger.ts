@@ -7,6 +7,7 @@ import {
   findSeries,
   hasHardClose,
   insist,
+  MANUAL_LEVEL,
   type Settings,
   startSeries,
   wasAccepted,
@@ -14,7 +15,7 @@ import {
 import { datesFrom, periodName, scopeName } from "./calendar.js";
 import { judgeDraw, judgeReserve } from "./draws.js";
 import { judgeImport } from "./imports.js";
-import { judgeSettlement } from "./settlements.js";
+import { judgeCorrection, judgeSettlement } from "./settlements.js";
 
 type CallOf<Kind extends Command["kind"]> = Call<Extract<Command, { readonly kind: Kind }>>;
 
@@ -28,6 +29,7 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   confirm: judgeSettlement,
   release: judgeSettlement,
   void: judgeSettlement,
+  correctDate: judgeCorrection,
   takeOver: judgeImport,
   configure: judgeConfigure,
   reset: judgeReset,
@@ -76,7 +78,6 @@ function judgeConfigure(books: Books, call: Call<Configure>): void {
   const may = {
     "the format may be ambiguous or repeat a number": FORMAT_SETTINGS.some((name) => name in change),
     "a profile has further rules": next.profile !== "",
-    "a hard close has further rules": hasHardClose(sequence),
   };
   if (!(isIgnored ? wasAccepted(call, {}) : wasAccepted(call, must, may)) || isIgnored) return;
   const { result } = call;
@@ -107,12 +108,13 @@ function judgeReset(books: Books, call: Call<Reset>): void {
     "the sequence has no such period": shapeOf(named) !== shapeOf(periodName("2020-01-01", settings)),
     "its site, partition or type is missing": scopeKey.endsWith("="),
     "it repeats numbers without force": repeats && !force,
+    "it repeats numbers of a hard-closed period": repeats && hasHardClose(sequence, period),
     "a profile forbids repeats": repeats && settings.profile !== "" && command.mayBeIssued !== true,
   };
   const may = {
     "an earlier counter may have issued them": isRedefined,
     "a profile has further rules": settings.profile !== "",
-    "a hard close has further rules": hasHardClose(sequence),
+    "it may undo a gap of a hard-closed day": hasHardClose(sequence, period),
   };
   if (!wasAccepted(call, must, may)) return;
   insist(result.kind === "reset" && result.period === period, "another period was reset");
@@ -136,19 +138,24 @@ function judgeDelete(books: Books, call: CallOf<"delete">): void {
     "there is no such sequence": books.sequence(prefix) === undefined,
     "the version differs": expectedVersion !== undefined && expectedVersion !== sequence.version,
     "it has issued numbers": sequence.highest >= 0 && (!force || sequence.settings.profile !== ""),
+    "a period is closed for good": hasHardClose(sequence),
   };
-  if (wasAccepted(call, must, { "a hard close has further rules": hasHardClose(sequence) })) sequence.isDeleted = true;
+  if (wasAccepted(call, must)) sequence.isDeleted = true;
 }
 
 function judgeClosePeriod(books: Books, call: Call<ClosePeriod>): void {
   const { command, result } = call;
   const sequence = books.sequenceOrNew(command.prefix);
   const must = { "there is no such sequence": books.sequence(command.prefix) === undefined };
-  if (!wasAccepted(call, must, { "a hard close has further rules": hasHardClose(sequence) })) return;
+  if (
+    !wasAccepted(call, must, { "the period may be closed for good": command.mode === "open" && hasHardClose(sequence) })
+  )
+    return;
   insist(result.kind === "periodClosed", "a closing has another kind of result");
+  const hardUntil = call.level < MANUAL_LEVEL ? result.lastDay : books.today(sequence);
   for (const date of datesFrom(result.firstDay, result.lastDay)) {
     if (sequence.closedDays.get(date) === "hard") insist(command.mode !== "open", `${date} was reopened`);
-    else if (command.mode === "soft" || command.mode === "hard") sequence.closedDays.set(date, command.mode);
-    else sequence.closedDays.delete(date);
+    else if (command.mode === "open") sequence.closedDays.delete(date);
+    else sequence.closedDays.set(date, command.mode === "hard" && date <= hardUntil ? "hard" : "soft");
   }
 }

@@ -6,7 +6,6 @@ import {
   expectSame,
   findSeries,
   type Holding,
-  hasHardClose,
   insist,
   type Reasons,
   type Sequence,
@@ -39,8 +38,13 @@ export function findTarget(books: Books, { result }: Call, wanted: Omit<Wanted, 
   return { sequence, date, scope: wanted.scope, period, scopeKey, series: findSeries(sequence, period, scopeKey) };
 }
 
-/** The reasons that apply to both draws and imports. */
-export function dateReasons(books: Books, { command }: Call, target: Target, documentDate: string): Reasons {
+/** The reasons that apply to every new document date. */
+export function dateReasons(
+  books: Books,
+  { command }: Call,
+  target: Pick<Target, "sequence" | "date">,
+  documentDate: string,
+): Reasons {
   const { sequence, date } = target;
   const { anyDate, daysAhead, validFrom, validUntil } = sequence.settings;
   const closing = sequence.closedDays.get(date);
@@ -81,7 +85,6 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
     "a profile has further rules": settings.profile !== "",
     "the counter may have to start higher": isOpen && code === "EXHAUSTED",
     "the year may have another name": sequence.isRedefined && settings.chronological && code === "CONFLICT",
-    "a hard close has further rules": hasHardClose(sequence) && code === "CONFLICT",
   };
   if (!wasAccepted(call, reasons, allowed)) return undefined;
   books.sequences.set(wanted.prefix, sequence);
@@ -142,7 +145,7 @@ export function enterNumbers(
   initial: Pick<Holding, "state" | "expiresAt">,
 ): Holding[] {
   const { result } = call;
-  insist("epoch" in result && result.period === period, `the numbers are not of the period "${period}"`);
+  insist("ranges" in result && result.period === period, `the numbers are not of the period "${period}"`);
   const series = known ?? startSeries(sequence, period, scopeKey, result.epoch);
   insist(series.epoch === result.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   const format = numberFormat(sequence.prefix, sequence.settings, date, scope);

@@ -1,19 +1,20 @@
-/** Confirming, releasing and voiding numbers (docs/documents.md). */
+/** Confirming, releasing and voiding numbers, and correcting their dates (docs/documents.md). */
 import type { Confirm, Release, Void } from "../../../src/sequence/command.js";
+import type { CorrectDate } from "../../../src/sequence/commands/correct-date.js";
 import {
   type Books,
   type Call,
   expectSame,
   findSeries,
   type Holding,
-  hasHardClose,
   insist,
   type Reasons,
   type Ticket,
   wasAccepted,
 } from "./books.js";
+import { isDate, periodName } from "./calendar.js";
 import { Key } from "./draws.js";
-import { admit, issueNext, scopeText, textsOf } from "./numbers.js";
+import { admit, dateReasons, issueNext, scopeText, textsOf } from "./numbers.js";
 
 type Settling = Call<Confirm | Release | Void>;
 
@@ -48,11 +49,6 @@ function isRepeat({ result }: Call): boolean {
 
 function documentOf({ command }: Settling): string {
   return command.kind === "confirm" ? command.documentRef.trim() : "";
-}
-
-function frozenDoubts(books: Books, { command, result }: Settling): Reasons {
-  const isConflict = result.kind === "refused" && result.code === "CONFLICT";
-  return { "a hard close has further rules": isConflict && hasHardClose(books.sequence(command.prefix)) };
 }
 
 /** Why reserved numbers can't be confirmed for the call's document. */
@@ -95,20 +91,58 @@ function judgeNumber(books: Books, call: Settling): void {
   }
   const state = holding && books.stateOf(holding);
   const to = OUTCOMES[command.kind];
-  const isOthers = messageId !== "" && holding?.drawId !== messageId;
-  const lives = series?.sequence.holdings.filter((one) => one.series === series && one.counter === counter) ?? [];
+  const isFrozen = series?.sequence.closedDays.get(holding?.date ?? "") === "hard";
+  const owner = ownerReasons(holding, messageId);
   const must = {
-    "the number was never issued": state === undefined,
+    ...owner.must,
     "its state can't change that way": state !== undefined && state !== to && !CAN_BECOME[state].includes(to),
-    "it belongs to a later draw": isOthers && lives.length > 1,
+    "its day is closed for good": isFrozen && state !== to && state !== "reserved" && to !== "confirmed",
     "only a reservation is confirmed for a document": documentOf(call) !== "",
     ...(state === "reserved" && documentReasons(books, call)),
   };
-  const may = { ...key?.doubts(call), ...frozenDoubts(books, call), "it names another draw": isOthers };
+  const may = { ...key?.doubts(call), ...owner.may };
   if (!wasAccepted(call, must, may)) return;
   insist(holding !== undefined, "settled a number that was never issued");
   settle(books, call, [holding]);
   key?.store({});
+}
+
+/** A call may name the draw that it expects the number to belong to. Folio only has to check that once the number was reused. */
+function ownerReasons(holding: Holding | undefined, messageId: string): { must: Reasons; may: Reasons } {
+  const { series, counter, drawId } = holding ?? {};
+  const isOthers = messageId !== "" && drawId !== messageId;
+  const lives = series?.sequence.holdings.filter((one) => one.series === series && one.counter === counter) ?? [];
+  return {
+    must: {
+      "the number was never issued": holding === undefined,
+      "it belongs to a later draw": isOthers && lives.length > 1,
+    },
+    may: { "it names another draw": isOthers },
+  };
+}
+
+export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {
+  const { prefix, period, scopeKey, counter, messageId, documentDate: date } = call.command;
+  const sequence = books.sequenceOrNew(prefix);
+  const { settings, closedDays, isRedefined } = sequence;
+  const holding = findSeries(sequence, period, scopeKey)?.slots.get(counter);
+  const owner = ownerReasons(holding, messageId);
+  const must = {
+    ...owner.must,
+    "its date doesn't exist": !isDate(date),
+    "the number is not in use": holding !== undefined && !["issued", "confirmed"].includes(books.stateOf(holding)),
+    ...(holding !== undefined &&
+      holding.date !== date &&
+      isDate(date) && {
+        ...dateReasons(books, call, { sequence, date }, date),
+        "the old or the new day is closed": closedDays.has(holding.date) || closedDays.has(date),
+        "the date is in another period": !isRedefined && periodName(date, settings) !== period,
+      }),
+  };
+  if (!wasAccepted(call, must, { ...owner.may, "its series may follow an earlier rule": isRedefined })) return;
+  insist(holding !== undefined, "corrected a number that was never issued");
+  if (holding.date !== date && date > holding.series.lastDate) holding.series.lastDate = date;
+  holding.date = date;
 }
 
 function isGone(books: Books, { holdings: [first], request }: Ticket): boolean {
