@@ -11,7 +11,7 @@ import { NO_FLOOR } from "../state/series.js";
 import { firstOfFiscalYears, identityText, isFiscal } from "../state/series-identity.js";
 
 /**
- * A sequence never writes a full number twice, whatever becomes of its definition. The proof is in
+ * A sequence never writes a full number twice, however its definition changes. The proof is in
  * README.md; the rule, for a change while numbers are out:
  *
  * - another *spelling* (the template without the counter's width) must be unable to write any
