@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { exitOnClosedOutput } from "../../src/cli/output/broken-pipe.js";
 import { commitName } from "./commit.js";
+import { runModel } from "./model-runs.js";
 import { MUTANTS } from "./mutants/catalogue.js";
 import { type RunModule, withMutant } from "./mutants/mirror.js";
 import { printMutants } from "./mutants/table.js";
@@ -28,6 +29,7 @@ function print(line: string): void {
 
 /** Returns the exit code. */
 async function simulate(options: Options): Promise<number> {
+  if (options.model) return runModel(options, print);
   if (options.mutants) return (await printMutants(print)) ? 0 : 1;
   // Loaded here, so that what is said about options is said at once.
   if (options.mutant === undefined) return run(options, await import("./run.js"));

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
+import { RULE_MUTANTS } from "../sequence/model/mutants.js";
 import { MUTANTS } from "./mutants/catalogue.js";
 import { replacedOnce } from "./mutants/mirror.js";
 import { QUICK } from "./mutants/quick.js";
@@ -9,7 +10,7 @@ import { QUICK } from "./mutants/quick.js";
 const COMPILED = join(dirname(fileURLToPath(import.meta.url)), "../..");
 
 t.test("every mutant still fits the source it was made for", async (t) => {
-  for (const { name, patches } of MUTANTS) {
+  for (const { name, patches } of [...MUTANTS, ...RULE_MUTANTS]) {
     for (const { file, find, replace } of patches) {
       const text = readFileSync(join(COMPILED, file), "utf8");
       t.doesNotThrow(() => replacedOnce(text, { find, replace, where: `${name}, ${file}` }), `${name}: ${file}`);

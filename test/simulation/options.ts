@@ -11,6 +11,7 @@ export interface Options {
   readonly jobs: number;
   readonly shrink: boolean;
   readonly trace?: string | true;
+  readonly model: boolean;
   readonly mutants: boolean;
   readonly mutant?: string;
   readonly keepGoing: boolean;
@@ -35,6 +36,11 @@ export function simulateCommand(simulate: (options: Options) => Promise<void>): 
     .option("--trace [file]", "print what happened in a single seed, or write it to a file")
     .option("--mutants", "plant every known bug in a copy and see who catches it", false)
     .option("--mutant <bug>", "plant this bug, as the table names it, in a copy and run that")
+    .addOption(
+      new Option("--model", "judge random lives of sequences by the ledger, without a cluster")
+        .default(false)
+        .conflicts(["jobs", "nodes", "trace", "mutants"]),
+    )
     .option("--keep-going", "do not stop at the first failing seed", false)
     .action(simulate);
 }

@@ -1,13 +1,14 @@
 /**
- * Random lives of sequences. Values come from small pools, so that requests collide. A step refers to earlier numbers,
- * reservations and requests by their distance from the newest, so it still means something when other steps are removed.
+ * Random lives of sequences. A step refers to earlier numbers, reservations and requests by their distance from the
+ * newest, so it still means something when other steps are removed.
  */
 import fc from "fast-check";
 import type { Command, Draw, Provenance, ScopeValues } from "../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import * as build from "../world.js";
 import { type Books, findSeries } from "./books.js";
-import { DAY_MS, periodName, ZONE_OFFSETS_MS } from "./calendar.js";
+import { DAY_MS, periodName } from "./calendar.js";
+import { CHANGES, COUNTING, FAR_EAST_ZONE, FIELDS, type Fields, FORMATS, pick, rarely, recent } from "./values.js";
 
 /** What a step may look at to build its command. */
 export interface Scene {
@@ -18,87 +19,6 @@ export interface Scene {
   /** Dates cluster around the end of this year. */
   readonly year: number;
 }
-
-const pick = fc.constantFrom;
-const rarely = <Value>(usual: Value, ...others: Value[]) =>
-  fc.oneof({ weight: 9, arbitrary: fc.constant(usual) }, { weight: 1, arbitrary: pick(...others) });
-const recent = pick(0, 0, 0, 1, 1, 2, 3, 4, 6, 9, 14);
-const laneKey = (turn: number, nonce = "nonce-one") => `~client-0123456789.0~${turn}~${nonce}`;
-
-/** A leading digit counts years from the scene's. */
-const DATES = ["0-12-31", "1-01-01", "0-12-31", "1-01-01", "0-11-30", "1-01-04", "1-04-06", "0-01-05"] as const;
-
-const FIELDS = {
-  isOtherPrefix: rarely(false, true),
-  principal: rarely("erp", "shop"),
-  isAdministrator: pick(false, false, true),
-  count: fc.oneof({ weight: 40, arbitrary: pick(1, 1, 1, 1, 2, 3, 5) }, { weight: 1, arbitrary: pick(0, 12) }),
-  contiguous: pick(false, false, true),
-  place: fc.oneof({ weight: 6, arbitrary: pick("HQ") }, { weight: 2, arbitrary: pick("B", "B", "B", "HQ ", "") }),
-  date: fc.oneof(
-    { weight: 40, arbitrary: pick("", "", ...DATES) },
-    { weight: 1, arbitrary: pick("1-02-30", "3-01-01") },
-  ),
-  document: pick("", "", "", "x", "x", "y", "y", "z", "w", "x "),
-  key: pick("", "", "", "", "k", "k", "l", "m", '"k"', laneKey(1), laneKey(2), laneKey(2, "nonce-two"), laneKey(3)),
-};
-type Fields = {
-  readonly [Name in keyof typeof FIELDS]: (typeof FIELDS)[Name] extends fc.Arbitrary<infer Value> ? Value : never;
-};
-
-const FORMATS: readonly DefinitionChange[] = [
-  { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global" },
-  { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global" },
-  { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global" },
-  { template: "{PREFIX}{YYYY}{MM}/{SEQ:2}", resetRule: "monthly" },
-  { template: "{PREFIX}{YYYY}{MM}/{SEQ:2}", resetRule: "yearly" },
-  { template: "{PREFIX}{YY}{MM}{DD}.{SEQ}", resetRule: "daily" },
-  { template: "{PREFIX}{IYYY}W{WW}-{SEQ}", resetRule: "weekly" },
-  { template: "{PREFIX}{YYYY}Q{Q}-{SEQ}", resetRule: "quarterly" },
-  { template: "{PREFIX}F{FY}-{SEQ}", resetRule: "yearly", fiscalYearStart: 4, fiscalYearStartDay: 6 },
-  { template: "{PREFIX}_{SITE}_{YYYY}_{SEQ}", resetRule: "yearly", scope: "site" },
-  { template: "{PREFIX}:{PARTITION}:{SEQ}", resetRule: "never", scope: "partition" },
-  { template: "{PREFIX}~{TYPE}~{SEQ}", resetRule: "never", scope: "document_type" },
-  { template: "", separator: "#", resetRule: "never", scope: "global" },
-];
-
-const FAR_EAST = "Etc/GMT-14";
-const FAR_EAST_ZONE = {
-  timeZone: FAR_EAST,
-  zoneTransitions: [{ from: 0, offsetSeconds: (ZONE_OFFSETS_MS[FAR_EAST] ?? 0) / 1000 }],
-};
-
-const each = <Name extends keyof DefinitionChange>(name: Name, ...values: DefinitionChange[Name][]) =>
-  values.map((value): DefinitionChange => ({ [name]: value }));
-
-const COUNTING = [
-  ...each("gapPolicy", "reuse", "reuse", "reuse", "keep"),
-  ...each("step", 1, 2, 10, 10),
-  ...each("start", 0, 10, 20),
-];
-const CHANGES = [
-  ...COUNTING,
-  ...each("resetRule", "never", "never", "yearly", "yearly", "monthly", "quarterly", "weekly", "daily"),
-  ...each("scope", "global", "site"),
-  ...each("fiscalYearStart", 1, 4),
-  ...each("fiscalYearStartDay", 1, 6),
-  ...each("padding", 0, 4),
-  ...each("separator", "", "#"),
-  ...each("maximum", 12, 60, Number.MAX_SAFE_INTEGER),
-  ...each("isActive", true, true, false),
-  ...each("chronological", true, false),
-  ...each("documentRequired", true, false),
-  ...each("anyDate", true, false),
-  ...each("daysAhead", 1, 366),
-  ...each("daysBack", 20, 3653),
-  ...each("validFrom", "", "0-12-31"),
-  ...each("validUntil", "", "1-01-01"),
-  ...each("profile", "", "ordered"),
-  { profile: "gapless", chronological: true },
-  { description: "Invoices", seriesCode: "CSDF7T5H", suppressedSeconds: 60 },
-  { timeZone: "UTC" },
-  FAR_EAST_ZONE,
-];
 
 interface StepKind<Parameters> {
   readonly weight: number;

@@ -4,7 +4,7 @@ import { configure, World } from "../world.js";
 import { Books, type Call, insist, MANUAL_LEVEL } from "./books.js";
 import { type Life, type Scene, type Step, toCommand } from "./generator.js";
 import { judge } from "./ledger.js";
-import { numbersIn } from "./observe.js";
+import { describe, numbersIn } from "./observe.js";
 import { compareReads } from "./reads.js";
 
 /** In the past, because reports decide by the real clock which reservations have expired. */
@@ -84,21 +84,4 @@ export class LifeRun {
       judge(this.books, call);
     }
   }
-}
-
-/** A command without its empty fields, and what its caller got. */
-export function describe({ kind, provenance, ...fields }: Command, result: CommandResult | undefined): string {
-  const { principal, isAdministrator } = provenance;
-  const shown = JSON.stringify({ ...fields, principal, isAdministrator }, (name, value) => {
-    if (name === "scope" && typeof value === "object") return value.site || undefined;
-    return value === "" || value === false || name === "reason" || name === "zoneTransitions" ? undefined : value;
-  });
-  return `${kind} ${shown.replaceAll('"', "")} -> ${result === undefined ? "?" : describeResult(result)}`;
-}
-
-function describeResult(result: CommandResult): string {
-  if (result.kind === "refused") return `${result.code}: ${result.detail}`;
-  const isRepeat = ("replayed" in result && result.replayed) || ("repeated" in result && result.repeated);
-  const numbers = numbersIn(result).map(({ counter, text }) => text || counter);
-  return [result.kind, ...numbers, ...(isRepeat ? ["(again)"] : [])].join(" ");
 }

@@ -1,4 +1,4 @@
-import type { CommandResult } from "../../../src/sequence/command.js";
+import type { Command, CommandResult } from "../../../src/sequence/command.js";
 import { numberRenderer } from "../../../src/sequence/format/render.js";
 import type { Call } from "./books.js";
 
@@ -14,4 +14,21 @@ export function numbersIn(result: CommandResult): Call["numbers"] {
     }
   }
   return numbers;
+}
+
+/** A command without its empty fields, and what its caller got. */
+export function describe({ kind, provenance, ...fields }: Command, result: CommandResult | undefined): string {
+  const { principal, isAdministrator } = provenance;
+  const shown = JSON.stringify({ ...fields, principal, isAdministrator }, (name, value) => {
+    if (name === "scope" && typeof value === "object") return value.site || undefined;
+    return value === "" || value === false || name === "reason" || name === "zoneTransitions" ? undefined : value;
+  });
+  return `${kind} ${shown.replaceAll('"', "")} -> ${result === undefined ? "?" : describeResult(result)}`;
+}
+
+function describeResult(result: CommandResult): string {
+  if (result.kind === "refused") return `${result.code}: ${result.detail}`;
+  const isRepeat = ("replayed" in result && result.replayed) || ("repeated" in result && result.repeated);
+  const numbers = numbersIn(result).map(({ counter, text }) => text || counter);
+  return [result.kind, ...numbers, ...(isRepeat ? ["(again)"] : [])].join(" ");
 }

@@ -11,16 +11,20 @@ export interface LivesOptions {
   readonly count: number;
   /** Reduce a failing life to a few calls. */
   readonly shrinks: boolean;
-  /** Called after each life that holds. */
+  /** Called after each life that holds, but not while a failure is being shrunk. */
   readonly onLife?: (run: LifeRun) => void;
 }
 
 /** Plays random lives. Returns the calls of the first that fails and what went wrong, or undefined if all hold. */
 export async function playLives({ seed, count, shrinks, onLife }: LivesOptions): Promise<string | undefined> {
+  let hasFailed = false;
   const property = fc.asyncProperty(lives(LEVELS), async (life) => {
     const run = new LifeRun();
-    await run.play(life);
-    onLife?.(run);
+    await run.play(life).catch((error) => {
+      hasFailed = true;
+      throw error;
+    });
+    if (!hasFailed) onLife?.(run);
   });
   const outcome = await fc.check(property, { seed, numRuns: count, unbiased: true, endOnFailure: !shrinks });
   if (!outcome.failed) return undefined;

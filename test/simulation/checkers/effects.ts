@@ -7,9 +7,8 @@ import { FullNumbers } from "./full-numbers.js";
 import { ClosingModel } from "./models/closing.js";
 import { DefinitionModel } from "./models/definition.js";
 import { MemoModel } from "./models/idempotency.js";
-import { ImportModel } from "./models/import.js";
+import { isOfLife, LifeModel } from "./models/life.js";
 import { SeriesModel } from "./models/series.js";
-import { SlotModel } from "./models/slot.js";
 import type { ReportViolation } from "./violation.js";
 
 /**
@@ -25,23 +24,15 @@ export class Effects {
   readonly #owners = new WeakMap<object, Effect>();
   readonly series: SeriesModel;
   readonly memos: MemoModel;
-  readonly slots: SlotModel;
+  readonly lives: LifeModel;
   readonly #models: readonly { applied(effect: Effect): void }[];
 
   constructor(report: ReportViolation) {
     this.#report = report;
     this.series = new SeriesModel(report);
     this.memos = new MemoModel(report);
-    this.slots = new SlotModel(report);
-    this.#models = [
-      this.memos,
-      this.series,
-      this.slots,
-      new DefinitionModel(report),
-      new FullNumbers(report),
-      new ClosingModel(report),
-      new ImportModel(report),
-    ];
+    this.lives = new LifeModel(report);
+    this.#models = [this.series, new DefinitionModel(report), new FullNumbers(report), new ClosingModel(report)];
   }
 
   get count(): number {
@@ -99,7 +90,7 @@ export class Effects {
       this.#report("at most once", `${attempt} acted in entry ${earlier.index} and again at ${index}-${ordinal}`);
     }
     this.#byAttempt.set(attempt, effect);
-    for (const model of this.#models) model.applied(effect);
+    for (const model of [this.memos, this.lives, ...(isOfLife(effect) ? [] : this.#models)]) model.applied(effect);
     return effect;
   }
 

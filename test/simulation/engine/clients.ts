@@ -164,12 +164,9 @@ export class Clients {
       correlationId: id,
       requestId: "",
     };
-    const payload = encodeCommand(
-      kind.command(step, provenance, this.#world.effects.slots.reservations(step.prefix)),
-      this.#writer,
-    );
+    const command = kind.command(step, provenance, this.#world.effects.lives);
     const isJoint = step.kind === JOINT.name;
-    if (isJoint && replica.level < JOINT_LEVEL) {
+    if (command === undefined || (isJoint && replica.level < JOINT_LEVEL)) {
       this.#end(attempt);
       this.#answer(attempt, "NOT_EXECUTED");
       return;
@@ -179,6 +176,7 @@ export class Clients {
       this.#createProduct(attempt, replica);
       return;
     }
+    const payload = encodeCommand(command, this.#writer);
     const joined =
       product === undefined ? [] : [{ machine: INVENTORY_MACHINE_ID, payload: stockChange(step, product) }];
     replica.propose({ machine: SEQUENCE_MACHINE_ID, payload, joined }, step.deadlineMs, {

@@ -23,7 +23,7 @@ export interface DrawnOutcome {
   readonly messageId: string;
 }
 
-const TOLD_BY_MODELS: ReadonlySet<OperationStep["kind"]> = new Set(["slots", "joint", "takeOver"]);
+const TOLD_BY_MODELS: ReadonlySet<OperationStep["kind"]> = new Set(["life", "joint"]);
 
 /** @param answer a result, or the code of a failure */
 export function outcomeOf(step: OperationStep, answer: CommandResult | string): Outcome {

@@ -5,6 +5,7 @@ import type { StateBuilder, StateStore } from "../../../src/raft/storage/state-s
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { decodeCommand, type InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
+import { MANUAL_LEVEL } from "../../sequence/model/books.js";
 import { HEADER_KEY } from "../checkers/state-rows.js";
 import type { World, WorldNode } from "./world.js";
 
@@ -115,6 +116,10 @@ export function watchMachine(world: World, node: WorldNode, machine: SequenceMac
     const applied = apply(payload, context);
     world.effects.applied(node.id, payload, context, applied.result, applied.record);
     return applied;
+  };
+  machine.onFailure = ({ index }, error) => {
+    // Older levels keep their faults, which the cluster survives.
+    if (world.effects.lives.level >= MANUAL_LEVEL) world.report("rules don't throw", `entry ${index}: ${error.stack}`);
   };
   const outcomeOf = machine.outcomeOf.bind(machine);
   machine.outcomeOf = (payload, record, context) => {

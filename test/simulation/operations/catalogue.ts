@@ -3,12 +3,11 @@ import { CLOSE_PERIOD } from "./close-period.js";
 import { CONFIGURE } from "./configure.js";
 import { BATCH, DRAW } from "./draw.js";
 import { JOINT } from "./joint.js";
+import { LIFE } from "./life.js";
 import type { CommandKind, ReadKind } from "./operation-kind.js";
 import { RESET } from "./reset.js";
 import { SEED } from "./seed.js";
 import { SET_CLOCK_BACK } from "./set-clock-back.js";
-import { SLOTS } from "./slots.js";
-import { TAKE_OVER } from "./take-over.js";
 
 /** Every kind of command and of read; a new one is a file and a line. */
 export const COMMANDS: readonly CommandKind[] = [
@@ -19,9 +18,8 @@ export const COMMANDS: readonly CommandKind[] = [
   CLOSE_PERIOD,
   SEED,
   SET_CLOCK_BACK,
-  SLOTS,
+  LIFE,
   JOINT,
-  TAKE_OVER,
 ];
 
 export const READS: readonly ReadKind[] = [

@@ -23,11 +23,8 @@ export const PERIODIC = ["YEARLY", "MONTHLY"] as const;
 /** The same with periods that a cluster knows only once all members run the newest version. */
 const LATER_PERIODIC = ["WEEKLY", "QUARTERLY", "FISCAL"] as const;
 
-/** Sequences whose numbers are reserved, confirmed, released and declared void; of the first, released ones are drawn again. */
-export const SLOTTED = ["SLOTS-1", "SLOTS-2"] as const;
-
-/** Sequences that go on behind the numbers of an old system. */
-export const IMPORTED = ["OLD-1", "OLD-2"] as const;
+/** Sequences that get every kind of command (life.ts). The first reuses released numbers; the second counts in tens. */
+export const LIVING = ["LIFE-1", "LIFE-2"] as const;
 
 const FIRST_MAXIMUM = 9;
 const PERIODS: Readonly<Record<string, DefinitionChange>> = {
@@ -42,8 +39,8 @@ const PERIODS: Readonly<Record<string, DefinitionChange>> = {
 export function setupOf(prefix: string): DefinitionChange | undefined {
   if (isStepped(prefix)) return { step: 1 };
   if (isBounded(prefix)) return { maximum: FIRST_MAXIMUM };
-  if (isSlotted(prefix)) return { gapPolicy: prefix === SLOTTED[0] ? "reuse" : "keep" };
-  if (isImported(prefix)) return { description: "of an old system" };
+  if (prefix === LIVING[0]) return { ...PERIODS["YEARLY"], gapPolicy: "reuse" };
+  if (prefix === LIVING[1]) return { start: 10, step: 10 };
   return PERIODS[prefix];
 }
 
@@ -51,12 +48,8 @@ export function isStepped(prefix: string): boolean {
   return (STEPPED as readonly string[]).includes(prefix);
 }
 
-export function isSlotted(prefix: string): boolean {
-  return (SLOTTED as readonly string[]).includes(prefix);
-}
-
-export function isImported(prefix: string): boolean {
-  return (IMPORTED as readonly string[]).includes(prefix);
+export function isLiving(prefix: string): boolean {
+  return (LIVING as readonly string[]).includes(prefix);
 }
 
 export function isForm(prefix: string): boolean {

@@ -5,6 +5,7 @@ import { ONE_CALL_LEVEL } from "../../../../src/sequence/draws/idempotency-keys.
 import { keyedDrawKey } from "../../../../src/sequence/machine/codec/row-keys.js";
 import { decodeMemo } from "../../../../src/sequence/machine/codec/rows.js";
 import type { CommandResult, Drawn } from "../../../../src/sequence/result.js";
+import { isLiving } from "../../operations/prefixes.js";
 import type { Effect } from "../effect.js";
 import { SteadyClock } from "../steady-clock.js";
 import type { ReportViolation } from "../violation.js";
@@ -55,7 +56,7 @@ export class MemoModel {
       this.#isSeeded = true;
       this.#settings = command;
     }
-    if (command.kind !== "draw") return;
+    if (command.kind !== "draw" || isLiving(command.prefix)) return;
     const fault = this.#faultOf(command, result);
     if (fault !== undefined) this.#report("one key, one range", `${attempt} on ${command.prefix} ${fault}`);
   }
@@ -118,7 +119,8 @@ export class MemoModel {
   /** At the end, all at one applied index: every key that counts has its row on every node. */
   compareRows(nodes: readonly { readonly id: number; readonly rows: readonly DiskRow[] }[]): void {
     for (const { id, rows } of nodes) {
-      const found = new Map(rows.filter(([key]) => key.startsWith(KEY_ROWS)));
+      // Keys of other callers belong to the ledger (life.ts).
+      const found = new Map(rows.filter(([key]) => key.startsWith(KEY_ROWS) && key.includes("/anonymous/")));
       for (const [key, { drawn, expiresAt }] of this.#keys) {
         const row = found.get(key);
         found.delete(key);

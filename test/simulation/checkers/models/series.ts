@@ -1,7 +1,7 @@
 import type { Command } from "../../../../src/sequence/command.js";
 import type { Definition } from "../../../../src/sequence/definition/definition.js";
 import type { Drawn, ResetDone } from "../../../../src/sequence/result.js";
-import { isBounded, isForm, isImported, isSlotted } from "../../operations/prefixes.js";
+import { isBounded, isForm } from "../../operations/prefixes.js";
 import type { Effect } from "../effect.js";
 import type { ReportViolation } from "../violation.js";
 
@@ -35,8 +35,6 @@ export class SeriesModel {
   }
 
   applied({ command, result, index, attempt }: Effect): void {
-    // Their numbers come back, or come in from elsewhere (slot.ts, import.ts).
-    if ("prefix" in command && (isSlotted(command.prefix) || isImported(command.prefix))) return;
     if (result.kind === "drawn") {
       if (command.kind !== "draw") this.#report("slots in order", `${attempt} drew without asking for a draw`);
       if (!result.replayed) this.#drawn(result, index, attempt);

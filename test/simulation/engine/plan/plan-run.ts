@@ -4,11 +4,10 @@ import { ALL_CLOCKS_LEAP } from "../../faults/all-clocks-leap.js";
 import { FAULTS } from "../../faults/catalogue.js";
 import { COMMANDS, READS } from "../../operations/catalogue.js";
 import { JOINT } from "../../operations/joint.js";
+import { LIFE } from "../../operations/life.js";
 import { JUMPING, readablePrefix } from "../../operations/prefixes.js";
-import { SLOTS } from "../../operations/slots.js";
 import { Random } from "../random.js";
 import type { FaultStep, OperationStep, Plan } from "./plan.js";
-import { planImports } from "./plan-import.js";
 
 /**
  * Bytes per second. Lower than a node's configuration allows, so that faults hit the transfer of a small state. It must still
@@ -82,32 +81,31 @@ export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
     operations: [
       ...planSeeds(random, settings, nodeCount),
       ...planOperations(random, { nodeCount, chaosMs, epochMs }),
-      ...planSlotCalls(new Random(seed, "slots"), { nodeCount, chaosMs, epochMs }),
+      ...planLifeCalls(new Random(seed, "life"), { nodeCount, chaosMs, epochMs }),
       ...planJointCalls(new Random(seed, "joint"), { nodeCount, chaosMs, epochMs }),
-      ...planImports(new Random(seed, "import"), { nodeCount, chaosMs, epochMs, faults }),
     ].map((step, place) => ({ ...step, id: place + 1 })),
   };
 }
 
-const SLOT_CALLS_MAX = 80;
+const LIFE_CALLS_MAX = 180;
 
 /** From a stream of their own: what else happens in a run does not depend on them. */
-function planSlotCalls(
+function planLifeCalls(
   random: Random,
   { nodeCount, chaosMs, epochMs }: { readonly nodeCount: number; readonly chaosMs: number; readonly epochMs: number },
 ): Omit<OperationStep, "id">[] {
-  return Array.from({ length: random.integer(20, SLOT_CALLS_MAX) }, () => {
-    const prefix = SLOTS.prefix(random);
+  return Array.from({ length: random.integer(60, LIFE_CALLS_MAX) }, () => {
+    const prefix = LIFE.prefix(random);
     return {
       atMs: random.between(1000, chaosMs),
       client: random.integer(1, CLIENTS),
       node: random.integer(1, nodeCount),
       attemptsMax: 1,
       deadlineMs: random.between(500, 3000),
-      kind: SLOTS.name,
+      kind: LIFE.name,
       prefix,
       key: "",
-      settings: SLOTS.plan(random, { prefix, epochMs }),
+      settings: LIFE.plan(random, { prefix, epochMs }),
     };
   });
 }

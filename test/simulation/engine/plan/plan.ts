@@ -16,9 +16,8 @@ export type OperationKind =
   | "closePeriod"
   | "seed"
   | "setClockBack"
-  | "slots"
+  | "life"
   | "joint"
-  | "takeOver"
   | "status"
   | "localStatus";
 

@@ -1,0 +1,45 @@
+import { RULE_MUTANTS } from "../sequence/model/mutants.js";
+import { withMutatedModule } from "./mutants/mirror.js";
+import type { Options } from "./options.js";
+
+type ModelModule = typeof import("../sequence/model/run.js");
+
+const LIVES_PER_SEED = 20;
+
+/** `--model`: plays lives of sequences on one state machine, without a cluster. Returns the exit code. */
+export async function runModel(options: Options, print: (line: string) => void): Promise<number> {
+  if (options.mutant === undefined) return playSeeds(options, print, await import("../sequence/model/run.js"));
+  const mutant = RULE_MUTANTS.find(({ bug }) => bug === options.mutant);
+  if (mutant !== undefined) {
+    return withMutatedModule(mutant, "test/sequence/model/run.js", (model: ModelModule) =>
+      playSeeds(options, print, model),
+    );
+  }
+  print(`There is no mutant ${options.mutant}; there are ${RULE_MUTANTS.map(({ bug }) => bug).join(", ")}.`);
+  return 1;
+}
+
+async function playSeeds(options: Options, print: (line: string) => void, { playLives }: ModelModule): Promise<number> {
+  const { seed: only, from, seeds, minutes, keepGoing } = options;
+  const first = only ?? from;
+  const end = first + (only !== undefined ? 1 : minutes === undefined ? seeds : Number.POSITIVE_INFINITY);
+  const endsAt = performance.now() + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
+  const total = { lives: 0, commands: 0, failures: 0 };
+  let seed = first;
+  for (; seed < end && performance.now() < endsAt && (keepGoing || total.failures === 0); seed++) {
+    const failure = await playLives({
+      seed,
+      count: LIVES_PER_SEED,
+      shrinks: true,
+      onLife: ({ calls }) => {
+        total.lives++;
+        total.commands += calls.length;
+      },
+    });
+    if (failure === undefined) continue;
+    total.failures++;
+    print(`seed ${seed}: FAILED\n${failure}`);
+  }
+  print(`seeds ${first} to ${seed - 1}: ${total.lives} lives, ${total.commands} commands, ${total.failures} failed`);
+  return total.failures === 0 ? 0 : 1;
+}
