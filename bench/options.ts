@@ -77,14 +77,14 @@ export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
-function oneOf<Value extends string>(option: string, text: string, allowed: readonly Value[]): Value {
+export function oneOf<Value extends string>(option: string, text: string, allowed: readonly Value[]): Value {
   const found = allowed.find((value) => value === text);
   if (found === undefined) throw new UsageError(`--${option} takes ${allowed.join(", ")}, not "${text}"`);
   return found;
 }
 
-function wholeNumber(option: string, text: string, most: number): number {
-  const value = /^\d{1,6}$/.test(text) ? Number(text) : 0;
+export function wholeNumber(option: string, text: string, most: number): number {
+  const value = /^\d{1,10}$/.test(text) ? Number(text) : 0;
   if (value < 1 || value > most)
     throw new UsageError(`--${option} takes whole numbers from 1 to ${most}, not "${text}"`);
   return value;

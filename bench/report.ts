@@ -71,7 +71,7 @@ function decimal(value: number | undefined, digits: number): string {
   return value === undefined || !Number.isFinite(value) ? "-" : value.toFixed(digits);
 }
 
-function plainTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
+export function plainTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
   const output = new Table({
     head: [...head],
     style: { head: [], border: [], compact: true },

@@ -30,10 +30,14 @@ export function httpCall({ url, agent, body, headers = {}, timeoutMs }: HttpCall
       });
       response.on("error", (error) => resolve({ kind: "lost", why: error.message }));
       response.on("end", () => {
-        resolve({ kind: "answered", status: response.statusCode ?? 0, body: JSON.parse(text) });
+        try {
+          resolve({ kind: "answered", status: response.statusCode ?? 0, body: JSON.parse(text) });
+        } catch {
+          resolve({ kind: "lost", why: `the response is not JSON: ${text.slice(0, 100)}` });
+        }
       });
     });
-    call.setTimeout(timeoutMs, () => call.destroy(new Error("no answer in time")));
+    call.setTimeout(timeoutMs, () => call.destroy(new Error("timed out")));
     call.on("error", (error: NodeJS.ErrnoException) => {
       if (error.code === "ECONNREFUSED") resolve({ kind: "notSent" });
       else resolve({ kind: "lost", why: error.code ?? error.message });

@@ -1,193 +1,139 @@
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { Agent } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
-import { freePorts } from "../../cluster/free-ports.js";
+import { spawnSync } from "node:child_process";
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { loadavg, tmpdir } from "node:os";
+import { dirname, join } from "node:path";
 import { LaunchError } from "../../cluster/launch-error.js";
-import { LocalCluster } from "../../cluster/launcher.js";
-import { describeExit } from "../../cluster/node-process.js";
-import type { NodePorts } from "../../cluster/ports.js";
-import { ADMIN_KEY } from "../endurance/workshop.js";
-import type { Operation } from "../history/history.js";
-import { judge } from "../history/judge.js";
+import { isInstalled } from "../child.js";
 import { UsageError } from "../options.js";
-import { Customers, judgeOrders, openShop, type Shop, shopEnvironment } from "../shop.js";
-import { type ClientPlan, type Clients, startClients } from "./clients.js";
-import { runFaults, seeded } from "./faults.js";
-import { FaultyPort } from "./faulty-port.js";
-import { httpCall } from "./http-call.js";
+import { machine } from "../report.js";
+import { CHECKS, plant } from "./history.js";
 import { type ChaosOptions, chaosHelp, parseChaosOptions } from "./options.js";
+import { runOrders } from "./orders.js";
+import { type ChaosReport, chaosPage } from "./page.js";
+import { Progress } from "./progress.js";
+import { BUCKET_MS, reportText, type SystemReport, summarize } from "./report.js";
+import { type Run, runSchedule } from "./run.js";
+import { planSchedule } from "./schedule.js";
+import type { System } from "./system.js";
+import { composeFolio } from "./systems/compose-folio.js";
+import { ETCD_VARIANTS, localEtcd } from "./systems/local-etcd.js";
+import { localFolio } from "./systems/local-folio.js";
 
-const HOST = "127.0.0.1";
-const COLD_PREFIXES = ["COLD1", "COLD2", "COLD3", "COLD4"];
+const ROOT = new URL("../../../", import.meta.url);
+const HISTORY_LINES_PER_WRITE = 10_000;
 
-/** Two thirds draw singly from one hot sequence, the rest from cold ones, some of them batches; every other one has keys. */
-function plansFor({ clients, nodes }: ChaosOptions): ClientPlan[] {
-  return Array.from({ length: clients }, (_, place) => ({
-    prefix: place % 3 === 2 ? (COLD_PREFIXES[place % COLD_PREFIXES.length] ?? "COLD1") : "HOT",
-    node: (place % nodes) + 1,
-    isKeyed: place % 2 === 0,
-    count: place % 5 === 4 ? 7 : 1,
-  }));
+function say(text: string): void {
+  process.stdout.write(`${text}\n`);
 }
 
-/** One more draw per sequence: whatever happened, all of it lies before. */
-async function lastDraws(cluster: LocalCluster, clients: Clients): Promise<Map<string, readonly Operation[]>> {
-  const agent = new Agent({ keepAlive: true });
-  const histories = new Map<string, readonly Operation[]>();
-  for (const [prefix, operations] of clients.operations) {
-    const invoked = performance.now();
-    const url = new URL(`${cluster.rest(1)}/api/v1/next`);
-    const call = await httpCall({ url, agent, body: { prefix }, timeoutMs: 15_000 });
-    if (call.kind !== "answered" || call.status !== 200) throw new Error(`the last draw from ${prefix} failed`);
-    const { counter } = call.body as { readonly counter: number };
-    const outcome = { kind: "drawn", epoch: 0, first: counter, last: counter } as const;
-    const last: Operation = {
-      kind: "draw",
-      id: `${prefix}-last`,
-      count: 1,
-      invoked,
-      returned: performance.now(),
-      outcome,
-    };
-    histories.set(prefix, [...operations, last]);
-  }
-  agent.destroy();
-  return histories;
+function folioVersion(): string {
+  const { version } = JSON.parse(readFileSync(new URL("package.json", ROOT), "utf8")) as { readonly version: string };
+  // Without this check, git would report the commit of any repository that the files were unpacked into.
+  if (!existsSync(new URL(".git", ROOT))) return version;
+  const git = spawnSync("git", ["rev-parse", "--short", "HEAD"], { cwd: ROOT, encoding: "utf8" });
+  return git.status === 0 ? `${version}, commit ${git.stdout.trim()}` : version;
 }
 
-/** @returns what is wrong, in sentences */
-async function disagreements(cluster: LocalCluster, prefixes: Iterable<string>): Promise<string[]> {
-  const faults: string[] = [];
-  const agent = new Agent({ keepAlive: true });
-  for (const prefix of prefixes) {
-    const counters = new Set<unknown>();
-    for (const id of cluster.ids) {
-      const url = new URL(`${cluster.rest(id)}/api/v1/status/${prefix}`);
-      const call = await httpCall({ url, agent, timeoutMs: 15_000 });
-      counters.add(call.kind === "answered" ? (call.body as { current_counter?: number }).current_counter : call.kind);
+/** Fails now, instead of after the run, if etcd is missing or a file can't be written. */
+function prepareRun(options: ChaosOptions): void {
+  if (options.againstEtcd && !isInstalled("etcd"))
+    throw new UsageError("--against etcd needs the program etcd on the PATH");
+  for (const option of ["page", "json", "history"] as const) {
+    const path = options[option];
+    if (path === undefined) continue;
+    try {
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, "");
+    } catch (error) {
+      throw new UsageError(`--${option} can't be written: ${(error as Error).message}`);
     }
-    if (counters.size !== 1) faults.push(`${prefix} stands at ${[...counters].join(", ")}, depending on the node`);
   }
-  agent.destroy();
-  return faults;
 }
 
-/** One before each node's peer port, by node. */
-async function openPeerPorts(nodes: number, ports: (id: number) => NodePorts): Promise<Map<number, FaultyPort>> {
-  const opened = new Map<number, FaultyPort>();
-  for (let id = 1; id <= nodes; id++) opened.set(id, await FaultyPort.open(ports(id).peer, HOST));
-  return opened;
-}
-
-/** The founders as this one is to know them: the others by what stands before them, itself by where it listens. */
-function peersOf(own: number, peerPorts: ReadonlyMap<number, FaultyPort>, ports: (id: number) => NodePorts): string {
-  const known = [...peerPorts].map(([id, { number }]) => ({ id, port: id === own ? ports(id).peer : number }));
-  return known.map(({ id, port }) => `${id}=${HOST}:${port}`).join(",");
-}
-
-interface Run {
-  readonly options: ChaosOptions;
-  /** Until the signal is aborted. @returns how many faults there were */
-  readonly inflict: (signal: AbortSignal) => Promise<number>;
-  readonly say: (text: string) => void;
-}
-
-/** @returns what is wrong */
-async function draw(cluster: LocalCluster, { options, inflict, say }: Run): Promise<readonly string[]> {
-  const clients = startClients(cluster, plansFor(options));
-  const ending = new AbortController();
-  const inflicted = inflict(ending.signal);
-  await Promise.race([pause(options.seconds * 1000), inflicted]);
-  ending.abort();
-  const faultCount = await inflicted;
-  await clients.stop();
-  await Promise.all(cluster.ids.map((id) => cluster.ready(id)));
-  const histories = await lastDraws(cluster, clients);
-  const faults: string[] = [];
-  for (const [prefix, operations] of histories) {
-    const verdict = judge({ start: 1, step: 1, operations });
-    if (verdict.kind === "broken") faults.push(`${prefix}: ${verdict.rule}: ${verdict.message}`);
+function appendHistory(path: string, { system, calls }: Run): void {
+  for (let first = 0; first < calls.length; first += HISTORY_LINES_PER_WRITE) {
+    const lines = calls
+      .slice(first, first + HISTORY_LINES_PER_WRITE)
+      .map((call) => JSON.stringify({ system, ...call }));
+    appendFileSync(path, `${lines.join("\n")}\n`);
   }
-  faults.push(...(await disagreements(cluster, histories.keys())));
-  report({ clients, faultCount, faults, say });
-  return faults;
 }
 
-/** @returns what is wrong */
-async function order(shop: Shop, { options, inflict, say }: Run): Promise<readonly string[]> {
-  const customers = new Customers(shop, { clients: options.clients, draws: options.orders });
-  const ending = new AbortController();
-  const inflicted = inflict(ending.signal);
-  await Promise.race([customers.finish(), inflicted]);
-  ending.abort();
-  const faultCount = await inflicted;
-  await Promise.all(shop.cluster.ids.map((id) => shop.cluster.ready(id)));
-  await customers.finish();
-  const { count, cancelled, faults } = await judgeOrders(shop, customers);
-  say(`${faultCount} faults; ${count} orders placed, ${cancelled} of them cancelled`);
-  if (faults.length === 0) say("each order has its number and its pieces, and nobody else has them");
-  for (const fault of faults) say(`WRONG: ${fault}`);
-  return faults;
+function chooseSystems({ compose, againstEtcd, nodes, image }: ChaosOptions): ((folder: string) => Promise<System>)[] {
+  if (compose) return [(folder) => composeFolio(folder, nodes, image)];
+  const others = ETCD_VARIANTS.map((variant) => (folder: string) => localEtcd(folder, nodes, variant));
+  return [(folder) => localFolio(folder, nodes), ...(againstEtcd ? others : [])];
+}
+
+/** @returns whether every check passed */
+async function runDraws(folder: string, options: ChaosOptions): Promise<boolean> {
+  const schedule = planSchedule(options, options.seconds);
+  const systems: SystemReport[] = [];
+  let pace: Run | undefined;
+  for (const [position, create] of chooseSystems(options).entries()) {
+    const system = await create(join(folder, `system-${position + 1}`));
+    say(
+      `starting ${system.name}${options.compose && options.image === undefined ? ", after building its image" : ""} ...`,
+    );
+    let run: Run;
+    try {
+      await system.start();
+      run = await runSchedule(system, { ...options, schedule, pace, progress: new Progress(process.stdout) });
+    } finally {
+      await system.stop();
+    }
+    if (position === 0 && options.plant !== undefined) run = { ...run, calls: plant(run.calls, options.plant) };
+    pace ??= run;
+    if (options.history !== undefined) appendHistory(options.history, run);
+    const summary = summarize(run);
+    systems.push(summary);
+    say(reportText(summary));
+  }
+  const { command, clients, rate, plant: planted } = options;
+  const context = {
+    at: new Date().toISOString(),
+    version: folioVersion(),
+    machine: machine(),
+    load: loadavg()[0] ?? 0,
+  };
+  const report: ChaosReport = {
+    ...context,
+    command,
+    clients,
+    rate,
+    planted,
+    checks: CHECKS,
+    bucketMs: BUCKET_MS,
+    systems,
+  };
+  writeFileSync(options.page, chaosPage(report));
+  if (options.json !== undefined) writeFileSync(options.json, `${JSON.stringify(report)}\n`);
+  say(`page: ${options.page}`);
+  return systems.every(({ verdict }) => verdict === "correct");
 }
 
 /** @returns the exit code */
 async function chaos(options: ChaosOptions): Promise<number> {
-  const say = (text: string) => process.stdout.write(`${text}\n`);
-  const commit = execFileSync("git", ["rev-parse", "--short", "HEAD"], { encoding: "utf8" }).trim();
+  if (options.orders === 0) prepareRun(options);
   say(
-    `seed ${options.seed}, commit ${commit}, ${options.nodes} nodes, ${options.clients} clients, ${options.seconds} s`,
+    `seed ${options.seed}, Folio ${folioVersion()}, ${options.nodes} nodes, ${options.clients} clients, ${options.seconds} s`,
   );
-  const dataDir = mkdtempSync(join(tmpdir(), "folio-chaos-"));
-  const faults: string[] = [];
-  // The second half is for users, orders and stock.
-  const ports = await freePorts(2 * options.nodes, HOST);
-  const more = (id: number) => ports(options.nodes + id);
-  const peerPorts = await openPeerPorts(options.nodes, ports);
-  const cluster = new LocalCluster({
-    nodes: options.nodes,
-    dataDir,
-    ports,
-    env: (id) => ({
-      LOG_LEVEL: "info",
-      PEERS: peersOf(id, peerPorts, ports),
-      ...(options.orders === 0 ? {} : { ...shopEnvironment(more(id)), ADMIN_API_KEYS: ADMIN_KEY }),
-    }),
-    readyMs: 60_000,
-    onUnexpectedExit: (exit) => faults.push(describeExit(exit)),
-  });
-  try {
-    await cluster.start();
-    const inflict = (signal: AbortSignal) =>
-      runFaults({ cluster, peerPorts, faults: options.faults, random: seeded(options.seed), say }, signal);
-    const run = { options, inflict, say };
-    const found = await (options.orders > 0 ? order(await openShop(cluster, more), run) : draw(cluster, run));
-    // Those of the nodes that ended by themselves.
-    for (const fault of faults) say(`WRONG: ${fault}`);
-    faults.push(...found);
-  } finally {
-    await cluster.stop();
-    for (const port of peerPorts.values()) await port.close();
-    if (faults.length === 0) rmSync(dataDir, { recursive: true, force: true });
-    else say(`The nodes' logs and data stay in ${dataDir}.`);
+  const folder = mkdtempSync(join(tmpdir(), "folio-chaos-"));
+  const removeFolder = () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => {
+      // Each system has an exit handler that ends its nodes. This one is added last, so it runs after them.
+      process.on("exit", removeFolder).exit(130);
+    });
   }
-  return faults.length === 0 ? 0 : 1;
-}
-
-function report(run: {
-  readonly clients: Clients;
-  readonly faultCount: number;
-  readonly faults: readonly string[];
-  readonly say: (text: string) => void;
-}): void {
-  const { clients, faultCount, faults, say } = run;
-  const outcomes = [...clients.outcomes].sort().map(([name, count]) => `${name}: ${count}`);
-  say(`${faultCount} faults; ${clients.drawn} numbers drawn; calls ended as ${outcomes.join(", ")}`);
-  say(`the slowest draw that was answered took ${Math.round(clients.longestMs)} ms`);
-  if (faults.length === 0) say("every history is linearizable, and all nodes agree");
-  for (const fault of faults) say(`WRONG: ${fault}`);
+  let isCorrect = false;
+  try {
+    isCorrect = await (options.orders > 0 ? runOrders(folder, options, say) : runDraws(folder, options));
+  } finally {
+    if (isCorrect) removeFolder();
+    else say(`The nodes' logs and data are kept in ${folder}.`);
+  }
+  return isCorrect ? 0 : 1;
 }
 
 try {

@@ -1,83 +1,120 @@
 import { parseArgs } from "node:util";
-import { UsageError } from "../options.js";
+import { oneOf, UsageError, wholeNumber } from "../options.js";
+import { PLANTS, type Plant } from "./history.js";
+import { FAULT_KINDS, FAULTS, type FaultKind, type ScheduleOptions, TARGETS } from "./schedule.js";
+import { COMPOSE_FAULTS } from "./systems/compose-folio.js";
 
-export const faultNames = ["kill", "stop", "term", "kill-all", "cut", "hold", "one-way", "slow"] as const;
-export type FaultName = (typeof faultNames)[number];
-
-export interface ChaosOptions {
+export interface ChaosOptions extends ScheduleOptions {
   readonly seconds: number;
-  readonly nodes: number;
   readonly clients: number;
-  /** Decides which fault comes when and where; the processes themselves are as random as they are. */
-  readonly seed: number;
-  readonly faults: readonly FaultName[];
-  /** So many orders are placed instead of numbers drawn; 0: none. */
+  readonly rate: number;
+  /** Place this many orders instead of drawing numbers; 0 for none. */
   readonly orders: number;
+  readonly againstEtcd: boolean;
+  readonly compose: boolean;
+  readonly image: string | undefined;
+  readonly plant: Plant | undefined;
+  readonly page: string;
+  readonly json: string | undefined;
+  readonly history: string | undefined;
+  /** Repeats the run with the same schedule. */
+  readonly command: string;
 }
 
 export const chaosHelp = `Usage: npm run chaos [-- OPTIONS]
 
-Starts a cluster of real processes on free loopback ports, draws numbers from all its nodes, and meanwhile kills,
-stops and restarts nodes and disturbs the links between them. At the end every node is back, and the history of every sequence is judged: no number
-twice, no gap that nobody can explain, real-time order. The exit code is 1 if anything is wrong.
+Starts a cluster on free loopback ports, calls it over REST and gRPC while nodes, links, disks and clocks fail, and
+checks every response. Writes a page with the verdict and plots. Exits with 1 if a check fails. See bench/README.md.
 
 Options:
-  --seconds N        how long (default 30)
+  --seconds N        how long the schedule is (default 56); slow restarts make it longer
   --nodes 3|5        (default 3)
-  --clients N        clients drawing at once (default 24)
-  --seed N           which fault comes when and where (default: random, printed)
-  --faults LIST      of ${faultNames.join(",")} (default: all)
-                     kill: SIGKILL of one node; stop: SIGSTOP for some seconds; term: SIGTERM; kill-all: SIGKILL of all;
-                     cut: connections between nodes break and are refused; hold: all that is sent is late; one-way: what
-                     is sent in one direction is late; slow: every piece takes 40 ms
-  --orders N         place so many orders instead, some unpaid, cancelled or returned, however long it takes: each number
-                     has its invoice, credit note or reason, and stock is right to the piece
+  --clients N        callers, each with its own connections (default 24); 12 cover every kind of call
+  --rate N           calls per second from all callers (default 300)
+  --seed N           decides the schedule (default: random, and printed)
+  --faults LIST      the kinds of fault (default: all)
+${FAULT_KINDS.map((kind) => `                       ${kind.padEnd(10)} ${FAULTS[kind]}`).join("\n")}
+  --target ROLE      leader, follower or any (default: any, which hits the leader two times in three)
+  --against etcd     also run etcd, once with its default timeouts and once with Folio's
+  --compose          run docker-compose.yml as a separate project; faults: ${COMPOSE_FAULTS.join(", ")}
+  --image NAME       with --compose, use this image instead of building one
+  --page FILE        the page (default dist/chaos.html)
+  --json FILE        also write the page's data as JSON
+  --history FILE     write every call as a line of JSON
+  --plant KIND       falsify one response to see the checks fail: ${PLANTS.join(" or ")}
+  --orders N         place this many orders instead, and check their invoices, credit notes and stock; writes no page
   --help             this text
 `;
 
-export function wholeNumber(option: string, text: string, most: number): number {
-  const value = /^\d{1,10}$/.test(text) ? Number(text) : 0;
-  if (value < 1 || value > most) {
-    throw new UsageError(`--${option} takes whole numbers from 1 to ${most}, not "${text}"`);
-  }
-  return value;
-}
+const FORMER_NAMES: ReadonlyMap<string, FaultKind> = new Map([
+  ["stop", "pause"],
+  ["hold", "partition"],
+]);
+const NOT_WITH_ORDERS = ["rate", "against", "compose", "page", "json", "history", "plant"] as const;
+/** These options don't change what happens in a run. */
+const OUTPUTS = ["page", "json", "history"];
+/** The whole history is kept in memory. */
+const CALLS_MAX = 2_000_000;
 
-function faultsOf(text: string): FaultName[] {
-  return text.split(",").map((name) => {
-    const fault = faultNames.find((known) => known === name.trim());
-    if (fault === undefined) throw new UsageError(`--faults takes ${faultNames.join(", ")}, not "${name}"`);
-    return fault;
-  });
-}
-
-/** @returns undefined when only help was asked for; @throws UsageError */
-export function parseChaosOptions(parameters: readonly string[]): ChaosOptions | undefined {
+function readArguments(parameters: readonly string[]) {
   const text = { type: "string" } as const;
+  const flag = { type: "boolean" } as const;
   const options = {
-    seconds: text,
-    nodes: text,
-    clients: text,
-    seed: text,
-    faults: text,
-    orders: text,
-    help: { type: "boolean" },
+    ...{ seconds: text, nodes: text, clients: text, rate: text, seed: text, faults: text, target: text, orders: text },
+    ...{ against: text, compose: flag, image: text, page: text, json: text, history: text, plant: text, help: flag },
   } as const;
-  let values: ReturnType<typeof parseArgs<{ options: typeof options }>>["values"];
   try {
-    ({ values } = parseArgs({ args: [...parameters], options, strict: true }));
+    return parseArgs({ args: [...parameters], options }).values;
   } catch (error) {
     throw new UsageError(error instanceof Error ? error.message : String(error));
   }
+}
+
+function commandLine(values: Readonly<Record<string, string | boolean>>): string {
+  const quoted = (value: string) => (/^[\w,.:/@-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`);
+  const words = Object.entries(values)
+    .filter(([name]) => !OUTPUTS.includes(name))
+    .map(([name, value]) => (typeof value === "string" ? `--${name} ${quoted(value)}` : `--${name}`));
+  return `npm run chaos -- ${words.join(" ")}`;
+}
+
+function rejectConflicts(values: ReturnType<typeof readArguments>): void {
+  const clash = "orders" in values ? NOT_WITH_ORDERS.find((name) => name in values) : undefined;
+  if (clash !== undefined) throw new UsageError(`--${clash} can't be combined with --orders`);
+  if ("image" in values && !("compose" in values)) throw new UsageError("--image needs --compose");
+  if ("compose" in values && "against" in values) {
+    throw new UsageError("--against can't be combined with --compose: only Folio would run in containers");
+  }
+}
+
+/** @returns undefined for --help; @throws UsageError */
+export function parseChaosOptions(parameters: readonly string[]): ChaosOptions | undefined {
+  const values = readArguments(parameters);
   if (values.help === true) return undefined;
-  const nodes = wholeNumber("nodes", values.nodes ?? "3", 5);
-  if (nodes !== 3 && nodes !== 5) throw new UsageError(`--nodes takes 3 or 5, not "${nodes}"`);
+  const nodes = values.nodes ?? "3";
+  if (nodes !== "3" && nodes !== "5") throw new UsageError(`--nodes takes 3 or 5, not "${nodes}"`);
+  rejectConflicts(values);
+  const compose = values.compose === true;
+  const kinds = compose ? COMPOSE_FAULTS : FAULT_KINDS;
+  const readFault = (name: string) => oneOf("faults", FORMER_NAMES.get(name.trim()) ?? name.trim(), kinds);
+  const seed = values.seed ?? String(1 + Math.floor(Math.random() * 999_999));
+  const seconds = wholeNumber("seconds", values.seconds ?? "56", 3600);
   return {
-    seconds: wholeNumber("seconds", values.seconds ?? "30", 3600),
-    nodes,
+    seconds,
+    nodes: Number(nodes),
     clients: wholeNumber("clients", values.clients ?? "24", 1000),
-    seed: wholeNumber("seed", values.seed ?? String(1 + Math.floor(Math.random() * 999_999)), 4_294_967_295),
+    rate: wholeNumber("rate", values.rate ?? "300", Math.min(20_000, Math.floor(CALLS_MAX / seconds))),
+    seed: wholeNumber("seed", seed, 4_294_967_295),
+    faults: values.faults?.split(",").map(readFault) ?? kinds,
+    target: oneOf("target", values.target ?? "any", TARGETS),
     orders: values.orders === undefined ? 0 : wholeNumber("orders", values.orders, 1_000_000),
-    faults: faultsOf(values.faults ?? faultNames.join(",")),
+    againstEtcd: values.against !== undefined && oneOf("against", values.against, ["etcd"]) === "etcd",
+    compose,
+    image: values.image,
+    plant: values.plant === undefined ? undefined : oneOf("plant", values.plant, PLANTS),
+    page: values.page ?? "dist/chaos.html",
+    json: values.json,
+    history: values.history,
+    command: commandLine({ ...values, seed }),
   };
 }

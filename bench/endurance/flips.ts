@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
-import { seeded } from "../chaos/faults.js";
+import { seeded } from "../random.js";
 import { type Damage, drawDamage, inflictDamage } from "./damage.js";
 import { makeOrigins, type Origin } from "./origin.js";
 import type { Facts, ProbeAnswer, ProbeQuestion } from "./probe.js";

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { serves } from "../../cluster/readiness.js";
-import { seeded } from "../chaos/faults.js";
+import { seeded } from "../random.js";
 import { getJson, until } from "./asking.js";
 import { faultsOf, startCallers } from "./callers.js";
 import { fill } from "./fill.js";

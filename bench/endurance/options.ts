@@ -1,6 +1,5 @@
 import { parseArgs } from "node:util";
-import { wholeNumber } from "../chaos/options.js";
-import { UsageError } from "../options.js";
+import { UsageError, wholeNumber } from "../options.js";
 import type { Parameters, Scenario } from "./scenario.js";
 
 export interface EnduranceOptions {

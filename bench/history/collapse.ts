@@ -22,14 +22,14 @@ export interface Collapsed {
   readonly known: readonly KnownDraw[];
   readonly unknown: readonly UnknownDraw[];
   /** Two successes of one id that differ. */
-  readonly contradiction: string | undefined;
+  readonly contradiction: { readonly id: string; readonly message: string } | undefined;
 }
 
 /** Attempts of one id become one draw: invoked with the earliest, returned with the earliest success. */
 export function collapseDraws(operations: readonly Operation[], step: number): Collapsed {
   const known: KnownDraw[] = [];
   const unknown: UnknownDraw[] = [];
-  let contradiction: string | undefined;
+  let contradiction: Collapsed["contradiction"];
   for (const [id, attempts] of attemptsById(operations)) {
     const invoked = attempts.reduce(
       (earliest, attempt) => Math.min(earliest, attempt.invoked),
@@ -41,7 +41,8 @@ export function collapseDraws(operations: readonly Operation[], step: number): C
       continue;
     }
     const different = others.find((other) => textOf(other) !== textOf(first));
-    if (different !== undefined) contradiction ??= `${id} was answered ${textOf(first)} and ${textOf(different)}`;
+    if (different !== undefined)
+      contradiction ??= { id, message: `${id} was answered ${textOf(first)} and ${textOf(different)}` };
     const returned = others.reduce((earliest, other) => Math.min(earliest, other.returned), first.returned);
     known.push({ ...first, invoked, returned });
   }

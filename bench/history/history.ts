@@ -85,7 +85,13 @@ export interface LocalRead extends Timed {
 
 export type Verdict =
   | { readonly kind: "linearizable" }
-  | { readonly kind: "broken"; readonly rule: JudgeRule; readonly message: string };
+  | {
+      readonly kind: "broken";
+      readonly rule: JudgeRule;
+      readonly message: string;
+      /** The operations that contradict each other, or that lie on both sides of a gap. */
+      readonly ids: readonly string[];
+    };
 
 export type JudgeRule =
   | "one key, one answer"
@@ -98,6 +104,6 @@ export type JudgeRule =
 
 export const LINEARIZABLE: Verdict = { kind: "linearizable" };
 
-export function broken(rule: JudgeRule, message: string): Verdict {
-  return { kind: "broken", rule, message };
+export function broken(rule: JudgeRule, message: string, ids: readonly string[] = []): Verdict {
+  return { kind: "broken", rule, message, ids };
 }

@@ -12,6 +12,8 @@ export interface Hole {
   readonly to: number;
   /** The earliest return after the hole: whatever filled it was invoked by then. */
   readonly deadline: number;
+  /** The ids of the operations below and above the hole. */
+  readonly neighbours?: readonly string[];
 }
 
 /** A reset forward that may have happened. */

@@ -20,10 +20,10 @@ import { type Epoch, isPoint, layTiles, type Tile } from "./tiles.js";
 export function judge(history: SeriesHistory): Verdict {
   const { step, operations } = history;
   const { known, unknown, contradiction } = collapseDraws(operations, step);
-  if (contradiction !== undefined) return broken("one key, one answer", contradiction);
+  if (contradiction !== undefined) return broken("one key, one answer", contradiction.message, [contradiction.id]);
   for (const { id, first, last, step: drawnStep } of known) {
     if (last < first || (last - first) % drawnStep !== 0)
-      return broken("no number twice", `draw ${id} has no proper range`);
+      return broken("no number twice", `draw ${id} has no proper range`, [id]);
   }
   const resets = operations.filter(isKnownReset);
   const reads = operations.filter((operation): operation is LinearizableRead => operation.kind === "read");
@@ -63,9 +63,13 @@ function judgeHoles(
       holes.push({ epoch, isAtLeast: true, from: next, to: next + step, deadline });
     }
   }
-  const filling = fillHoles(holes, steps, { draws, jumps: unknownResets.filter(({ force }) => !force) });
+  const unknown = { draws, jumps: unknownResets.filter(({ force }) => !force) };
+  const filling = fillHoles(holes, steps, unknown);
   if (filling === "undecided") return broken("undecided", "too many ways to fill the holes");
-  return filling === "open" ? broken("no unexplained gap", `nobody can have drawn ${describe(holes)}`) : undefined;
+  if (filling === "filled") return undefined;
+  const culprit = holes.find((_, last) => fillHoles(holes.slice(0, last + 1), steps, unknown) !== "filled") as Hole;
+  const message = `no call can have drawn ${culprit.from + 1} to ${culprit.to} in epoch ${culprit.epoch}`;
+  return broken("no unexplained gap", message, culprit.neighbours);
 }
 
 function isUnknownReset(operation: Operation): operation is ResetAttempt {
@@ -73,23 +77,19 @@ function isUnknownReset(operation: Operation): operation is ResetAttempt {
 }
 
 /** The newest thing invoked so far, walking up the values. */
-interface Newest {
-  readonly invoked: number;
-  readonly what: string;
-}
+type Newest = Pick<Tile, "id" | "what" | "invoked">;
 
 /** Walking up the values: whatever returned before something earlier was invoked is out of order. */
 function judgeRealTime(epochs: readonly Epoch[]): Verdict | undefined {
-  let newest: Newest = { invoked: Number.NEGATIVE_INFINITY, what: "" };
+  let newest: Newest = { invoked: Number.NEGATIVE_INFINITY, id: "", what: "" };
   for (const { opener, tiles } of epochs) {
     if (opener !== undefined) {
-      const { invoked, returned } = opener;
-      const what = `reset ${opener.id}`;
-      if (returned < newest.invoked) return outOfOrder(what, newest.what);
-      if (invoked > newest.invoked) newest = { invoked, what };
+      const reset = { ...opener, what: `reset ${opener.id}` };
+      if (reset.returned < newest.invoked) return outOfOrder(reset, newest);
+      if (reset.invoked > newest.invoked) newest = reset;
     }
     const walked = walkTiles(tiles, newest);
-    if ("kind" in walked) return walked;
+    if (!("what" in walked)) return walked;
     newest = walked;
   }
   return undefined;
@@ -103,14 +103,15 @@ function walkTiles(tiles: readonly Tile[], from: Newest): Newest | Verdict {
   for (const tile of tiles) {
     if (!isPoint(tile) || tile.to !== value) before = newest;
     value = isPoint(tile) ? tile.to : Number.NaN;
-    if (tile.returned < before.invoked) return outOfOrder(tile.what, before.what);
+    if (tile.returned < before.invoked) return outOfOrder(tile, before);
     if (tile.invoked > newest.invoked) newest = tile;
   }
   return newest;
 }
 
-function outOfOrder(later: string, earlier: string): Verdict {
-  return broken("real time", `${later} returned before ${earlier} was invoked, but comes after it by its value`);
+function outOfOrder(later: Newest, earlier: Newest): Verdict {
+  const message = `${later.what} returned before ${earlier.what} was invoked, but comes after it by its value`;
+  return broken("real time", message, [later.id, earlier.id]);
 }
 
 /** The earliest return of a tile and everything behind it: of every tile, and of every whole epoch. */
@@ -178,27 +179,25 @@ function findHoles(
   const { base, tiles, end, deadlines, steps } = epoch;
   const [onlyStep, ...others] = steps;
   let current = base;
-  let last = `the beginning of epoch ${epoch.epoch}`;
-  const reach = (from: number, what: string, deadline: number): Verdict | undefined => {
-    if (from < current) return broken("no number twice", `${what} lies below ${current}, where ${last} ended`);
+  let last = { id: "", what: `the beginning of epoch ${epoch.epoch}` };
+  const reach = (from: number, { id, what }: typeof last, deadline: number): Verdict | undefined => {
+    const neighbours = [last.id, id];
+    if (from < current)
+      return broken("no number twice", `${what} lies below ${current}, where ${last.what} ended`, neighbours);
     // Which slots there are under several steps, filling the hole will show.
     const isOffSlot = others.length === 0 && (from - current) % (onlyStep ?? 1) !== 0;
-    if (isOffSlot) return broken("no unexplained gap", `${what} is on no slot`);
-    if (from > current) holes.push({ epoch: epoch.epoch, isAtLeast: false, from: current, to: from, deadline });
+    if (isOffSlot) return broken("no unexplained gap", `${what} is on no slot`, neighbours);
+    if (from > current)
+      holes.push({ epoch: epoch.epoch, isAtLeast: false, from: current, to: from, deadline, neighbours });
     return undefined;
   };
   for (const tile of tiles) {
-    const fault = reach(tile.from, tile.what, deadlines.ofTile.get(tile) ?? 0);
+    const fault = reach(tile.from, tile, deadlines.ofTile.get(tile) ?? 0);
     if (fault !== undefined) return fault;
     current = tile.to;
-    last = tile.what;
+    last = tile;
   }
   return end === undefined
     ? undefined
-    : reach(end, `the end of epoch ${epoch.epoch}`, deadlines.ofEpoch[epoch.epoch + 1] ?? 0);
-}
-
-function describe(holes: readonly Hole[]): string {
-  const texts = holes.slice(0, 5).map(({ epoch, from, to }) => `${epoch}:(${from}, ${to}]`);
-  return `${texts.join(", ")}${holes.length > 5 ? ` and ${holes.length - 5} more` : ""}`;
+    : reach(end, { id: "", what: `the end of epoch ${epoch.epoch}` }, deadlines.ofEpoch[epoch.epoch + 1] ?? 0);
 }

@@ -10,10 +10,16 @@ export function judgeLocalReads(operations: readonly Operation[]): Verdict | und
     if (before === undefined || before.returned > read.invoked) continue;
     const moved = read.epoch - before.epoch || read.current - before.current;
     if (read.appliedIndex < before.appliedIndex || moved < 0) {
-      return broken("local reads monotonic", `local read ${read.id} shows less than ${before.id} did before it`);
+      return broken("local reads monotonic", `local read ${read.id} shows less than ${before.id} did before it`, [
+        before.id,
+        read.id,
+      ]);
     }
     if (read.appliedIndex === before.appliedIndex && moved !== 0) {
-      return broken("local reads monotonic", `local read ${read.id} shows more than ${before.id} at the same index`);
+      return broken("local reads monotonic", `local read ${read.id} shows more than ${before.id} at the same index`, [
+        before.id,
+        read.id,
+      ]);
     }
   }
   return undefined;

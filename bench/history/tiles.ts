@@ -3,6 +3,7 @@ import type { LinearizableRead } from "./history.js";
 
 /** Something that happened at a known place: it moved the current value from `from` to `to`. */
 export interface Tile {
+  readonly id: string;
   readonly what: string;
   readonly from: number;
   readonly to: number;
@@ -30,7 +31,7 @@ export function layTiles(known: {
     return tiles[epoch] as Tile[];
   };
   for (const { id, epoch, first, last, step, invoked, returned } of known.draws) {
-    at(epoch).push({ what: `draw ${id}`, from: first - step, to: last, invoked, returned });
+    at(epoch).push({ id, what: `draw ${id}`, from: first - step, to: last, invoked, returned });
   }
   for (const reset of known.resets) {
     const { epoch, oldValue } = reset.outcome;
@@ -40,11 +41,11 @@ export function layTiles(known: {
       openers[epoch] = reset;
     } else {
       const { id, newValue, invoked, returned } = reset;
-      of.push({ what: `reset ${id}`, from: oldValue, to: newValue, invoked, returned });
+      of.push({ id, what: `reset ${id}`, from: oldValue, to: newValue, invoked, returned });
     }
   }
   for (const { id, epoch, current, invoked, returned } of known.reads) {
-    at(epoch).push({ what: `read ${id}`, from: current, to: current, invoked, returned });
+    at(epoch).push({ id, what: `read ${id}`, from: current, to: current, invoked, returned });
   }
   return tiles.map((of, epoch) => ({ opener: openers[epoch], tiles: of.sort(byPlace) }));
 }

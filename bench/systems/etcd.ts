@@ -9,6 +9,7 @@ import { ServerProcess } from "./server-process.js";
 
 const HOST = "127.0.0.1";
 const NODES = 3;
+const CALL_MS = 10_000;
 
 /** `put` of a key that asks for what stood there before: its version is the number. */
 export function putWithPrevious(key: string): GrpcCall {
@@ -19,16 +20,47 @@ export function putWithPrevious(key: string): GrpcCall {
   return { path: "/etcdserverpb.KV/Put", frame: frameOf(message.finish()) };
 }
 
-/** Its API as JSON, which it serves on the same port. */
-async function ask<Answer>(url: string, path: string, question: object): Promise<Answer> {
-  const response = await fetch(`${url}${path}`, { method: "POST", body: JSON.stringify(question) });
-  if (!response.ok) throw new Error(`${url}${path} answered ${response.status}`);
-  return (await response.json()) as Answer;
+/** Calls etcd's JSON gateway, which it serves on its client port. */
+export async function callEtcd<Response>(url: string, path: string, body: object): Promise<Response> {
+  const request = { method: "POST", body: JSON.stringify(body), signal: AbortSignal.timeout(CALL_MS) };
+  const response = await fetch(`${url}${path}`, request);
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${url}${path} responded with ${response.status}: ${text}`);
+  return JSON.parse(text) as Response;
 }
 
 interface Status {
   readonly leader?: string;
+  readonly raftTerm: string;
   readonly header: { readonly member_id: string };
+}
+
+export function etcdStatus(url: string): Promise<Status> {
+  return callEtcd(url, "/v3/maintenance/status", {});
+}
+
+export interface EtcdMember {
+  readonly name: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  readonly advertisedPeerUrl: string;
+}
+
+export function spawnEtcd(
+  folder: string,
+  { name, clientUrl, peerUrl, advertisedPeerUrl }: EtcdMember,
+  members: readonly EtcdMember[],
+  flags: readonly string[] = [],
+): ServerProcess {
+  const parameters = [
+    ...["--name", name, "--data-dir", join(folder, name), "--logger", "zap", "--log-level", "error"],
+    ...["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
+    ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", advertisedPeerUrl],
+    ...["--initial-cluster", members.map((member) => `${member.name}=${member.advertisedPeerUrl}`).join(",")],
+    ...flags,
+  ];
+  // Folio's nodes also run in their own sessions, and Linux shares busy processors by session.
+  return new ServerProcess("etcd", parameters, { detached: true });
 }
 
 class EtcdCluster implements RunningSystem {
@@ -59,7 +91,7 @@ class EtcdCluster implements RunningSystem {
 
   async count(counter: string): Promise<number> {
     const key = Buffer.from(counter).toString("base64");
-    const { kvs } = await ask<{ kvs?: { version: string }[] }>(this.#leader, "/v3/kv/range", { key });
+    const { kvs } = await callEtcd<{ kvs?: { version: string }[] }>(this.#leader, "/v3/kv/range", { key });
     return Number(kvs?.[0]?.version ?? 0);
   }
 
@@ -70,7 +102,7 @@ class EtcdCluster implements RunningSystem {
 
 async function leaderAmong(urls: readonly string[]): Promise<string | undefined> {
   for (const url of urls) {
-    const { leader, header } = await ask<Status>(url, "/v3/maintenance/status", {});
+    const { leader, header } = await etcdStatus(url);
     if (leader === header.member_id) return url;
   }
   return undefined;
@@ -86,22 +118,14 @@ export function etcd(generator: LoadGenerator): OtherSystem {
       const ports = await freePorts(NODES, HOST);
       const members = Array.from({ length: NODES }, (_, index) => {
         const { rest, peer } = ports(index + 1);
-        return { name: `n${index + 1}`, client: `http://${HOST}:${rest}`, peer: `http://${HOST}:${peer}` };
+        const peerUrl = `http://${HOST}:${peer}`;
+        return { name: `n${index + 1}`, clientUrl: `http://${HOST}:${rest}`, peerUrl, advertisedPeerUrl: peerUrl };
       });
-      const everybody = members.map(({ name, peer }) => `${name}=${peer}`).join(",");
-      const servers = members.map(
-        ({ name, client, peer }) =>
-          new ServerProcess("etcd", [
-            ...["--name", name, "--data-dir", join(folder, name), "--logger", "zap", "--log-level", "error"],
-            ...["--listen-client-urls", client, "--advertise-client-urls", client],
-            ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-            ...["--initial-cluster", everybody, "--initial-cluster-state", "new"],
-          ]),
-      );
+      const servers = members.map((member) => spawnEtcd(folder, member, members));
       let leader: string | undefined;
-      const urls = members.map(({ client }) => client);
+      const urls = members.map(({ clientUrl }) => clientUrl);
       try {
-        await servers[0]?.comesToAnswer(async () => {
+        await servers[0]?.waitUntil(async () => {
           leader = await leaderAmong(urls);
           return leader !== undefined;
         });

@@ -58,7 +58,7 @@ export async function startPostgresql(
   const all = { listen_addresses: "", unix_socket_directories: folder, ...settings };
   const parameters = Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
   const server = new ServerProcess(join(programs, "postgres"), ["-D", data, ...parameters], options);
-  await server.comesToSay("ready to accept connections");
+  await server.waitForOutput("ready to accept connections");
   const address = { host: folder, port: 5432, user: "folio", database: "postgres" };
   return { address, process: server, stop: () => server.stop("SIGINT") };
 }

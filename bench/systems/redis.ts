@@ -73,7 +73,7 @@ export const redis: OtherSystem = {
       ...["--bind", HOST, "--port", String(port), "--dir", folder],
       ...durable,
     ]);
-    await server.comesToAnswer(async () => {
+    await server.waitUntil(async () => {
       const answer = await runProgram("redis-cli", ["-h", HOST, "-p", String(port), "ping"], GRACE_MS);
       return answer.startsWith("PONG");
     });

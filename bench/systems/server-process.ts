@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 
 const POLL_MS = 20;
-const START_MAX_MS = 20_000;
+const START_MAX_MS = 60_000;
 /** Of what it writes, for the message if it does not start. */
 const LOG_CHARACTERS = 4000;
 
@@ -13,12 +13,19 @@ export class ServerProcess {
   readonly #program: string;
   #log = "";
 
-  constructor(program: string, parameters: readonly string[], options: Pick<SpawnOptions, "cwd" | "uid" | "gid"> = {}) {
+  constructor(
+    program: string,
+    parameters: readonly string[],
+    options: Pick<SpawnOptions, "cwd" | "uid" | "gid" | "detached"> = {},
+  ) {
     this.#program = program;
     this.#child = spawn(program, parameters, { ...options, stdio: ["ignore", "ignore", "pipe"] });
     this.#child.stderr?.on("data", (chunk: Buffer) => {
       this.#log = (this.#log + chunk.toString()).slice(-LOG_CHARACTERS);
     });
+    const kill = () => this.signal("SIGKILL");
+    process.on("exit", kill);
+    this.#child.once("close", () => process.off("exit", kill));
     this.#child.on("error", (error) => {
       this.#log += error.message;
     });
@@ -30,20 +37,20 @@ export class ServerProcess {
     return this.#child.pid;
   }
 
-  get #hasEnded(): boolean {
+  get hasEnded(): boolean {
     return this.#child.pid === undefined || this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
   /** Until it writes the text to its standard error. */
-  comesToSay(text: string): Promise<void> {
-    return this.comesToAnswer(() => Promise.resolve(this.#log.includes(text)));
+  waitForOutput(text: string): Promise<void> {
+    return this.waitUntil(() => Promise.resolve(this.#log.includes(text)));
   }
 
   /** Asks until the answer is yes. @throws Error with what the program wrote, if it ends before or takes too long */
-  async comesToAnswer(asks: () => Promise<boolean>): Promise<void> {
+  async waitUntil(asks: () => Promise<boolean>): Promise<void> {
     const late = performance.now() + START_MAX_MS;
     while (!(await asks().catch(() => false))) {
-      if (this.#hasEnded || performance.now() > late) {
+      if (this.hasEnded || performance.now() > late) {
         await this.stop("SIGKILL");
         throw new Error(`${this.#program} does not start: ${this.#log}`);
       }
@@ -51,8 +58,12 @@ export class ServerProcess {
     }
   }
 
+  signal(signal: NodeJS.Signals): void {
+    this.#child.kill(signal);
+  }
+
   async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     const ended = once(this.#child, "exit");
     this.#child.kill(signal);
     await ended;

@@ -88,8 +88,7 @@ t.test("a plot has each system's points where it was measured, and none in betwe
 
 t.test("names stay text in the page", (t) => {
   const page = pageOf(results);
-  const [, data = ""] = /id="plots">(.*?)<\/script>/s.exec(page) ?? [];
-  t.strictSame(JSON.parse(data), JSON.parse(JSON.stringify(plotsOf(results))));
+  t.match(page, /data-plot="[^"]*&lt;\/script&gt;&lt;b&gt;/);
   t.notMatch(page, "<b>");
   t.end();
 });

@@ -4,7 +4,6 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import t from "tap";
-import { seeded } from "../../bench/chaos/faults.js";
 import type { Draw } from "../../bench/endurance/callers.js";
 import { faultsOf } from "../../bench/endurance/callers.js";
 import { drawDamage, inflictDamage } from "../../bench/endurance/damage.js";
@@ -13,6 +12,7 @@ import { parseEnduranceOptions } from "../../bench/endurance/options.js";
 import { Answers, median, type Stretch, stalledMs } from "../../bench/endurance/pauses.js";
 import { figuresOf, transfer } from "../../bench/endurance/transfer.js";
 import { UsageError } from "../../bench/options.js";
+import { seeded } from "../../bench/random.js";
 import { FolioError } from "../../src/client/error.js";
 
 function drawn(caller: number, invoked: number, returned: number, counter: number): Draw {

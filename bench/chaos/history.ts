@@ -1,0 +1,137 @@
+import type { Operation } from "../history/history.js";
+import { judge } from "../history/judge.js";
+
+export interface Request {
+  readonly op: "draw" | "batch" | "reserve" | "confirm" | "read";
+  readonly sequence: string;
+  /** Calls with the same document must return the same numbers. Empty for a read. */
+  readonly document: string;
+  /** How many numbers the call asks for; 0 for a read. */
+  readonly count: number;
+  /** The id of the reservation to confirm. */
+  readonly reservation?: string | undefined;
+}
+
+/**
+ * A read returns the sequence's counter as both `first` and `last`. A failed call was certainly not executed, and an unknown
+ * one may have been. An unexpected response is one that no fault explains, such as a 400 or a 500.
+ */
+export type Result =
+  | { readonly outcome: "ok"; readonly first: number; readonly last: number; readonly reservation?: string | undefined }
+  | { readonly outcome: "failed" | "unknown" | "unexpected"; readonly error: string };
+
+/** A call with all its retries, as a line of `--history` holds it (bench/README.md). */
+export type Call = Request &
+  Result & {
+    readonly id: number;
+    readonly caller: number;
+    readonly protocol: "rest" | "grpc";
+    readonly retries: boolean;
+    /** Microseconds since the first fault's quiet time began; negative during the warm-up. */
+    readonly start_us: number;
+    readonly end_us: number;
+  };
+
+export type SuccessfulCall = Call & { readonly outcome: "ok" };
+
+export interface Violation {
+  readonly rule: string;
+  readonly message: string;
+  /** The calls that contradict each other. */
+  readonly calls: readonly Call[];
+}
+
+/** What `checkHistory` and the end of a run check. */
+export const CHECKS = [
+  "No number went to two documents.",
+  "A retry or a confirmation returned its document's number.",
+  "Every gap matches a call whose outcome is unknown.",
+  "Draws and reads fit one order that respects real time (linearizability).",
+  "No response was an error that a fault can't explain, and no node exited by itself.",
+  "After the last fault, each node served again and reported the same counters.",
+] as const;
+
+export function isSuccessful(call: Call): call is SuccessfulCall {
+  return call.outcome === "ok";
+}
+
+/** The calls that returned new numbers: the first successful call of each document. */
+export function issuing(calls: readonly Call[]): SuccessfulCall[] {
+  const seen = new Set([""]);
+  return calls.filter(isSuccessful).filter(({ document }) => !seen.has(document) && seen.add(document));
+}
+
+function operationId(call: Call): string {
+  return call.op === "read" ? `#${call.id}` : call.document;
+}
+
+function toOperations(call: Call): Operation[] {
+  const timed = { id: operationId(call), invoked: call.start_us, returned: call.end_us };
+  if (call.outcome === "ok") {
+    const { op, count, first, last } = call;
+    if (op === "read") return [{ ...timed, kind: "read", epoch: 0, current: last }];
+    return [{ ...timed, kind: "draw", count, outcome: { kind: "drawn", epoch: 0, first, last } }];
+  }
+  if (call.outcome === "failed" || call.op === "read" || call.op === "confirm") return [];
+  const returned = Number.POSITIVE_INFINITY;
+  return [{ ...timed, returned, kind: "draw", count: call.count, outcome: { kind: "unknown" } }];
+}
+
+/** The judge would also reject a duplicate, but often as a fault of order, at other calls. */
+function findDuplicate(sequence: string, calls: readonly Call[]): Violation | undefined {
+  const owners = new Map<number, Call>();
+  for (const call of calls.filter(isSuccessful)) {
+    if (call.op === "read") continue;
+    for (let number = call.first; number <= call.last; number++) {
+      const owner = owners.get(number) ?? call;
+      owners.set(number, owner);
+      if (owner.document === call.document) continue;
+      const message = `number ${number} of ${sequence} went to two documents`;
+      return { rule: "no number twice", message, calls: [owner, call] };
+    }
+  }
+  return undefined;
+}
+
+function checkSequence(sequence: string, calls: readonly Call[]): Violation | undefined {
+  const duplicate = findDuplicate(sequence, calls);
+  if (duplicate !== undefined) return duplicate;
+  const verdict = judge({ start: 1, step: 1, operations: calls.flatMap(toOperations) });
+  if (verdict.kind === "linearizable") return undefined;
+  const involved = calls.filter((call) => verdict.ids.includes(operationId(call)));
+  return { rule: verdict.rule, message: `${sequence}: ${verdict.message}`, calls: involved };
+}
+
+const UNEXPECTED_SHOWN_MAX = 5;
+
+/** @returns the first violation in each sequence, and one for all unexpected responses */
+export function checkHistory(calls: readonly Call[]): Violation[] {
+  const violations = [...new Set(calls.map(({ sequence }) => sequence))].flatMap((sequence) => {
+    const own = calls.filter((call) => call.sequence === sequence);
+    return checkSequence(sequence, own) ?? [];
+  });
+  const unexpected = calls.filter(({ outcome }) => outcome === "unexpected");
+  if (unexpected.length === 0) return violations;
+  const message = `no fault explains the response to ${unexpected.length} of the calls`;
+  return [...violations, { rule: "expected errors only", message, calls: unexpected.slice(0, UNEXPECTED_SHOWN_MAX) }];
+}
+
+export const PLANTS = ["stale-read", "duplicate"] as const;
+export type Plant = (typeof PLANTS)[number];
+
+/**
+ * Falsifies one response in the second half of a history, to show that the checks notice. A duplicate repeats the number of the
+ * draw before it, and a stale read misses only the last draw that ended before it began.
+ */
+export function plant(calls: readonly Call[], kind: Plant): Call[] {
+  const successful = calls.filter(isSuccessful);
+  const victim = successful
+    .slice(successful.length >> 1)
+    .find(({ op }) => op === (kind === "duplicate" ? "draw" : "read"));
+  const earlier = successful.findLast(
+    ({ op, document, end_us }) => op === "draw" && document !== victim?.document && end_us < (victim?.start_us ?? 0),
+  );
+  if (victim === undefined || earlier === undefined) throw new Error(`too few calls succeeded to plant a ${kind}`);
+  const number = kind === "duplicate" ? earlier.last : earlier.last - 1;
+  return calls.map((call) => (call === victim ? { ...victim, first: number, last: number } : call));
+}

@@ -1,0 +1,179 @@
+import { type Html, html, htmlPage, type Plot, plotElement } from "../html.js";
+import type { machine } from "../report.js";
+import type { Plant, Violation } from "./history.js";
+import { BUCKET_MS, describeResult, type FaultSummary, type SystemReport, targetName } from "./report.js";
+import { describeFault } from "./run.js";
+import { FAULT_KINDS, FAULTS } from "./schedule.js";
+import { ATTEMPT_MS, DEADLINE_MS } from "./system.js";
+
+/** Everything that the page shows. `--json` writes it as it is. */
+export interface ChaosReport {
+  readonly at: string;
+  /** Repeats the run with the same schedule. */
+  readonly command: string;
+  /** Folio's version, with the commit if this is a git checkout. */
+  readonly version: string;
+  readonly machine: ReturnType<typeof machine>;
+  /** The machine's load average over the run's last minute. */
+  readonly load: number;
+  readonly clients: number;
+  readonly rate: number;
+  readonly planted: Plant | undefined;
+  readonly checks: readonly string[];
+  readonly bucketMs: number;
+  readonly systems: readonly SystemReport[];
+}
+
+const STYLE = `
+.verdict { border-left: 6px solid var(--tone); background: color-mix(in srgb, var(--tone) 10%, transparent); padding: .6rem 1rem; margin: 1rem 0; }
+.verdict h2 { margin: 0; color: var(--tone); } .verdict p { margin: .2rem 0; }
+.correct { --tone: var(--good); } .wrong { --tone: var(--bad); }
+.key { display: inline-block; width: 1rem; height: 4px; margin-right: .4rem; vertical-align: middle; background: var(--line); }
+.legend span { margin-right: 1.5rem; white-space: nowrap; }
+.timeline { position: relative; min-width: 46rem; padding-top: 3.8rem; }
+.timeline h3 { margin: .3rem 0 0 var(--axis); font-size: .85rem; position: relative; }
+.bands { position: absolute; inset: 0 var(--edge) 0 var(--axis); }
+.band { position: absolute; top: 0; bottom: 0; background: var(--band); font-size: 11px; line-height: 1.25; padding-top: .2rem; white-space: nowrap; text-indent: 3px; }
+.band.on-leader { background: var(--band-strong); } .band b, .band span { display: block; } .band:nth-child(even) { padding-top: 2rem; }
+.crowded .band { overflow: hidden; }
+.lane { position: relative; height: 1.2rem; margin: 0 var(--edge) 0 var(--axis); }
+.lane div { position: absolute; height: 100%; min-width: 2px; overflow: hidden; background: var(--line); color: var(--page); font-size: 11px; line-height: 1.2rem; text-align: center; }
+.lane.faults { height: 3px; margin-bottom: 2px; --line: var(--faint); }
+.overlap { position: relative; width: 12rem; height: .6rem; } .overlap div { position: absolute; height: 100%; min-width: 2px; background: var(--bad); }
+.mark { position: absolute; top: 0; bottom: 0; border-left: 2px solid var(--bad); }
+tbody { border-top: 1px solid var(--rule); } td.zero { color: var(--faint); }
+`;
+const LABELLED_FAULTS_MAX = 16;
+
+function whole(value: number): string {
+  return value.toLocaleString("en-US").replaceAll(",", "\u202f");
+}
+
+/** The CSS that places a stretch of time on an axis that runs from 0 to `length`. */
+function span(from: number, to: number, length: number): string {
+  const percent = (value: number) => (100 * Math.min(Math.max(value, 0), length)) / length;
+  return `left:${percent(from).toFixed(2)}%;width:${(percent(to) - percent(from)).toFixed(2)}%`;
+}
+
+function systemName(name: string, position: number): Html {
+  return html`<i class="key" style="--line:var(--line-${position})"></i>${name}`;
+}
+
+function violationSection({ rule, message, calls }: Violation): Html {
+  const start = Math.min(...calls.map(({ start_us }) => start_us));
+  const length = Math.max(...calls.map(({ end_us }) => end_us)) - start;
+  const rows = calls.map(
+    (
+      call,
+    ) => html`<tr><th>#${call.id} ${call.op}</th><th>${call.document || call.sequence}</th><td>${call.protocol}</td>
+<td>${(call.start_us / 1e6).toFixed(6)}</td><td>${(call.end_us / 1e6).toFixed(6)}</td><td><b>${describeResult(call)}</b></td>
+<td><div class="overlap"><div style="${span(call.start_us - start, call.end_us - start, length)}"></div></div></td></tr>`,
+  );
+  const table = html`<div class="scroll"><table><tr><th>call</th><th>document or sequence</th><td>over</td><td>start, s</td><td>end, s</td><td>result</td><td></td></tr>${rows}</table></div>`;
+  return html`<p>Broken rule: <b>${rule}</b>. ${message}.</p>${calls.length > 0 ? table : ""}`;
+}
+
+function verdictSection({ system, verdict, checked, faults, violations }: SystemReport): Html {
+  const headline = verdict === "correct" ? "every check passed" : "a check failed";
+  return html`<section class="verdict ${verdict}"><h2>${system}: ${headline}</h2>
+<p>${whole(checked.calls)} calls with ${whole(checked.numbers)} numbers and ${whole(checked.reads)} reads, through ${faults.length} ${faults.length === 1 ? "fault" : "faults"}.</p>
+${violations.map(violationSection)}</section>`;
+}
+
+function timelineSection(systems: readonly SystemReport[]): Html {
+  const lengthMs = Math.max(...systems.map(({ durationMs }) => durationMs));
+  const xs = Array.from(
+    { length: Math.floor(lengthMs / BUCKET_MS) },
+    (_, bucket) => ((bucket + 0.5) * BUCKET_MS) / 1000,
+  );
+  const plot = (title: string, series: keyof SystemReport["timeline"], shape: Pick<Plot, "height" | "logarithmic">) => {
+    const lines = systems.map(({ system, timeline }) => ({
+      label: system,
+      ys: xs.map((_, at) => timeline[series][at] ?? null),
+    }));
+    return html`<h3>${title}</h3>${plotElement({ x: "s", y: "", xs, lines, timeline: lengthMs / 1000, ...shape })}`;
+  };
+  const faults = systems[0]?.faults ?? [];
+  const bands = faults.map(
+    (fault) =>
+      html`<div class="band ${fault.hitsLeader ? "on-leader" : ""}" style="${span(fault.fromMs, fault.toMs, lengthMs)}" title="${describeFault(fault)}"><b>${fault.kind}</b><span>${targetName(fault)}</span></div>`,
+  );
+  const marks = systems
+    .flatMap(({ violations }) => violations.flatMap(({ calls }) => calls))
+    .map(({ start_us }) => html`<div class="mark" style="${span(start_us / 1000, start_us / 1000, lengthMs)}"></div>`);
+  const lanes = systems.map(({ system, leaders, faults: own }, position) => {
+    const strips = own.map((fault) => html`<div style="${span(fault.fromMs, fault.toMs, lengthMs)}"></div>`);
+    const terms = leaders
+      .filter(({ toMs }) => toMs > 0)
+      .map(
+        ({ node, term, fromMs, toMs }) =>
+          html`<div style="${span(fromMs, toMs, lengthMs)}" title="node ${node} in term ${term}">${node}</div>`,
+      );
+    return html`<h3>Leading node of ${system}</h3><div class="lane faults">${strips}</div><div class="lane" style="--line:var(--line-${position})">${terms}</div>`;
+  });
+  return html`<p class="legend">${systems.map(({ system }, position) => html`<span>${systemName(system, position)}</span> `)}</p>
+<div class="scroll"><div class="timeline ${faults.length > LABELLED_FAULTS_MAX ? "crowded" : ""}"><div class="bands">${bands}${marks}</div>
+${plot("Numbers per second", "numbersPerSecond", { height: 210, logarithmic: "none" })}
+${plot("Median latency, ms", "medianLatencyMs", { height: 150, logarithmic: "y" })}
+${plot("Longest latency, ms", "longestLatencyMs", { height: 150, logarithmic: "y" })}
+${lanes}</div></div>`;
+}
+
+function faultCells(row: FaultSummary | undefined): Html {
+  if (row === undefined) return html`<td colspan="7" class="zero">does not apply</td>`;
+  const { count, medianPauseMs, longestPauseMs, withRetries, withoutRetries } = row;
+  const values = [
+    count,
+    medianPauseMs,
+    longestPauseMs,
+    withRetries.failed,
+    withRetries.unknown,
+    withoutRetries.failed,
+    withoutRetries.unknown,
+  ];
+  return html`${values.map((value) => html`<td class="${value === 0 ? "zero" : ""}">${whole(value)}</td>`)}`;
+}
+
+function faultTable(systems: readonly SystemReport[]): Html {
+  const groups = (systems[0]?.byKind ?? []).map((group) => {
+    const rows = systems.map(({ system, byKind }, position) => {
+      const name = position === 0 ? html`<b>${group.kind}</b>, ${targetName(group)}` : "";
+      const row = byKind.find(({ kind, hitsLeader }) => kind === group.kind && hitsLeader === group.hitsLeader);
+      return html`<tr><th>${name}</th><th>${systemName(system, position)}</th>${faultCells(row)}</tr>`;
+    });
+    return html`<tbody>${rows}</tbody>`;
+  });
+  return html`<div class="scroll"><table><thead>
+<tr><th></th><th></th><td></td><td colspan="2">pause, ms</td><td colspan="2">calls with retries</td><td colspan="2">calls without</td></tr>
+<tr><th>fault</th><th>system</th><td>times</td><td>median</td><td>longest</td><td>failed</td><td>unknown</td><td>failed</td><td>unknown</td></tr>
+</thead>${groups}</table></div>`;
+}
+
+export function chaosPage(report: ChaosReport): string {
+  const { systems, machine, planted } = report;
+  const kinds = FAULT_KINDS.filter((kind) => systems[0]?.faults.some((fault) => fault.kind === kind));
+  const body = html`
+${planted === undefined ? "" : html`<p><b>One response was falsified on purpose</b> (<code>--plant ${planted}</code>), to show that the checks notice.</p>`}
+${systems.filter(({ verdict }, position) => position === 0 || verdict === "wrong").map(verdictSection)}
+${timelineSection(systems)}
+<h2>What each fault cost</h2>
+<p>A pause is the longest time in which no caller got a new number, from a fault's start until the next fault.
+A failed call was not executed, and an unknown one may have been. Callers without retries keep calling a node that is down.</p>
+${faultTable(systems)}
+<ul>${kinds.map((kind) => html`<li><b>${kind}</b>: ${FAULTS[kind]}</li>`)}</ul>
+<h2>What was checked</h2>
+<ul>${report.checks.map((check) => html`<li>${check}</li>`)}</ul>
+${systems
+  .slice(1)
+  .filter(({ verdict }) => verdict === "correct")
+  .map(verdictSection)}
+<h2>How it ran</h2>
+<pre>${report.command}</pre>
+<p>${report.clients} callers started ${whole(report.rate)} calls a second without waiting for each other: draws with a document, batches, reservations, resent documents and reads at followers.
+They waited ${ATTEMPT_MS / 1000} s for a node, and those with retries tried other nodes for up to ${DEADLINE_MS / 1000} s.
+Each band lasts until Folio's nodes served again, and the grey strips above the leaders show each system's own times. A latency is plotted at the time when its call started.</p>
+<ul>${systems.map(({ system, description }) => html`<li><b>${system}</b>: ${description}</li>`)}</ul>
+<p>Folio ${report.version}, ${report.at.slice(0, 16).replace("T", " ")} UTC, Node.js ${machine.node}, ${machine.processors} × ${machine.model}, load average ${report.load.toFixed(1)}.
+The systems ran one after the other, each sharing this machine with its callers.</p>`;
+  return htmlPage("Folio under faults", body, STYLE);
+}

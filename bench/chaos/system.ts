@@ -1,0 +1,111 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Request, Result } from "./history.js";
+import type { LinkState, Network } from "./network.js";
+import type { FaultKind, PlannedFault } from "./schedule.js";
+
+/** How long a caller waits for one node, and for a call with all its retries. */
+export const ATTEMPT_MS = 2000;
+export const DEADLINE_MS = 6000;
+
+/** Starts a fault on these nodes. @returns the function that ends it and waits until the nodes serve again */
+export type Injector = (nodes: readonly number[], fault: PlannedFault) => Promise<() => Promise<unknown>>;
+
+/** One caller's connections to all nodes. Its calls never reject. */
+export interface Connection {
+  readonly protocol: "rest" | "grpc";
+  /** @param nodes the order in which to try them, unless the client library chooses */
+  call(request: Request, nodes: readonly number[]): Promise<Result>;
+  close(): void;
+}
+
+export interface CallerStyle {
+  readonly protocol: "rest" | "grpc";
+  readonly retries: boolean;
+}
+
+/** A cluster under test. Its nodes have the ids 1 to n. */
+export interface System {
+  readonly name: string;
+  /** Its version, its timeouts and how it is called, for the page. */
+  readonly description: string;
+  /** The faults that apply to this system. */
+  readonly injectors: Partial<Record<FaultKind, Injector>>;
+  /** A sentence for each node that exited by itself. */
+  crashes(): Promise<readonly string[]>;
+  start(): Promise<void>;
+  connect(style: CallerStyle): Connection;
+  /** The term in which this node says that it leads; undefined if it doesn't, or doesn't respond. */
+  leadingTerm(node: number): Promise<number | undefined>;
+  /** Also cleans up after a start that failed. */
+  stop(): Promise<void>;
+}
+
+export function forAll(nodes: readonly number[], action: (node: number) => Promise<unknown>): Promise<unknown> {
+  return Promise.all(nodes.map(action));
+}
+
+/** An injector that does one thing to each node, and later undoes it. */
+export function onEachNode(
+  begin: (node: number, fault: PlannedFault) => Promise<unknown>,
+  end: (node: number) => Promise<unknown>,
+): Injector {
+  return async (nodes, fault) => {
+    await forAll(nodes, (node) => begin(node, fault));
+    return () => forAll(nodes, end);
+  };
+}
+
+export interface Processes {
+  /** Waits for the exit if the signal causes one. */
+  kill(node: number, signal: NodeJS.Signals): Promise<void>;
+  /** Waits until the node serves. */
+  restart(node: number): Promise<void>;
+}
+
+/** The faults of processes on this machine whose peer traffic passes through `network`. */
+export function localInjectors(processes: Processes, network: Network): System["injectors"] {
+  const send = (signal: NodeJS.Signals) => (node: number) => processes.kill(node, signal);
+  const restart = (node: number) => processes.restart(node);
+  const links =
+    (state: LinkState): Injector =>
+    async (nodes, { kind, sign }) => {
+      const absent = nodes.find((node) => !network.connectedNodes.has(node));
+      if (absent !== undefined) throw new Error(`node ${absent} bypasses the proxies, so its links can't be disturbed`);
+      network.set((from, to) => {
+        const crosses = nodes.includes(from) !== nodes.includes(to);
+        return crosses && (kind !== "one-way" || nodes.includes(sign > 0 ? from : to)) ? state : "open";
+      });
+      return async () => network.set(() => "open");
+    };
+  return {
+    kill: onEachNode(send("SIGKILL"), restart),
+    "kill-all": onEachNode(send("SIGKILL"), restart),
+    term: onEachNode(send("SIGTERM"), restart),
+    pause: onEachNode(send("SIGSTOP"), send("SIGCONT")),
+    partition: links("held"),
+    "one-way": links("held"),
+    cut: links("cut"),
+    slow: links("slow"),
+  };
+}
+
+const BACKOFF_FIRST_MS = 50;
+const BACKOFF_MAX_MS = 1000;
+
+/** Tries one node after the other until the deadline, with a growing pause after each round, as Folio's clients do. */
+export async function withRetries(
+  nodes: readonly number[],
+  attempt: (node: number) => Promise<Result>,
+): Promise<Result> {
+  const lastStart = performance.now() + DEADLINE_MS - ATTEMPT_MS / 2;
+  let unknown: Result | undefined;
+  for (let backoffMs = BACKOFF_FIRST_MS; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MAX_MS)) {
+    for (const node of nodes) {
+      const result = await attempt(node);
+      if (result.outcome === "ok" || result.outcome === "unexpected") return result;
+      if (result.outcome === "unknown") unknown = result;
+      if (performance.now() > lastStart) return unknown ?? result;
+    }
+    await sleep(Math.random() * backoffMs);
+  }
+}

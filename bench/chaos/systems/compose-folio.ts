@@ -1,0 +1,138 @@
+import { spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { foundersOf } from "../../../cluster/founding.js";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { LaunchError } from "../../../cluster/launch-error.js";
+import { host } from "../../../cluster/node-environment.js";
+import type { NodePorts } from "../../../cluster/ports.js";
+import { poll, serves } from "../../../cluster/readiness.js";
+import { runProgram } from "../../child.js";
+import { forAll, onEachNode, type System } from "../system.js";
+import { API_KEY, connectToFolio, folioLeadingTerm } from "./folio-connection.js";
+
+export const COMPOSE_FAULTS = ["kill", "pause", "term", "kill-all", "partition"] as const;
+
+const COMPOSE_FILE = fileURLToPath(new URL("../../../../docker-compose.yml", import.meta.url));
+const COMMAND_MS = 30 * 60_000;
+const READY_MS = 180_000;
+
+/** A Compose project with its own name, ports, volumes and image tag. Every command names this project or its containers. */
+class Project {
+  readonly name = `folio-chaos-${randomBytes(4).toString("hex")}`;
+  readonly #compose: readonly string[];
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #removal: readonly string[];
+
+  /** @param image undefined to build one, which is removed with the project */
+  constructor(folder: string, nodes: readonly number[], ports: (node: number) => NodePorts, image: string | undefined) {
+    const services = nodes.map(
+      (node) => `  folio-${node}:
+    image: ${JSON.stringify(image ?? this.name)}
+    ports: !override ["${host}:${ports(node).rest}:8080", "${host}:${ports(node).grpc}:9090"]
+`,
+    );
+    const peers = nodes.map((node) => `${node}=folio-${node}:7070`).join(",");
+    const [override, envFile] = [join(folder, "compose.yml"), join(folder, "compose.env")];
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(override, `services:\n${services.join("")}`);
+    // Naming an env file keeps Compose from reading the operator's .env.
+    writeFileSync(envFile, `FOLIO_ADMIN_API_KEYS=${API_KEY}\nFOLIO_PEERS=${peers}\n`);
+    const files = ["--file", COMPOSE_FILE, "--file", override, "--env-file", envFile];
+    this.#compose = [
+      "compose",
+      "--project-name",
+      this.name,
+      ...files,
+      ...(nodes.length > 3 ? ["--profile", "five"] : []),
+    ];
+    this.#env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(FOLIO|COMPOSE)_/.test(name)));
+    this.#removal = image === undefined ? ["image", "rm", this.name] : [];
+  }
+
+  docker(...parameters: string[]): Promise<string> {
+    return runProgram("docker", parameters, COMMAND_MS, { env: this.#env });
+  }
+
+  compose(...parameters: string[]): Promise<string> {
+    return this.docker(...this.#compose, ...parameters);
+  }
+
+  container(node: number): string {
+    return `${this.name}-folio-${node}-1`;
+  }
+
+  /** Synchronous, because it also runs when Ctrl-C ends the process. */
+  readonly remove = (): void => {
+    process.off("exit", this.remove);
+    const options = { env: this.#env, timeout: READY_MS };
+    const down = spawnSync("docker", [...this.#compose, "down", "--volumes", "--timeout", "0"], options);
+    if (this.#removal.length > 0) spawnSync("docker", this.#removal, options);
+    if (down.status !== 0 && down.error === undefined)
+      process.stderr.write(`The Compose project ${this.name} may be left over.\n`);
+  };
+}
+
+/** Folio as the containers of docker-compose.yml. */
+export async function composeFolio(folder: string, nodeCount: number, image: string | undefined): Promise<System> {
+  const nodes = foundersOf(nodeCount);
+  const ports = await freePorts(nodeCount, host);
+  const project = new Project(folder, nodes, ports, image);
+  const addresses = {
+    rest: (node: number) => `http://${host}:${ports(node).rest}`,
+    grpc: (node: number) => `${host}:${ports(node).grpc}`,
+  };
+  const docker =
+    (...command: string[]) =>
+    (node: number) =>
+      project.docker(...command, project.container(node));
+  const ready = async (node: number) => {
+    const limits = { endsAt: performance.now() + READY_MS, gaveUp: new AbortController().signal };
+    const reason = await poll(serves(addresses.rest(node)), limits);
+    if (reason !== undefined) throw new LaunchError(`${project.container(node)} does not serve: ${reason}`);
+  };
+  const crashes: string[] = [];
+  /** Docker restarts a node that exits by itself, and counts that until the container is started by hand. */
+  const noteCrashes = async (node: number) => {
+    const count = Number(await docker("inspect", "--format", "{{.RestartCount}}")(node));
+    if (count > 0) crashes.push(`node ${node} exited by itself, and Docker restarted it`);
+  };
+  const restart = async (node: number) => {
+    await noteCrashes(node);
+    await docker("start")(node);
+    await ready(node);
+  };
+  const network = `${project.name}_default`;
+  const reconnect = (node: number) =>
+    docker("network", "connect", "--alias", `folio-${node}`, network)(node).then(() => ready(node));
+  return {
+    name: "Folio",
+    description: `${nodeCount} containers from docker-compose.yml, called over REST and through the gRPC client. A partition disconnects a container from its network, and so from its callers too.`,
+    crashes: () => forAll(nodes, noteCrashes).then(() => crashes),
+    injectors: {
+      kill: onEachNode(docker("kill"), restart),
+      "kill-all": onEachNode(docker("kill"), restart),
+      term: onEachNode(docker("stop"), restart),
+      pause: onEachNode(docker("pause"), docker("unpause")),
+      partition: onEachNode(docker("network", "disconnect", network), reconnect),
+    },
+    async start() {
+      process.on("exit", project.remove);
+      try {
+        if (image === undefined) await project.compose("build", "folio-1");
+        await project.compose("up", "--detach", "--no-build", ...nodes.map((node) => `folio-${node}`));
+      } catch (error) {
+        throw new LaunchError(`--compose needs Docker with Compose 2.24.4 or later: ${(error as Error).message}`);
+      }
+      await forAll(nodes, ready);
+    },
+    connect: (style) => connectToFolio(addresses, style),
+    leadingTerm: (node) => folioLeadingTerm(addresses, node),
+    async stop() {
+      writeFileSync(join(folder, "nodes.log"), await project.compose("logs", "--no-color").catch(String));
+      project.remove();
+    },
+  };
+}

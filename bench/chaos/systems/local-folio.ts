@@ -1,0 +1,91 @@
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { foundersOf } from "../../../cluster/founding.js";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { LocalCluster } from "../../../cluster/launcher.js";
+import { host } from "../../../cluster/node-environment.js";
+import { describeExit, nodeCommand } from "../../../cluster/node-process.js";
+import { Network } from "../network.js";
+import { CLOCK_OFFSET_MS, SLOW_DISK_MS } from "../schedule.js";
+import { localInjectors, onEachNode, type System } from "../system.js";
+import { API_KEY, connectToFolio, folioLeadingTerm } from "./folio-connection.js";
+import type { NodeControl } from "./preload.js";
+
+/** Folio's defaults, stated here because etcd is also run with them. */
+export const FOLIO_TIMEOUTS = { heartbeatMs: 50, electionMs: 300 } as const;
+
+export function describeTimeouts({ heartbeatMs, electionMs }: Record<keyof typeof FOLIO_TIMEOUTS, number>): string {
+  return `heartbeat ${heartbeatMs} ms, election timeout ${electionMs} ms`;
+}
+
+/** Folio as processes on this machine. */
+export async function localFolio(
+  folder: string,
+  nodeCount: number,
+  env: (node: number) => NodeJS.ProcessEnv = () => ({}),
+): Promise<System & { readonly cluster: LocalCluster }> {
+  const nodes = foundersOf(nodeCount);
+  const ports = await freePorts(nodeCount, host);
+  const network = new Network();
+  const proxies = new Map<number, NodeControl["proxies"]>();
+  const controlFile = (node: number) => join(folder, `control-${node}.json`);
+  const control = async (node: number, fault: Partial<NodeControl> = {}) => {
+    const content: NodeControl = { proxies: proxies.get(node) ?? {}, clockOffsetMs: 0, diskDelayMs: 0, ...fault };
+    writeFileSync(`${controlFile(node)}.new`, JSON.stringify(content));
+    renameSync(`${controlFile(node)}.new`, controlFile(node));
+  };
+  const crashes: string[] = [];
+  const cluster = new LocalCluster({
+    nodes: nodeCount,
+    dataDir: folder,
+    ports,
+    command: ["--import", import.meta.resolve("./preload.js"), ...nodeCommand()],
+    env: (node) => ({
+      ADMIN_API_KEYS: API_KEY,
+      HEARTBEAT_MS: String(FOLIO_TIMEOUTS.heartbeatMs),
+      ELECTION_TIMEOUT_MS: String(FOLIO_TIMEOUTS.electionMs),
+      CHAOS_CONTROL_FILE: controlFile(node),
+      ...env(node),
+    }),
+    readyMs: 120_000,
+    onUnexpectedExit: (exit) => crashes.push(describeExit(exit)),
+  });
+  return {
+    name: "Folio",
+    description: `${nodeCount} processes with the default ${describeTimeouts(FOLIO_TIMEOUTS)}, called over REST and through the gRPC client.`,
+    cluster,
+    crashes: async () => crashes,
+    injectors: {
+      ...localInjectors(cluster, network),
+      "slow-disk": onEachNode(
+        (node) => control(node, { diskDelayMs: SLOW_DISK_MS }),
+        (node) => control(node),
+      ),
+      clock: onEachNode(
+        (node, { sign }) => control(node, { clockOffsetMs: sign * CLOCK_OFFSET_MS }),
+        (node) => control(node),
+      ),
+      // A new node gets the lowest free id, which is that of the removed one.
+      member: onEachNode(
+        (node) => cluster.removeNode(node),
+        () => cluster.addNode(),
+      ),
+    },
+    async start() {
+      mkdirSync(folder, { recursive: true });
+      for (const from of nodes) {
+        const routes: Record<number, number> = {};
+        for (const to of nodes) routes[ports(to).peer] = await network.proxy(to, ports(to).peer, () => from);
+        proxies.set(from, routes);
+        await control(from);
+      }
+      await cluster.start();
+    },
+    connect: (style) => connectToFolio(cluster, style),
+    leadingTerm: (node) => folioLeadingTerm(cluster, node),
+    async stop() {
+      await cluster.stop();
+      await network.close();
+    },
+  };
+}

@@ -1,0 +1,148 @@
+import t from "tap";
+import { type Call, CHECKS, checkHistory, plant } from "../../bench/chaos/history.js";
+import { type ChaosOptions, parseChaosOptions } from "../../bench/chaos/options.js";
+import { chaosPage } from "../../bench/chaos/page.js";
+import { Progress } from "../../bench/chaos/progress.js";
+import { BUCKET_MS, summarize } from "../../bench/chaos/report.js";
+import { aim, type Run } from "../../bench/chaos/run.js";
+import { FAULT_KINDS, planSchedule } from "../../bench/chaos/schedule.js";
+import { machine } from "../../bench/report.js";
+
+function parse(line: string): ChaosOptions {
+  return parseChaosOptions(line.split(" ")) as ChaosOptions;
+}
+
+/** A call that starts at `atMs` and takes 2 ms. */
+function call(
+  atMs: number,
+  op: Call["op"],
+  result: number | "failed" | "unknown" | "unexpected",
+  document = `d${atMs}`,
+): Call {
+  const request = op === "read" ? { op, document: "", count: 0 } : { op, document, count: 1 };
+  const times = { start_us: atMs * 1000, end_us: (atMs + 2) * 1000 };
+  const common = {
+    id: atMs,
+    caller: 0,
+    protocol: "rest",
+    retries: false,
+    sequence: "S",
+    ...request,
+    ...times,
+  } as const;
+  if (typeof result === "number") return { ...common, outcome: "ok", first: result, last: result };
+  return { ...common, outcome: result, error: "<b>reason</b>" };
+}
+
+const CORRECT = Array.from({ length: 20 }, (_, at) => [
+  call(at * 10, "draw", at + 1),
+  call(at * 10 + 5, "read", at + 1),
+]).flat();
+
+function runWith(calls: readonly Call[], faults: Run["faults"] = []): Run {
+  return { system: "Folio", description: "", durationMs: 1000, calls, faults, leaders: [], violations: [] };
+}
+
+function pageWith(calls: readonly Call[]): string {
+  const context = { at: "", command: "", version: "", machine: machine(), load: 0, clients: 1, rate: 1 };
+  return chaosPage({
+    ...context,
+    planted: undefined,
+    checks: CHECKS,
+    bucketMs: BUCKET_MS,
+    systems: [summarize(runWith(calls))],
+  });
+}
+
+t.test("options that make no sense are rejected, and former fault names still work", async (t) => {
+  t.throws(() => parse("--nodes 4"), /--nodes takes 3 or 5, not "4"/);
+  t.throws(() => parse("--faults kill,fire"), /--faults takes kill, pause, .*, not "fire"/);
+  t.throws(() => parse("--compose --faults clock"), /--faults takes .*partition, not "clock"/);
+  t.throws(() => parse("--seconds 3600 --rate 1000"), /--rate takes whole numbers from 1 to 555/);
+  t.throws(() => parse("--orders 5 --page a.html"), /--page can't be combined with --orders/);
+  t.throws(() => parse("--against redis"), /--against takes etcd/);
+  t.same(parse("--faults stop,hold").faults, ["pause", "partition"]);
+  const { command, seed } = parse("--nodes 5 --json a.json");
+  t.equal(command, `npm run chaos -- --nodes 5 --seed ${seed}`);
+});
+
+t.test("a seed decides the schedule, which can hit every node but never a majority", async (t) => {
+  const schedule = (line: string) => planSchedule(parse(line), 55);
+  t.same(schedule("--seed 7"), schedule("--seed 7"));
+  t.notSame(schedule("--seed 7"), schedule("--seed 8"));
+  const seeds = Array.from({ length: 200 }, (_, seed) => seed + 1);
+  const kinds = (seed: number) =>
+    new Set(planSchedule(parse(`--seed ${seed}`), parse("--seed 1").seconds).map(({ kind }) => kind));
+  t.same(
+    seeds.filter((seed) => kinds(seed).size < FAULT_KINDS.length),
+    [],
+    "a default run has every kind",
+  );
+  const hits = seeds
+    .flatMap((seed) => schedule(`--seed ${seed} --nodes 5 --faults partition`))
+    .map((fault) => aim(fault, [1, 2, 3, 4, 5], 3));
+  t.same([...new Set(hits.flatMap(({ nodes }) => nodes))].sort(), [1, 2, 3, 4, 5]);
+  t.ok(
+    hits.every(
+      ({ nodes, hitsLeader }) =>
+        nodes.length <= 2 && new Set(nodes).size === nodes.length && nodes.includes(3) === hitsLeader,
+    ),
+  );
+  t.ok(schedule("--target leader").every(({ roles }) => roles.includes(0)));
+  t.ok(schedule("--target follower --nodes 5 --faults kill").every(({ roles }) => !roles.includes(0)));
+});
+
+t.test("a wrong history is reported at the calls that contradict each other", async (t) => {
+  const found = (calls: readonly Call[]) =>
+    checkHistory(calls).map(({ rule, calls }) => [rule, calls.map(({ id }) => id)]);
+  t.same(found(CORRECT), []);
+  t.same(found(plant(CORRECT, "duplicate")), [["no number twice", [90, 100]]]);
+  t.same(found(plant(CORRECT, "stale-read")), [["real time", [100, 105]]]);
+  t.same(found([call(0, "reserve", 1, "a"), call(10, "confirm", 2, "a")]), [["one key, one answer", [0, 10]]]);
+  const explained = [call(0, "draw", 1), call(10, "draw", "unknown"), call(20, "draw", 3)];
+  t.same(found(explained), []);
+  t.same(found([...explained, call(30, "draw", "failed"), call(40, "draw", 5)]), [["no unexplained gap", [20, 40]]]);
+  t.same(found([call(0, "draw", "unexpected")]), [["expected errors only", [0]]]);
+});
+
+t.test("the page turns red for a planted fault, and shows errors as text", async (t) => {
+  t.match(pageWith(CORRECT), 'class="verdict correct"');
+  for (const kind of ["duplicate", "stale-read"] as const) {
+    const page = pageWith(plant(CORRECT, kind));
+    t.match(page, /class="verdict wrong".*#100 draw/s);
+    t.notMatch(page, 'class="verdict correct"');
+  }
+  t.match(pageWith([call(0, "draw", "unexpected")]), "&lt;b&gt;reason");
+});
+
+t.test("a pause ends with the next new number, and lasts until the end if none comes", async (t) => {
+  const fault = (index: number, fromMs: number) =>
+    ({ index, kind: "kill", nodes: [1], hitsLeader: true, fromMs, toMs: fromMs + 50 }) as const;
+  const calls = [
+    ...[call(0, "draw", 1), call(110, "draw", "failed"), call(120, "draw", "unknown"), call(150, "read", 1)],
+    ...[call(200, "draw", 1, "d0"), call(298, "draw", 2), call(398, "draw", 3)],
+  ];
+  const { faults, byKind, timeline, checked } = summarize(runWith(calls, [fault(0, 100), fault(1, 400)]));
+  t.same(
+    faults.map(({ pauseMs }) => pauseMs),
+    [200, 600],
+  );
+  t.match(byKind, [{ count: 2, medianPauseMs: 400, longestPauseMs: 600, withoutRetries: { failed: 1, unknown: 1 } }]);
+  t.same(timeline.numbersPerSecond, [4, 8, 0, 0]);
+  t.same(checked, { calls: 7, numbers: 3, reads: 1 });
+});
+
+t.test("a terminal shows the time left, the rate and the current fault", async (t) => {
+  const status = await new Promise<string>((resolve) => {
+    const write = (text: string | Uint8Array) => {
+      if (String(text).includes("left")) resolve(String(text));
+      return true;
+    };
+    const progress = new Progress({ isTTY: true, columns: 80, write });
+    t.teardown(() => progress.stop());
+    progress.follow("Folio", CORRECT, () => 1100);
+    progress.expectEnd(10_000);
+    progress.beginFault("kill of node 1");
+  });
+  t.match(status, /Folio: 9 s left, 10 numbers\/s, kill of node 1$/);
+});
