@@ -2,6 +2,7 @@ import type { NodeId } from "../../core/types.js";
 import type { DiskRow } from "../disk.js";
 import { CheckpointTrail, MARKER_RANGE } from "../state/checkpoint-markers.js";
 import { assertBuilt, missingGeneration } from "../state/generations.js";
+import { FILTER_BYTES } from "../state/key-filter.js";
 import { CHANGING_RANGES, StaleRowRepair } from "../state/stale-row-repair.js";
 import { OverlayStateStore } from "../state/store.js";
 import type { StateStore } from "../state-store.js";
@@ -34,7 +35,7 @@ export async function openLevelStateStore(options: LevelStateStoreOptions): Prom
   try {
     if (trail.mayMislead) await renew(disk, trail, options.notice);
     await generations.removeOthers(generation);
-    return new OverlayStateStore(generations, { disk, trail, generation });
+    return new OverlayStateStore(generations, { disk, trail, generation }, FILTER_BYTES);
   } catch (error) {
     await disk.close();
     throw error;

@@ -7,6 +7,9 @@ import type { StateStore } from "../state-store.js";
 import type { Defer, MemoryDisk } from "./disk.js";
 import { MemoryStateDisks } from "./generations.js";
 
+/** Small enough that tests and simulations also reach false positives and reloads. */
+const FILTER_BYTES = 64;
+
 export interface MemoryStateStoreOptions {
   /** All generations; or a single disk, which is generation 0 then. */
   readonly disk: MemoryStateDisks | MemoryDisk;
@@ -40,7 +43,7 @@ export function openMemoryStateStore({
     const trail = CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
     if (trail.mayMislead) renew(disk, trail);
     for (const other of disks.generations) if (other !== generation) disks.remove(other);
-    return new OverlayStateStore(opened, { disk: attached, trail, generation });
+    return new OverlayStateStore(opened, { disk: attached, trail, generation }, FILTER_BYTES);
   } catch (error) {
     disk.detach();
     throw error;

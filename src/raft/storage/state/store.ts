@@ -9,6 +9,7 @@ import { DiskStateBuilder } from "./builder.js";
 import type { CheckpointTrail } from "./checkpoint-markers.js";
 import { CheckpointView } from "./checkpoint-view.js";
 import type { StateGenerations } from "./generations.js";
+import { KeyFilter } from "./key-filter.js";
 import { isStateKey, STATE_KEYS } from "./keys.js";
 import { type Change, Overlay } from "./overlay.js";
 import { mergePage } from "./page.js";
@@ -20,6 +21,8 @@ export class OverlayStateStore implements StateStore {
   #disk: Disk;
   #trail: CheckpointTrail;
   #generation: number;
+  readonly #filterBytes: number;
+  #filter: KeyFilter;
   #active = new Overlay();
   /** What the checkpoint in flight is writing; still the truth until it is durable. */
   #frozen: Overlay | undefined;
@@ -35,7 +38,13 @@ export class OverlayStateStore implements StateStore {
   /** Versions that know no levels must not open what the next checkpoint writes. */
   #levels: "none" | "required" | "written" = "none";
 
-  constructor(generations: StateGenerations, inForce: { disk: Disk; trail: CheckpointTrail; generation: number }) {
+  constructor(
+    generations: StateGenerations,
+    inForce: { disk: Disk; trail: CheckpointTrail; generation: number },
+    filterBytes: number,
+  ) {
+    this.#filterBytes = filterBytes;
+    this.#filter = new KeyFilter(filterBytes);
     this.#generations = generations;
     this.#disk = inForce.disk;
     this.#trail = inForce.trail;
@@ -59,6 +68,7 @@ export class OverlayStateStore implements StateStore {
     invariant(!this.#closed, "a closed state is not read");
     const change = this.#active.get(key) ?? this.#frozen?.get(key);
     if (change !== undefined) return change === "deleted" ? undefined : valueIn(change);
+    if (this.#filter.isAbsent(key)) return undefined;
     const row = this.#disk.get(key);
     return row === undefined ? undefined : this.#checkedValue(key, row);
   }
@@ -93,6 +103,7 @@ export class OverlayStateStore implements StateStore {
       this.#checkpointing = false;
       if (error === undefined && this.#failure === undefined) this.#frozen = undefined;
       else this.#failure ??= this.#writeFailure(error);
+      if (this.#failure === undefined && !this.#closed) this.#filter.refresh((range) => this.openView(range));
       done(this.#failure);
     };
     if (this.#failure !== undefined) {
@@ -165,6 +176,8 @@ export class OverlayStateStore implements StateStore {
     this.#disk = adopted.disk;
     this.#trail = adopted.trail;
     this.#generation = adopted.generation;
+    this.#filter.close();
+    this.#filter = new KeyFilter(this.#filterBytes);
     this.#levels = "none";
     this.#active = new Overlay();
     this.#frozen = undefined;
@@ -175,6 +188,7 @@ export class OverlayStateStore implements StateStore {
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#filter.close();
     for (const view of this.#views) view.end();
     await Promise.all(this.#pending);
     await this.#builder?.close();
@@ -228,7 +242,10 @@ export class OverlayStateStore implements StateStore {
       const operation = levelling(this.#disk);
       if (operation !== undefined) yield operation;
     }
-    yield* frozen.operations();
+    for (const operation of frozen.operations()) {
+      if (operation.type === "put") this.#filter.add(operation.key);
+      yield operation;
+    }
   }
 
   #checkChange(key: string): void {

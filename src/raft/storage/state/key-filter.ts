@@ -1,0 +1,124 @@
+import type { StateRange, StateView } from "../state-store.js";
+
+/** The rows of idempotency keys and of documents. Nearly every draw looks one up and doesn't find it. */
+const FILTERED_PREFIXES = ["m1/k/", "m1/r/"];
+
+/** The filter's size on a node: 16 bits for each of 16 million keys, at which one lookup in 750 still reaches the disk. */
+export const FILTER_BYTES = 32 * 1024 * 1024;
+
+/** A key sets one bit in each word of one block, so a lookup touches one cache line. */
+const BLOCK_WORDS = 8;
+/** Rows read per turn of the event loop while the filter loads. */
+const PAGE_BYTES = 64 * 1024;
+
+function isFiltered(key: string): boolean {
+  for (const prefix of FILTERED_PREFIXES) if (key.startsWith(prefix)) return true;
+  return false;
+}
+
+/** A blocked Bloom filter. Its hash needs no secret: a false positive only costs the lookup that it would have saved. */
+class BloomFilter {
+  readonly #words: Int32Array;
+
+  /** @param bytes a power of two, at least one block */
+  constructor(bytes: number) {
+    this.#words = new Int32Array(bytes / Int32Array.BYTES_PER_ELEMENT);
+  }
+
+  clear(): void {
+    this.#words.fill(0);
+  }
+
+  /** Sets the key's bits if `isAdded`. @returns whether all of them were set before */
+  visit(key: string, isAdded: boolean): boolean {
+    let block = 0;
+    let bits = 1;
+    for (let position = 0; position < key.length; position++) {
+      const code = key.charCodeAt(position);
+      block = Math.imul(block ^ code, 0x9e3779b1);
+      block ^= block >>> 15;
+      bits = Math.imul(bits ^ code, 0x85ebca6b);
+      bits ^= bits >>> 13;
+    }
+    const words = this.#words;
+    const first = block & (words.length - BLOCK_WORDS);
+    let missing = 0;
+    for (let at = first; at < first + BLOCK_WORDS; at++) {
+      bits = Math.imul(bits ^ (bits >>> 16), 0x2c1b3c6d) + at;
+      const bit = 1 << (bits >>> 27);
+      missing |= bit & ~(words[at] as number);
+      if (isAdded) (words[at] as number) |= bit;
+    }
+    return missing === 0;
+  }
+}
+
+/**
+ * Knows which documents and idempotency keys are certainly not on a disk. LevelDB counts each lookup that passes a table against
+ * that table, and compacts it after a few hundred, so lookups of new documents would make it rewrite the whole state again and
+ * again.
+ *
+ * A wrong "absent" would give a document a second number. So the filter is only believed once it holds every key on the disk: it
+ * loads a view that is opened between two checkpoints, and every later checkpoint adds its keys before they leave the overlay.
+ */
+export class KeyFilter {
+  readonly #bytes: number;
+  #bloom: BloomFilter | undefined;
+  /** "unused" until the first lookup, so that a store without documents pays nothing. */
+  #state: "unused" | "wanted" | "loading" | "complete" | "off" = "unused";
+  #views: StateView[] = [];
+  #keysAdded = 0;
+  /** Deleted keys stay in a Bloom filter, so it is loaded again after this many additions. */
+  #reloadAt = 0;
+
+  constructor(bytes: number) {
+    this.#bytes = bytes;
+  }
+
+  isAbsent(key: string): boolean {
+    if (!isFiltered(key)) return false;
+    if (this.#state === "unused") this.#state = "wanted";
+    return this.#state === "complete" && this.#bloom?.visit(key, false) === false;
+  }
+
+  add(key: string): void {
+    if (this.#bloom === undefined || !isFiltered(key)) return;
+    this.#bloom.visit(key, true);
+    this.#keysAdded += 1;
+  }
+
+  /** Starts loading in the background if that is due. No checkpoint may be in flight. */
+  refresh(openView: (range: Pick<StateRange, "gte" | "lt">) => StateView): void {
+    const isWorn = this.#state === "complete" && this.#keysAdded >= this.#reloadAt;
+    if (this.#state !== "wanted" && !isWorn) return;
+    this.#state = "loading";
+    this.#bloom ??= new BloomFilter(this.#bytes);
+    this.#bloom.clear();
+    this.#keysAdded = 0;
+    this.#views = FILTERED_PREFIXES.map((prefix) => openView({ gte: prefix, lt: `${prefix}\x7f` }));
+    this.#loadPage();
+  }
+
+  close(): void {
+    this.#state = "off";
+    this.#bloom = undefined;
+    for (const view of this.#views.splice(0)) view.close();
+  }
+
+  #loadPage(): void {
+    const view = this.#views[0];
+    if (view === undefined) {
+      this.#state = "complete";
+      this.#reloadAt = this.#keysAdded + Math.max(this.#keysAdded, this.#bytes / 2);
+      return;
+    }
+    view.next(PAGE_BYTES, (failure, rows) => {
+      // After a failure all lookups go to the disk, which reports the damage to the caller that needs the row.
+      if (failure !== undefined) this.close();
+      if (this.#state !== "loading") return;
+      for (const { key } of rows) this.add(key);
+      if (rows.length === 0) this.#views.shift()?.close();
+      this.#loadPage();
+    });
+  }
+}

@@ -1,0 +1,144 @@
+import fc from "fast-check";
+import t from "tap";
+import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
+import { MemoryStateDisks } from "../../../../src/raft/storage/memory/generations.js";
+import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import { KeyFilter } from "../../../../src/raft/storage/state/key-filter.js";
+import type { StateBuilder } from "../../../../src/raft/storage/state-store.js";
+import { documentKey } from "../../../../src/sequence/machine/codec/row-keys.js";
+import { put, STORE_ID, textOf } from "../fixtures.js";
+
+const KEYS = Array.from({ length: 24 }, (_, n) => (n % 3 === 0 ? `m1/k//next/a/${n}` : documentKey("INV", `${n}`)));
+
+type Step =
+  | { readonly kind: "put" | "delete" | "install"; readonly keys: readonly string[] }
+  | { readonly kind: "checkpoint" | "advance" | "crash" | "crashAfterWrite" };
+
+const keys = fc.subarray(KEYS);
+const step: fc.Arbitrary<Step> = fc.oneof(
+  { weight: 6, arbitrary: fc.record({ kind: fc.constantFrom("put", "put", "delete"), keys }) },
+  { weight: 20, arbitrary: fc.record({ kind: fc.constantFrom("checkpoint", "advance", "advance") }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom("crash", "crashAfterWrite") }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("install"), keys }) },
+);
+
+/** Takes the same steps on a store and on plain sets. The disk finishes one operation per "advance". */
+class Model {
+  readonly #disks = new MemoryStateDisks();
+  readonly #pending: (() => void)[] = [];
+  #store = this.#open(0);
+  #present = new Set<string>();
+  #durable = new Set<string>();
+  #inFlight: Set<string> | undefined;
+
+  take(step: Step): void {
+    if (step.kind === "checkpoint") this.#checkpoint();
+    else if (step.kind === "advance") this.#pending.shift()?.();
+    else if (step.kind === "install") this.#install(step.keys);
+    else if ("keys" in step) for (const key of step.keys) this.#change(step.kind, key);
+    else this.#crash(step.kind === "crashAfterWrite");
+    const wrong = KEYS.find((key) => (this.#store.get(key) !== undefined) !== this.#present.has(key));
+    if (wrong !== undefined) throw new Error(`${wrong} should be ${this.#present.has(wrong) ? "present" : "absent"}`);
+  }
+
+  #open(generation: number) {
+    const defer = (callback: () => void) => this.#pending.push(callback);
+    return openMemoryStateStore({ disk: this.#disks, generation, nodeId: 1, storeId: STORE_ID, defer });
+  }
+
+  #advanceUntil(isDone: () => boolean): void {
+    while (!isDone()) (this.#pending.shift() as () => void)();
+  }
+
+  #change(kind: string, key: string): void {
+    if (kind === "put") {
+      put(this.#store, key, "x");
+      this.#present.add(key);
+    } else {
+      this.#store.delete(key);
+      this.#present.delete(key);
+    }
+  }
+
+  #checkpoint(): void {
+    if (this.#store.checkpointing) return;
+    const taken = new Set(this.#present);
+    this.#inFlight = taken;
+    this.#store.checkpoint(() => {
+      this.#durable = taken;
+      this.#inFlight = undefined;
+    });
+  }
+
+  /** Replaces the state, as a snapshot or a restore does. */
+  #install(keys: readonly string[]): void {
+    let built: StateBuilder | undefined;
+    this.#store.build(this.#store.generation + 1, (_, builder) => {
+      const rows = keys.toSorted().map((key) => ({ key, value: Buffer.from("x") }));
+      builder?.add(rows, () =>
+        builder.finish(() => {
+          built = builder;
+        }),
+      );
+    });
+    this.#advanceUntil(() => built !== undefined && !this.#store.checkpointing);
+    this.#store.adopt(built as StateBuilder);
+    this.#present = new Set(keys);
+    this.#durable = new Set(keys);
+  }
+
+  #crash(isWritten: boolean): void {
+    this.#disks.crash(isWritten ? "durable" : "lost");
+    this.#pending.length = 0;
+    if (isWritten) this.#durable = this.#inFlight ?? this.#durable;
+    this.#inFlight = undefined;
+    this.#present = new Set(this.#durable);
+    this.#store = this.#open(this.#store.generation);
+  }
+}
+
+t.test("no document is ever missed, through loads, checkpoints, crashes and installed snapshots", async () => {
+  const property = fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (steps) => {
+    const model = new Model();
+    for (const step of steps) model.take(step);
+  });
+  fc.assert(property, { numRuns: 300 });
+});
+
+t.test("a lookup of a new document skips the disk, unless the filter could not be loaded", async (t) => {
+  const [known, fresh] = [documentKey("INV", "known"), documentKey("INV", "new")];
+  for (const isDamaged of [false, true]) {
+    const disk = new MemoryDisk();
+    const pending: (() => void)[] = [];
+    const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
+    if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
+    store.get(known);
+    put(store, known, "1");
+    store.checkpoint(() => {});
+    while (pending.length > 0) pending.shift()?.();
+    const reads = t.capture(disk, "get", disk.get.bind(disk));
+    t.equal(store.get(fresh), undefined);
+    t.equal(textOf(store.get(known)), "1");
+    t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
+  }
+});
+
+t.test(
+  "at 16 bits per key, fewer than one in 500 absent keys gets through, and deleted keys are dropped",
+  async (t) => {
+    const count = 32_768;
+    const filter = new KeyFilter(2 * count);
+    const load = () => filter.refresh(() => ({ next: (_, done) => done(undefined, []), close: () => {} }));
+    const passing = (from: number) =>
+      Array.from({ length: count }, (_, n) => documentKey("INV", `order-${from + n}`)).filter(
+        (key) => !filter.isAbsent(key),
+      ).length;
+    t.equal(passing(0), count, "nothing is absent before the filter is loaded");
+    load();
+    for (let n = 0; n < count; n++) filter.add(documentKey("INV", `order-${n}`));
+    t.equal(passing(0), count);
+    t.ok(passing(count) < count / 500, `${passing(count)} false positives`);
+    load();
+    t.equal(passing(0), 0);
+  },
+);
