@@ -19,7 +19,12 @@ export const autocannonLoad: LoadGenerator = {
   name: "autocannon",
   protocol: "rest",
   async run(plan: LoadPlan): Promise<LoadOutcome> {
-    const { prefix, inFlight, seconds, headers = {}, isKeyed = false } = plan;
+    const { prefix, inFlight, seconds, headers = {}, guard = "document" } = plan;
+    const draw = { prefix, client_id: clientId };
+    const withDocument = (request: autocannon.Request) => ({
+      ...request,
+      body: JSON.stringify({ ...draw, document_ref: randomUUID() }),
+    });
     const histogram = latencyHistogram();
     const result = await new Promise<autocannon.Result>((resolve, reject) => {
       const running = autocannon(
@@ -27,11 +32,11 @@ export const autocannonLoad: LoadGenerator = {
           url: drawUrl(plan),
           method: "POST",
           headers: { ...headers, "content-type": "application/json" },
-          body: JSON.stringify({ prefix, client_id: clientId }),
+          body: JSON.stringify(draw),
           connections: inFlight,
           duration: seconds,
           timeout: 10,
-          ...(isKeyed ? { requests: [{ setupRequest: withKey }] } : {}),
+          ...(guard === "none" ? {} : { requests: [{ setupRequest: guard === "key" ? withKey : withDocument }] }),
         },
         (error: unknown, ended) => (error ? reject(error) : resolve(ended)),
       );

@@ -21,7 +21,11 @@ function answerTo(prefix: string): { full_number: string; prefix: string; counte
 
 async function listenRest(): Promise<number> {
   const app = fastify({ logger: false });
-  const body = Type.Object({ prefix: Type.String(), client_id: Type.String() });
+  const body = Type.Object({
+    prefix: Type.String(),
+    client_id: Type.String(),
+    document_ref: Type.Optional(Type.String()),
+  });
   const response = Type.Object({
     full_number: Type.String(),
     prefix: Type.String(),

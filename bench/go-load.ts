@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runProgram } from "./child.js";
-import type { LoadOutcome } from "./load.js";
+import type { Guard, LoadOutcome } from "./load.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const FOLDER = join(ROOT, "dist/bench-go");
@@ -36,7 +36,7 @@ async function etcdSources(): Promise<string> {
 }
 
 /** Builds a program of go/: goroutines that share one client, which knows all nodes. @throws Error with the reason */
-export async function goLoad(system: "folio" | "etcd", addresses: readonly string[]): Promise<Draws> {
+export async function goLoad(system: "folio" | "etcd", addresses: readonly string[], guard: Guard): Promise<Draws> {
   const sources = join(FOLDER, "src/folio-numbers");
   rmSync(sources, { recursive: true, force: true });
   cpSync(join(ROOT, "clients/go"), join(sources, "folio"), { recursive: true });
@@ -46,7 +46,13 @@ export async function goLoad(system: "folio" | "etcd", addresses: readonly strin
   const program = join(FOLDER, system);
   await runProgram("go", ["build", "-o", program, `folio-numbers/bench/${system}`], BUILD_MS, { env });
   return async (counter, callers, seconds) => {
-    const flags = { addresses: addresses.join(","), counter, callers, duration: `${seconds}s` };
+    const flags = {
+      addresses: addresses.join(","),
+      counter,
+      callers,
+      duration: `${seconds}s`,
+      documents: guard === "document",
+    };
     const parameters = Object.entries(flags).map(([name, value]) => `-${name}=${value}`);
     return JSON.parse(await runProgram(program, parameters, seconds * 1000 + GRACE_MS)) as LoadOutcome;
   };

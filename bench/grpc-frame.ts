@@ -1,5 +1,6 @@
+import { randomUUID } from "node:crypto";
 import { GetNextRequest } from "../src/generated/sequentialid/sequential_id.js";
-import { clientId, type GrpcCall } from "./load.js";
+import { clientId, type GrpcCall, type Guard } from "./load.js";
 
 const frameHeaderBytes = 5;
 
@@ -11,8 +12,28 @@ export function frameOf(message: Uint8Array): Buffer {
   return frame;
 }
 
-export function getNext(prefix: string): GrpcCall {
-  const message = GetNextRequest.encode(GetNextRequest.fromPartial({ prefix, clientId })).finish();
+/** Stands in an encoded request where each draw's document goes. It is as long as a UUID. */
+export const DOCUMENT_PLACEHOLDER = "#".repeat(36);
+
+/** Copies an encoded request and fills in a new document, which costs the generator less than encoding it again. */
+export function withNewDocument(template: Buffer): Buffer {
+  const at = template.indexOf(DOCUMENT_PLACEHOLDER);
+  if (at < 0) return template;
+  const request = Buffer.from(template);
+  request.write(randomUUID(), at, "latin1");
+  return request;
+}
+
+export function drawRequest(prefix: string, guard: Guard = "document"): GetNextRequest {
+  return GetNextRequest.fromPartial({
+    prefix,
+    clientId,
+    documentRef: guard === "document" ? DOCUMENT_PLACEHOLDER : "",
+  });
+}
+
+export function getNext(prefix: string, guard?: Guard): GrpcCall {
+  const message = GetNextRequest.encode(drawRequest(prefix, guard)).finish();
   return { path: "/sequentialid.SequentialIDService/GetNext", frame: frameOf(message) };
 }
 

@@ -29,11 +29,11 @@ export function parseH2load(log: string, seconds: number, inFlight: number): Loa
   };
 }
 
-/** Unary gRPC by h2load: a JavaScript client would take more processor than the server. */
+/** Unary gRPC by h2load, which costs less than any JavaScript client. It repeats one request, so it sends no documents. */
 export const h2loadLoad: LoadGenerator = {
   name: "h2load",
   protocol: "grpc",
-  async run({ host, port, prefix, inFlight, seconds, call = getNext(prefix) }: LoadPlan): Promise<LoadOutcome> {
+  async run({ host, port, prefix, inFlight, seconds, call = getNext(prefix, "none") }: LoadPlan): Promise<LoadOutcome> {
     const folder = mkdtempSync(join(tmpdir(), "folio-h2load-"));
     try {
       const data = join(folder, "request");

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from "node:http2";
-import { getNext, spread } from "./grpc-frame.js";
+import { getNext, spread, withNewDocument } from "./grpc-frame.js";
 import {
   type GrpcCall,
   type LoadGenerator,
@@ -18,7 +18,7 @@ export function callOn(session: ClientHttp2Session, { path, frame }: GrpcCall): 
     [constants.HTTP2_HEADER_CONTENT_TYPE]: "application/grpc",
     [constants.HTTP2_HEADER_TE]: "trailers",
   });
-  stream.end(frame);
+  stream.end(withNewDocument(frame));
   return grpcStatus(stream);
 }
 
@@ -94,7 +94,7 @@ export const http2Load: LoadGenerator = {
   name: "node:http2",
   protocol: "grpc",
   run(plan) {
-    const { call = getNext(plan.prefix) } = plan;
+    const { call = getNext(plan.prefix, plan.guard) } = plan;
     return http2LoadOf(plan, () => call);
   },
 };

@@ -16,6 +16,8 @@ export function warmUpInFlight(inFlight: number): number {
   return Math.max(inFlight, WARM_UP_IN_FLIGHT_MIN);
 }
 
+export type Guard = "document" | "key" | "none";
+
 /** What a load generator is asked to do: closed loop, so many requests under way at any time. */
 export interface LoadPlan {
   readonly host: string;
@@ -24,8 +26,8 @@ export interface LoadPlan {
   readonly prefix: string;
   readonly inFlight: number;
   readonly seconds: number;
-  /** Every draw has an idempotency key of its own, as a client's that may repeat it. REST only. */
-  readonly isKeyed?: boolean;
+  /** What makes a draw safe to retry: a new, random `document_ref` (the default), an idempotency key (REST only), or nothing. */
+  readonly guard?: Guard;
   /** HTTPS. REST only. */
   readonly isSecure?: boolean;
   /** REST only. */

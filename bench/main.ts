@@ -12,7 +12,7 @@ import { getNext } from "./grpc-frame.js";
 import { h2loadLoad } from "./h2load-load.js";
 import { http2Load } from "./http2-load.js";
 import { type Kill, killLeader } from "./leader-kills.js";
-import { type LoadGenerator, medianRun, type Protocol } from "./load.js";
+import { type Guard, type LoadGenerator, medianRun, type Protocol } from "./load.js";
 import { drawFromMany, type Spread } from "./many-sequences.js";
 import { measure } from "./measure.js";
 import { generatedAt, leaderOf, pidsOf } from "./measured-cluster.js";
@@ -41,17 +41,11 @@ import { wrkLoad } from "./wrk-load.js";
 
 const host = "127.0.0.1";
 
-function generatorFor(protocol: Protocol, builtIn: boolean): LoadGenerator {
+function generatorFor(protocol: Protocol, { builtIn, guard }: BenchOptions): LoadGenerator {
   if (protocol === "stream") return streamLoad;
   if (protocol === "rest") return !builtIn && isInstalled("wrk") ? wrkLoad : autocannonLoad;
-  return !builtIn && isInstalled("h2load") ? h2loadLoad : http2Load;
+  return !builtIn && guard === "none" && isInstalled("h2load") ? h2loadLoad : http2Load;
 }
-
-const systems: Readonly<Record<SystemName, OtherSystem>> = {
-  etcd: etcd(generatorFor("grpc", false)),
-  redis,
-  postgresql,
-};
 
 function say(text: string): void {
   process.stderr.write(`${text}\n`);
@@ -61,8 +55,9 @@ function say(text: string): void {
 const FIRST_WARM_UP_SECONDS = 5;
 
 /** Those that were asked for, as far as their programs are here. */
-function installedAmong(names: readonly SystemName[]): OtherSystem[] {
-  return names.flatMap((name) => {
+function installedSystems(options: BenchOptions): OtherSystem[] {
+  const systems: Record<SystemName, OtherSystem> = { etcd: etcd(generatorFor("grpc", options)), redis, postgresql };
+  return options.against.flatMap((name) => {
     const system = systems[name];
     if (system.isInstalled()) return system;
     say(`${system.name} is not installed and not compared`);
@@ -70,25 +65,26 @@ function installedAmong(names: readonly SystemName[]): OtherSystem[] {
   });
 }
 
-function folioGoLoad(cluster: LocalCluster) {
+function folioGoLoad(cluster: LocalCluster, guard: Guard) {
   return goLoad(
     "folio",
     cluster.ids.map((id) => cluster.grpc(id)),
+    guard,
   );
 }
 
 /** Those whose Go client can be built here. */
-async function goContenders(cluster: LocalCluster, others: Others): Promise<Contender[]> {
+async function goContenders(cluster: LocalCluster, others: Others, guard: Guard): Promise<Contender[]> {
   const built: Contender[] = [];
   try {
     say("building the Go clients ...");
-    const draw = await folioGoLoad(cluster);
+    const draw = await folioGoLoad(cluster, guard);
     const count = (prefix: string) => generatedAt(cluster.rest(1), prefix);
     built.push({ system: withGoClient("Folio"), guarantee: GUARANTEE, pids: () => pidsOf(cluster), draw, count });
     for (const { goClient, ...other } of others.contenders) {
       if (goClient === undefined) continue;
       const { program, addresses } = goClient;
-      built.push({ ...other, system: withGoClient(program), draw: await goLoad(program, addresses) });
+      built.push({ ...other, system: withGoClient(program), draw: await goLoad(program, addresses, guard) });
     }
   } catch (error) {
     say(`a Go client could not be built and is not compared (bench/README.md lists what it needs): ${error}`);
@@ -98,9 +94,9 @@ async function goContenders(cluster: LocalCluster, others: Others): Promise<Cont
 
 /** The systems take turns under each load, run by run: the machine's own speed changes within minutes. */
 async function measureLoads(cluster: LocalCluster, others: Others, options: BenchOptions) {
-  const generators = options.protocols.map((protocol) => generatorFor(protocol, options.builtIn));
+  const generators = options.protocols.map((protocol) => generatorFor(protocol, options));
   const contenders = [
-    ...(options.goClients ? await goContenders(cluster, others) : []),
+    ...(options.goClients ? await goContenders(cluster, others, options.guard) : []),
     ...(generators.length > 0 ? others.contenders : []),
   ];
   const rows: Row[] = [];
@@ -131,9 +127,9 @@ async function measureLoads(cluster: LocalCluster, others: Others, options: Benc
   return { rows, compared };
 }
 
-async function measureKills(cluster: LocalCluster, count: number): Promise<Kill[]> {
+async function measureKills(cluster: LocalCluster, { kills: count, guard }: BenchOptions): Promise<Kill[]> {
   if (count === 0) return [];
-  const draw = await folioGoLoad(cluster);
+  const draw = await folioGoLoad(cluster, guard);
   const kills: Kill[] = [];
   for (let kill = 1; kill <= count; kill++) {
     say(`killing the leader, ${kill} of ${count} ...`);
@@ -146,7 +142,7 @@ async function measureAll(cluster: LocalCluster, others: Others, options: BenchO
   const loads = await measureLoads(cluster, others, options);
   const steady: Steady[] = [];
   const [host = "", port] = cluster.grpc(await leaderOf(cluster)).split(":");
-  const folio = { system: "Folio", host, port: Number(port), call: getNext("BENCH-STEADY") };
+  const folio = { system: "Folio", host, port: Number(port), call: getNext("BENCH-STEADY", options.guard) };
   for (const ratePerSecond of options.rates) {
     for (const { system, call, ...at } of [folio, ...others.overGrpc]) {
       say(`${system}, ${ratePerSecond} calls a second ...`);
@@ -164,7 +160,7 @@ async function measureAll(cluster: LocalCluster, others: Others, options: BenchO
     say("changes of stock ...");
     stock.push(await changeStock(cluster, options));
   }
-  return { ...loads, steady, spread, stock, kills: await measureKills(cluster, options.kills) };
+  return { ...loads, steady, spread, stock, kills: await measureKills(cluster, options) };
 }
 
 function show(results: Results, { json, page, ...run }: BenchOptions): void {
@@ -187,7 +183,7 @@ async function measureOwnCluster(options: BenchOptions): Promise<Results> {
   const others = new Others();
   try {
     await cluster.start();
-    await others.start(installedAmong(options.against));
+    await others.start(installedSystems(options));
     return await measureAll(cluster, others, options);
   } finally {
     await others.stop();
@@ -198,7 +194,7 @@ async function measureOwnCluster(options: BenchOptions): Promise<Results> {
 
 async function measureRunningCluster(server: URL, options: BenchOptions): Promise<Results> {
   say(`drawing at ${server.origin} for ${options.inFlight.length * options.runs * options.seconds} s ...`);
-  const generator = generatorFor("rest", options.builtIn);
+  const generator = generatorFor("rest", options);
   const compared = await measureServer(server, generator, options, process.env["FOLIO_API_KEY"]);
   return { rows: [], compared, steady: [], spread: [], stock: [], kills: [] };
 }

@@ -4,6 +4,7 @@ import { getNext, spread } from "./grpc-frame.js";
 import { callOn, http2LoadOf, sessionsTo } from "./http2-load.js";
 import type { GrpcCall, LoadOutcome } from "./load.js";
 import { leaderOf, pidsOf } from "./measured-cluster.js";
+import type { BenchOptions } from "./options.js";
 
 const IN_FLIGHT = 64;
 
@@ -32,11 +33,11 @@ async function foundAll(at: { host: string; port: number }, calls: readonly Grpc
 export async function drawFromMany(
   cluster: LocalCluster,
   sequences: number,
-  { seconds, warmUpSeconds }: { readonly seconds: number; readonly warmUpSeconds: number },
+  { seconds, warmUpSeconds, guard }: Pick<BenchOptions, "seconds" | "warmUpSeconds" | "guard">,
 ): Promise<Spread> {
   const [host = "", port] = cluster.grpc(await leaderOf(cluster)).split(":");
   const at = { host, port: Number(port) };
-  const calls = Array.from({ length: sequences }, (_, index) => getNext(`OF${sequences}-${index}`));
+  const calls = Array.from({ length: sequences }, (_, index) => getNext(`OF${sequences}-${index}`, guard));
   await foundAll(at, calls);
   const anyCall = (): GrpcCall => calls[Math.floor(Math.random() * sequences)] as GrpcCall;
   const plan = { ...at, prefix: "", inFlight: IN_FLIGHT };

@@ -32,7 +32,7 @@ export async function measure(
   const { seconds, warmUpSeconds } = options;
   const prefix = `BENCH-${protocol.toUpperCase()}-${inFlight}-${options.run}`;
   const echoServer = await EchoProcess.start(protocol);
-  const plan = { host, port: echoServer.port, prefix, inFlight, seconds };
+  const plan = { host, port: echoServer.port, prefix, inFlight, seconds, guard: options.guard };
   const echo = await measured(
     generator,
     { ...plan, seconds: Math.min(seconds, ECHO_SECONDS_MAX) },

@@ -26,6 +26,8 @@ export interface BenchOptions {
   readonly rates: readonly number[];
   /** How many sequences to draw from at random, each a measurement. */
   readonly sequences: readonly number[];
+  /** "document" sends a new `document_ref` with each draw. */
+  readonly guard: "document" | "none";
   /** Also changes of stock. */
   readonly stock: boolean;
   /** Where to write the results as JSON. */
@@ -40,7 +42,7 @@ export type SystemName = (typeof systemNames)[number];
 /** The only sequence that is used on a running cluster. */
 export const SERVER_PREFIX = "FOLIO-BENCH";
 /** The other options are about servers that the benchmark starts. */
-const SERVER_OPTIONS = ["server", "quick", "seconds", "runs", "in-flight", "built-in", "page", "json"];
+const SERVER_OPTIONS = ["server", "quick", "seconds", "runs", "in-flight", "built-in", "no-documents", "page", "json"];
 const LOADS = [...PROTOCOLS, "go"] as const;
 
 export const help = `Usage: npm run bench [-- OPTIONS]
@@ -66,6 +68,7 @@ Options:
   --against LIST       systems to compare with: etcd,redis,postgresql (default: all that are installed), or none
   --rates LIST         calls a second for latency at a fixed rate (default 500,2000), or none
   --sequences LIST     numbers of sequences to draw from at random (default 1,1000,10000), or none
+  --no-documents       draw without a document_ref; by default each draw has a new, random one
   --no-stock           no changes of stock
   --page FILE          the page with plots (default dist/bench.html)
   --json FILE          write the results there, too
@@ -126,6 +129,7 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
     against: listOf(values.against, (text) => oneOf("against", text, systemNames)),
     rates: listOf(values.rates ?? long("500,2000"), (text) => wholeNumber("rates", text, 100_000)),
     sequences: listOf(values.sequences ?? long("1,1000,10000"), (text) => wholeNumber("sequences", text, 999_999)),
+    guard: values["no-documents"] === true ? "none" : "document",
     stock: values["no-stock"] !== true,
     json: values.json,
     page: values.page,
@@ -140,6 +144,7 @@ function readParameters(parameters: readonly string[]) {
       options: {
         quick: { type: "boolean" },
         "no-stock": { type: "boolean" },
+        "no-documents": { type: "boolean" },
         seconds: { type: "string" },
         only: { type: "string", default: LOADS.join(",") },
         runs: { type: "string" },

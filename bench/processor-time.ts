@@ -21,6 +21,11 @@ function secondsOf(pid: number): number | undefined {
   return fields?.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) / TICKS_A_SECOND, 0);
 }
 
+/** Bytes that these processes have written to storage; NaN where the kernel doesn't count them. */
+export function bytesWritten(pids: readonly number[]): number {
+  return pids.reduce((sum, pid) => sum + Number(/^write_bytes: (\d+)$/m.exec(readProc(`${pid}/io`) ?? "")?.[1]), 0);
+}
+
 /** Processor time since they began, in seconds, of processes and their children; NaN where there is no /proc. */
 export function processorSeconds(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => {

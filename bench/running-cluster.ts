@@ -24,13 +24,13 @@ async function tryDraw(origin: string, headers: Headers): Promise<void> {
 export async function measureServer(
   server: URL,
   generator: LoadGenerator,
-  { inFlight: loads, seconds, runs }: Pick<BenchOptions, "inFlight" | "seconds" | "runs">,
+  { inFlight: loads, seconds, runs, guard }: Pick<BenchOptions, "guard" | "inFlight" | "seconds" | "runs">,
   apiKey: string | undefined,
 ): Promise<Compared[]> {
   const { origin, hostname: host } = server;
   const headers: Headers = apiKey ? { "x-api-key": apiKey } : {};
   const isSecure = server.protocol === "https:";
-  const plan = { host, port: Number(server.port || (isSecure ? 443 : 80)), isSecure, headers, prefix, seconds };
+  const plan = { host, port: Number(server.port || (isSecure ? 443 : 80)), isSecure, headers, prefix, seconds, guard };
   await tryDraw(origin, headers);
   // Counted from the start: draws in progress at the end of one load may be applied during the next.
   const before = await generatedAt(origin, prefix, headers);

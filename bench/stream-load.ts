@@ -2,16 +2,9 @@ import type { ClientHttp2Stream } from "node:http2";
 import { constants } from "node:http2";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { StreamNextRequest } from "../src/generated/sequentialid/sequential_id.js";
-import { frameOf } from "./grpc-frame.js";
+import { drawRequest, frameOf, withNewDocument } from "./grpc-frame.js";
 import { sessionsTo } from "./http2-load.js";
-import {
-  clientId,
-  type LoadGenerator,
-  type LoadOutcome,
-  type LoadPlan,
-  latencyHistogram,
-  percentilesOf,
-} from "./load.js";
+import { type LoadGenerator, type LoadOutcome, type LoadPlan, latencyHistogram, percentilesOf } from "./load.js";
 
 const FRAME_HEADER_BYTES = 5;
 /** More would be refused. */
@@ -24,7 +17,7 @@ const NUMBER = 2;
 class DrawStreamLoad {
   readonly #stream: ClientHttp2Stream;
   /** Each with its place as the request's id, as they stand in a message. */
-  readonly #draws: readonly Uint8Array[];
+  readonly #draws: readonly Buffer[];
   readonly #startedAt: number[];
   readonly #histogramUs = latencyHistogram();
   #unread: Buffer = Buffer.alloc(0);
@@ -32,14 +25,12 @@ class DrawStreamLoad {
   #underWay = 0;
   #isOver = false;
 
-  constructor(stream: ClientHttp2Stream, { prefix, inFlight }: LoadPlan) {
+  constructor(stream: ClientHttp2Stream, { prefix, inFlight, guard }: LoadPlan) {
     this.#stream = stream;
     this.#startedAt = Array.from({ length: inFlight }, () => 0);
     this.#draws = this.#startedAt.map((_, place) => {
-      const request = { prefix, clientId };
-      return StreamNextRequest.encode(
-        StreamNextRequest.fromPartial({ draws: [{ requestId: String(place), request }] }),
-      ).finish();
+      const draws = [{ requestId: String(place), request: drawRequest(prefix, guard) }];
+      return Buffer.from(StreamNextRequest.encode(StreamNextRequest.fromPartial({ draws })).finish());
     });
   }
 
@@ -71,7 +62,9 @@ class DrawStreamLoad {
     for (const place of places) this.#startedAt[place] = now;
     this.#underWay += places.length;
     for (let sent = 0; sent < places.length; sent += DRAWS_PER_MESSAGE) {
-      const draws = places.slice(sent, sent + DRAWS_PER_MESSAGE).map((place) => this.#draws[place] as Uint8Array);
+      const draws = places
+        .slice(sent, sent + DRAWS_PER_MESSAGE)
+        .map((place) => withNewDocument(this.#draws[place] as Buffer));
       this.#stream.write(frameOf(Buffer.concat(draws)));
     }
   }

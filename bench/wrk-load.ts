@@ -1,18 +1,19 @@
-import { randomUUID } from "node:crypto";
+import { randomInt, randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runProgram } from "./child.js";
-import { clientId, drawUrl, type LoadGenerator, type LoadOutcome, type LoadPlan } from "./load.js";
+import { clientId, drawUrl, type Guard, type LoadGenerator, type LoadOutcome, type LoadPlan } from "./load.js";
 
 const graceMs = 20_000;
 
 /** wrk's own report has no 95th percentile and rounds; its Lua interface has everything. */
-function script(prefix: string, isKeyed: boolean): string {
-  return `${isKeyed ? keys() : ""}
+function script(prefix: string, guard: Guard): string {
+  return `
 wrk.method = "POST"
 wrk.body = '${JSON.stringify({ prefix, client_id: clientId })}'
 wrk.headers["Content-Type"] = "application/json"
+${guard === "none" ? "" : guardScript(guard)}
 function done(summary, latency, requests)
   local e = summary.errors
   io.write(string.format('RESULT {"requests":%d,"us":%d,"p50":%d,"p95":%d,"p99":%d,"max":%d,"status":%d,"lost":%d}\\n',
@@ -22,12 +23,19 @@ end
 `;
 }
 
-function keys(): string {
+/** Gives each request an id as long as a UUID. It begins with random digits, and a counter makes it unique. */
+function guardScript(guard: Exclude<Guard, "none">): string {
+  const key = `wrk.headers["Idempotency-Key"] = id`;
+  const document = `wrk.body = opening .. ',"document_ref":"' .. id .. '"}'`;
   return `
+local opening = wrk.body:sub(1, -2)
 local drawn = 0
+math.randomseed(${randomInt(2 ** 31)})
+local function digits() return math.random(0, 0x7fffffff) end
 function request()
   drawn = drawn + 1
-  wrk.headers["Idempotency-Key"] = "${randomUUID()}-" .. drawn
+  local id = string.format("%08x%08x-${randomUUID().slice(0, 8)}-%010x", digits(), digits(), drawn)
+  ${guard === "key" ? key : document}
   return wrk.format()
 end
 `;
@@ -64,13 +72,13 @@ export const wrkLoad: LoadGenerator = {
   name: "wrk",
   protocol: "rest",
   async run(plan: LoadPlan): Promise<LoadOutcome> {
-    const { prefix, inFlight, seconds, headers = {}, isKeyed = false } = plan;
+    const { prefix, inFlight, seconds, headers = {}, guard = "document" } = plan;
     const folder = mkdtempSync(join(tmpdir(), "folio-wrk-"));
     try {
       const path = join(folder, "draw.lua");
       // In the script, where a key is not shown in the list of processes.
       const lines = Object.entries(headers).map(([name, value]) => `wrk.headers["${name}"] = ${JSON.stringify(value)}`);
-      writeFileSync(path, [script(prefix, isKeyed), ...lines].join("\n"));
+      writeFileSync(path, [script(prefix, guard), ...lines].join("\n"));
       const url = drawUrl(plan);
       const parameters = ["-t", "1", "-c", String(inFlight), "-d", `${seconds}s`, "--timeout", "10s", "-s", path, url];
       return parseWrk(await runProgram("wrk", parameters, seconds * 1000 + graceMs), inFlight);

@@ -60,7 +60,7 @@ async function drawEnough(
   let tally = NOTHING;
   while (secondsLeft() > 0 || (secondsLeft() > -EXTRA_SECONDS && !(await hasFilled()))) {
     const slice = Math.min(SLICE_SECONDS, Math.max(1, Math.round(secondsLeft())));
-    tally = await drawFor(cluster, PREFIX, slice, tally);
+    tally = await drawFor(cluster, PREFIX, slice, tally, "key");
     say(`${tally.acknowledged} numbers drawn, ${Math.max(0, Math.round(secondsLeft()))} s are left`);
   }
   return tally;

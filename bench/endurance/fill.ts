@@ -1,7 +1,7 @@
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { autocannonLoad } from "../autocannon-load.js";
 import { isInstalled } from "../child.js";
-import { disagreement } from "../load.js";
+import { disagreement, type Guard } from "../load.js";
 import { wrkLoad } from "../wrk-load.js";
 import { agreedLeader, statusOf } from "./asking.js";
 
@@ -26,7 +26,7 @@ export interface Filled {
   readonly faults: readonly string[];
 }
 
-/** Draws at least so many numbers singly from a new sequence, each with a key, many requests at once, at the leader. */
+/** Draws at least so many numbers singly from a new sequence, each for a new document, many requests at once, at the leader. */
 export async function fill(
   cluster: LocalCluster,
   prefix: string,
@@ -47,7 +47,13 @@ export async function fill(
 }
 
 /** Draws for so long. @returns the tally of before, continued */
-export async function drawFor(cluster: LocalCluster, prefix: string, seconds: number, before: Tally): Promise<Tally> {
+export async function drawFor(
+  cluster: LocalCluster,
+  prefix: string,
+  seconds: number,
+  before: Tally,
+  guard: Guard = "document",
+): Promise<Tally> {
   const generator = isInstalled("wrk") ? wrkLoad : autocannonLoad;
   const leader = await agreedLeader(cluster);
   const { hostname: host, port } = new URL(cluster.rest(leader));
@@ -57,7 +63,7 @@ export async function drawFor(cluster: LocalCluster, prefix: string, seconds: nu
     prefix,
     inFlight: IN_FLIGHT,
     seconds,
-    isKeyed: true,
+    guard,
   });
   return {
     acknowledged: before.acknowledged + outcome.acknowledged,

@@ -6,6 +6,7 @@ import { pidsOf } from "../measured-cluster.js";
 import { readMetrics } from "../metrics.js";
 import { processorSeconds } from "../processor-time.js";
 import { agreedLeader, change } from "./asking.js";
+import { fillWithDocuments } from "./documents.js";
 import { footprintOf } from "./footprint.js";
 import { largest } from "./pauses.js";
 import { compareStates } from "./same-state.js";
@@ -147,8 +148,8 @@ async function heldByReaders(cluster: LocalCluster, dataDir: string, prefix: str
 
 export const scale: Scenario = {
   name: "scale",
-  about: "large calls, many sequences, an idle cluster, and readers that stopped reading",
-  defaults: { count: 200_000, seconds: 10 },
+  about: "millions of documents, large calls, many sequences, an idle cluster, and readers that stopped reading",
+  defaults: { draws: 3_000_000, count: 200_000, seconds: 10 },
   tls: "never",
   async run({ parameters, say, folder, ports, cluster: startCluster }): Promise<Findings> {
     const { count, seconds } = parameters;
@@ -158,12 +159,14 @@ export const scale: Scenario = {
     const idle = await idleMs(cluster, seconds);
     say("large calls ...");
     const calls = await largeCalls(cluster, `http://127.0.0.1:${stockPort}`);
-    const load = { seconds, warmUpSeconds: 2 };
+    const load = { seconds, warmUpSeconds: 2, guard: "document" } as const;
     const one = await drawFromMany(cluster, 1, load);
     say(`${count} sequences ...`);
     const many = await drawFromMany(cluster, count, load);
     const held = await heldByReaders(cluster, folder, "OF1-0");
     const states = await compareStates(cluster);
+    await cluster.stop();
+    const documents = await fillWithDocuments(await startCluster({ nodes: 3 }), parameters.draws, say);
     const misses = calls
       .filter(([, draw, livez]) => Math.max(Number(draw), Number(livez)) > WAIT_MAX_MS)
       .map(([name]) => `during ${name}, a call waited longer than ${WAIT_MAX_MS} ms`);
@@ -173,6 +176,7 @@ export const scale: Scenario = {
       .map(([name, , , , undone]) => `${name}: ${undone} not carried out before the call's time was up`);
     return {
       tables: [
+        ...documents.tables,
         {
           title: "longest waits, ms",
           head: ["meanwhile", "a draw", "/livez", "elections", "left undone"],
@@ -191,10 +195,11 @@ export const scale: Scenario = {
         },
       ],
       faults: [
+        ...documents.faults,
         ...states.faults,
         ...(held > READERS_BYTES_MAX ? [`readers that stopped reading hold ${(held / 1e6).toFixed(0)} MB`] : []),
       ],
-      misses: [...misses, ...elections, ...cutOff],
+      misses: [...documents.misses, ...misses, ...elections, ...cutOff],
     };
   },
 };

@@ -11,8 +11,8 @@ import (
 func main() {
 	load.Main(func(addresses []string) (load.Draw, error) {
 		client, err := folio.New(folio.Options{Addresses: addresses})
-		return func(ctx context.Context, counter string) error {
-			_, err := client.Next(ctx, counter, folio.DrawOptions{})
+		return func(ctx context.Context, counter, document string) error {
+			_, err := client.Next(ctx, counter, folio.DrawOptions{DocumentRef: document})
 			return err
 		}, err
 	})

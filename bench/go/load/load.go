@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"flag"
+	"fmt"
 	"log"
+	"math/rand"
 	"os"
 	"sort"
 	"strings"
@@ -13,8 +15,8 @@ import (
 	"time"
 )
 
-// Draw takes the next number of a counter.
-type Draw func(ctx context.Context, counter string) error
+// Draw takes the next number of a counter, for a document unless that is empty.
+type Draw func(ctx context.Context, counter, document string) error
 
 // Main measures the client that connect makes, and prints a LoadOutcome of ../../load.ts.
 func Main(connect func(addresses []string) (Draw, error)) {
@@ -22,6 +24,7 @@ func Main(connect func(addresses []string) (Draw, error)) {
 	counter := flag.String("counter", "BENCH", "the counter to draw from")
 	callers := flag.Int("callers", 1, "goroutines that share the client")
 	duration := flag.Duration("duration", time.Second, "how long they draw")
+	documents := flag.Bool("documents", true, "give each draw a new, random document")
 	flag.Parse()
 	draw, err := connect(strings.Split(*addresses, ","))
 	if err != nil {
@@ -39,10 +42,16 @@ func Main(connect func(addresses []string) (Draw, error)) {
 	began := time.Now()
 	for caller := 0; caller < *callers; caller++ {
 		running.Add(1)
+		seed := int64(caller)
 		go func() {
 			defer running.Done()
+			random := rand.New(rand.NewSource(began.UnixNano() + seed))
 			for sent := time.Now(); sent.Sub(began) < *duration; sent = time.Now() {
-				err := draw(ctx, *counter)
+				document := ""
+				if *documents {
+					document = fmt.Sprintf("%016x-%019x", random.Uint64(), random.Uint64())
+				}
+				err := draw(ctx, *counter, document)
 				wait := time.Since(sent)
 				lock.Lock()
 				if err == nil {
