@@ -5,6 +5,7 @@ import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import { valueIn } from "../../../src/raft/storage/row-checksum.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
@@ -107,6 +108,10 @@ export class SequenceNode {
 
   checkpoint(): void {
     this.replicated.flush();
+    this.#writeCheckpoint();
+  }
+
+  #writeCheckpoint(): void {
     this.state.checkpoint((failure) => {
       if (failure !== undefined) throw failure;
     });
@@ -117,8 +122,10 @@ export class SequenceNode {
   install(other: SequenceNode): void {
     // What was only in memory goes with the rest.
     this.checkpoint();
-    this.disk.apply(this.rows().map(([key]) => ({ type: "delete", key })));
-    this.disk.apply(other.rows().map(([key, value]) => ({ type: "put", key, value })));
+    // Through the store, whose key filter must see every row.
+    for (const [key] of this.rows()) this.state.delete(key);
+    for (const [key, row] of other.rows()) this.state.put(key, valueIn(row));
+    this.#writeCheckpoint();
     this.replicated.reload();
   }
 
