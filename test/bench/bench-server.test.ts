@@ -6,7 +6,8 @@ import { clusterHere } from "../cluster/harness/real-cluster.js";
 t.test("a running cluster is measured with the caller's key, and a refusal says why", async (t) => {
   const cluster = await clusterHere(t, { nodes: 1, env: { API_KEYS: "till-key" } });
   const server = new URL(cluster.rest(1));
-  const measure = (key?: string) => measureServer(server, autocannonLoad, { inFlight: [1], seconds: 1, runs: 1, guard: "document" as const }, key);
+  const measure = (key?: string) =>
+    measureServer(server, autocannonLoad, { inFlight: [1], seconds: 1, runs: 1, guard: "document" as const }, key);
   await t.rejects(measure(), /refused a draw from FOLIO-BENCH with 401/);
   const [row] = await measure("till-key");
   t.strictSame([row?.disagreement, row?.outcome.failed], ["", 0]);

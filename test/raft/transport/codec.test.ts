@@ -3,9 +3,8 @@ import fc from "fast-check";
 import t from "tap";
 import { Frame } from "../../../src/generated/folio/peer/v1/peer.js";
 import type { AppendRequest } from "../../../src/raft/core/types.js";
-import { decodeFrame } from "../../../src/raft/transport/codec/decoder.js";
-import { encodeFrames } from "../../../src/raft/transport/codec/encoder.js";
-import { MalformedFrame } from "../../../src/raft/transport/codec/protobuf.js";
+import { MalformedFrame } from "../../../src/raft/transport/codec/bytes.js";
+import { decodeFrame, encodeFrames } from "../../../src/raft/transport/codec/frames.js";
 import type { Forward, PeerMessage } from "../../../src/raft/transport/transport.js";
 import { ENDS, peerMessage } from "./arbitraries.js";
 
@@ -36,12 +35,13 @@ t.test("whatever is encoded is decoded to the same messages in the same order", 
   t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
 });
 
-t.test("the hand-written encoding is byte for byte that of the generated code", async (t) => {
-  const property = fc.property(fc.array(peerMessage, { maxLength: 6 }), fc.maxSafeNat(), (messages, clock) => {
-    const bytes = encodeOne(messages, clock);
-    assert.deepEqual(bytes.toString("hex"), Buffer.from(Frame.encode(Frame.decode(bytes)).finish()).toString("hex"));
-  });
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
+t.test("frames have the bytes that earlier versions send", async (t) => {
+  const reply = { type: "appendReply", ...ENDS, term: 2, round: 1, outcome: { kind: "match", matchIndex: 0 } } as const;
+  const bytes = encodeOne([appendOf(Uint8Array.of(9, 9)), reply, forwardOf(2)]);
+  t.equal(
+    bytes.toString("hex"),
+    "0a162214080210071802200728013208080210021a0209090a082a060802100118000a0a4a080801120201011801108080b3c19c33",
+  );
 });
 
 t.test("bytes that are no frame are malformed, and nothing worse", async (t) => {
@@ -66,9 +66,16 @@ t.test("bytes that are no frame are malformed, and nothing worse", async (t) => 
 t.test("a nested length that passes the end of its parent is malformed", async (t) => {
   t.throws(() => decodeFrame(Buffer.from([0x0a, 0x7f, 0x22]), ENDS), MalformedFrame);
   t.throws(() => decodeFrame(Buffer.from([0x0a, 0x02, 0x22, 0x7f]), ENDS), MalformedFrame);
-  t.throws(() => decodeFrame(Buffer.from([0x10, ...new Array<number>(8).fill(0xff), 0x01]), ENDS), /2\^53-1/);
+  t.throws(() => decodeFrame(Buffer.from([0x10, ...new Array<number>(8).fill(0xff), 0x01]), ENDS), /MAX_SAFE_INTEGER/);
   t.throws(() => decodeFrame(Buffer.from([0x10, ...new Array<number>(12).fill(0xff)]), ENDS), MalformedFrame);
   t.throws(() => decodeFrame(Buffer.from([0x00, 0x00]), ENDS), /number 0/);
+  // Each of these lies inside an append, and all of its bytes are there.
+  const append = (...fields: number[]) =>
+    Buffer.from([0x0a, fields.length + 2, 0x22, fields.length, ...fields, 0x10, 0x01]);
+  t.throws(() => decodeFrame(append(0x08, 0x01, 0x00, 0x00), ENDS), /number 0/);
+  t.throws(() => decodeFrame(append(0x08, 0x01, 0x0c), ENDS), /group/);
+  t.throws(() => decodeFrame(append(0x88, 0x80, 0x80, 0x80, 0x10, 0x01), ENDS), /too large/);
+  t.throws(() => decodeFrame(append(0x32, 0x06, 0x08, 0x01, 0x10, 0x02, 0x1a, 0x02), ENDS), /passes the end/);
 });
 
 t.test("an entry of a kind that this version cannot store is malformed, not skipped", async (t) => {

@@ -8,7 +8,7 @@ import {
   status,
 } from "@grpc/grpc-js";
 import t from "tap";
-import { encodeChunk, encodeFetch } from "../../../src/raft/transport/codec/snapshots.js";
+import { encodeChunk, encodeFetch } from "../../../src/raft/transport/codec/frames.js";
 import { FETCH_OPTIONS, identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
 import { GrpcWorld, worldOf } from "./grpc-world.js";
 import { snapshotContract } from "./snapshot-contract.js";

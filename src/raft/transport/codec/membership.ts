@@ -8,7 +8,7 @@ import { fromConfigurationRecord, toConfigurationRecord } from "../../configurat
 import type { NodeId } from "../../core/types.js";
 import { NODE_ID_MAX } from "../protocol.js";
 import type { ChangeMembersReply, ChangeMembersRequest, Description } from "../transport.js";
-import { MalformedFrame } from "./protobuf.js";
+import { MalformedFrame, readOrReject, toBuffer } from "./bytes.js";
 
 /** What is asked by address, and the answers: a few per day, so the generated code does for them. */
 
@@ -17,7 +17,7 @@ const TEXT_BYTES_MAX = 320;
 
 export function encodeChangeRequest(request: ChangeMembersRequest): Buffer {
   const by = request.by && { ...request.by, principal: shortened(request.by.principal) };
-  return bufferOf(WireRequest.encode({ change: changeToWire(request), by }).finish());
+  return toBuffer(WireRequest.encode({ change: changeToWire(request), by }).finish());
 }
 
 /** Names that an identity provider gives may be longer than what is taken here; cut between characters. */
@@ -45,7 +45,7 @@ function changeToWire(request: ChangeMembersRequest): NonNullable<WireRequest["c
 
 /** @throws MalformedFrame with a sentence for the caller */
 export function decodeChangeRequest(bytes: Uint8Array): ChangeMembersRequest {
-  const { change, by } = readable(() => WireRequest.decode(bytes));
+  const { change, by } = readOrReject(() => WireRequest.decode(bytes));
   const wanted = changeFromWire(change);
   if (by === undefined) return wanted;
   checkText("principal", by.principal);
@@ -100,19 +100,23 @@ export function encodeChangeReply({ leaderId, configuration, ...reply }: ChangeM
     leaderId: leaderId ?? 0,
     configuration: configuration === undefined ? undefined : toConfigurationRecord(configuration),
   };
-  return bufferOf(WireReply.encode(wire).finish());
+  return toBuffer(WireReply.encode(wire).finish());
 }
 
 /** @throws MalformedFrame */
 export function decodeChangeReply(bytes: Uint8Array): ChangeMembersReply {
-  const { outcome, reason, leaderId, leaderAddress, nodeId, configuration } = readable(() => WireReply.decode(bytes));
+  const { outcome, reason, leaderId, leaderAddress, nodeId, configuration } = readOrReject(() =>
+    WireReply.decode(bytes),
+  );
   return {
     outcome: outcomeFromWire(outcome),
     reason,
     ...(leaderId === 0 ? {} : { leaderId }),
     leaderAddress,
     nodeId,
-    ...(configuration === undefined ? {} : { configuration: readable(() => fromConfigurationRecord(configuration)) }),
+    ...(configuration === undefined
+      ? {}
+      : { configuration: readOrReject(() => fromConfigurationRecord(configuration)) }),
   };
 }
 
@@ -132,31 +136,18 @@ function outcomeFromWire(outcome: WireOutcome): ChangeMembersReply["outcome"] {
 
 export function encodeDescription({ configuration, ...description }: Description): Buffer {
   const record = configuration === undefined ? undefined : toConfigurationRecord(configuration);
-  return bufferOf(WireDescription.encode({ ...description, configuration: record }).finish());
+  return toBuffer(WireDescription.encode({ ...description, configuration: record }).finish());
 }
 
 /** @throws MalformedFrame */
 export function decodeDescription(bytes: Uint8Array): Description {
-  const { configuration, ...fields } = readable(() => WireDescription.decode(bytes));
+  const { configuration, ...fields } = readOrReject(() => WireDescription.decode(bytes));
   const description = { ...fields, level: levelOf(fields) };
   if (configuration === undefined) return description;
-  return { ...description, configuration: readable(() => fromConfigurationRecord(configuration)) };
+  return { ...description, configuration: readOrReject(() => fromConfigurationRecord(configuration)) };
 }
 
 /** Versions that know no levels go by the first one. */
 export function levelOf({ level }: { readonly level: number }): number {
   return Math.max(1, level);
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
-/** The generated decoder throws plain errors of several classes; whatever it is, the bytes are at fault. */
-function readable<T>(decode: () => T): T {
-  try {
-    return decode();
-  } catch (error) {
-    throw new MalformedFrame(`a message cannot be read: ${String(error)}`, { cause: error });
-  }
 }

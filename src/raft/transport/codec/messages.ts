@@ -1,28 +1,40 @@
 import {
+  type AppendReply as WireAppendReply,
+  type Entry as WireEntry,
+  Entry_Kind as WireKind,
   type Message as WireMessage,
   ForwardRejected_Reason as WireReason,
   NodeStatus_Role as WireRole,
 } from "../../../generated/folio/peer/v1/peer.js";
-import { unreachable } from "../../../lib/assert.js";
-import { fromConfigurationRecord, toConfigurationRecord } from "../../configuration-codec.js";
-import type { AppendReply, AppendRequest, NodeId, RoleName } from "../../core/types.js";
-import type { Forward, ForwardRejected, PeerMessage, StateDigest } from "../transport.js";
+import { invariant, unreachable } from "../../../lib/assert.js";
+import {
+  decodeConfiguration,
+  encodeConfiguration,
+  fromConfigurationRecord,
+  toConfigurationRecord,
+} from "../../configuration-codec.js";
+import type { AppendReply, Entry, NodeId, RoleName } from "../../core/types.js";
+import type { ForwardRejected, PeerMessage, StateDigest } from "../transport.js";
+import { MalformedFrame } from "./bytes.js";
 import { levelOf } from "./membership.js";
-import { MalformedFrame } from "./protobuf.js";
 
-/** The messages that are many; peer-codec.ts writes them itself. */
-export type HotMessage = AppendRequest | AppendReply | Forward;
-
-/** The messages that are few: generated code does for them. */
-export type RareMessage = Exclude<PeerMessage, HotMessage>;
-
-export function messageToWire(message: RareMessage): WireMessage {
+export function messageToWire(message: PeerMessage): WireMessage {
+  for (const value of Object.values(message)) {
+    const isEncodable = typeof value !== "number" || (Number.isSafeInteger(value) && value >= 0);
+    invariant(isEncodable, () => `${value} cannot be encoded as an unsigned integer`);
+  }
   return { body: bodyToWire(message) };
 }
 
-/** The generated encoder writes the fields it knows and no others: from, to and type stay behind. */
-function bodyToWire(message: RareMessage): NonNullable<WireMessage["body"]> {
+/** The generated encoder ignores properties that aren't fields, such as `from`, `to` and `type`. */
+function bodyToWire(message: PeerMessage): NonNullable<WireMessage["body"]> {
   switch (message.type) {
+    case "appendRequest":
+      return { $case: "appendRequest", value: { ...message, entries: message.entries.map(entryToWire) } };
+    case "appendReply":
+      return { $case: "appendReply", value: { ...message, outcome: outcomeToWire(message.outcome) } };
+    case "forward":
+      return { $case: "forward", value: message };
     case "voteRequest":
       return { $case: "voteRequest", value: message };
     case "voteReply":
@@ -75,16 +87,28 @@ export interface StreamEnds {
  * Undefined for a message of a version that knows more than this one.
  * @throws MalformedFrame
  */
-export function messageFromWire(wire: WireMessage, ends: StreamEnds): RareMessage | undefined {
+export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessage | undefined {
   const { body } = wire;
   switch (body?.$case) {
+    case "appendRequest": {
+      const { entries, prevLogIndex } = body.value;
+      // Indices aren't sent, because they follow from prevLogIndex.
+      const indexed = entries.map((entry, offset) => entryFromWire(entry, prevLogIndex + 1 + offset));
+      return { type: "appendRequest", ...ends, ...body.value, entries: indexed };
+    }
+    case "appendReply": {
+      const outcome = outcomeFromWire(body.value.outcome);
+      return outcome && { type: "appendReply", ...ends, ...body.value, outcome };
+    }
+    case "forward":
+      return { type: "forward", ...body.value };
     case "voteRequest":
     case "voteReply":
     case "installSnapshot":
     case "timeoutNow":
     case "readRequest":
     case "readReply":
-      return { type: body.$case, ...ends, ...body.value } as RareMessage;
+      return { type: body.$case, ...ends, ...body.value } as PeerMessage;
     case "forwardRejected":
       return {
         type: "forwardRejected",
@@ -110,6 +134,45 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): RareMessag
     default:
       return undefined;
   }
+}
+
+const NO_PAYLOAD = new Uint8Array(0);
+
+function entryToWire({ index, term, body }: Entry, offset: number, entries: readonly Entry[]): WireEntry {
+  invariant(index - offset === entries[0]?.index, "the entries of an append are consecutive");
+  if (body.kind === "command") return { term, kind: WireKind.KIND_COMMAND, payload: body.payload };
+  if (body.kind === "noop") return { term, kind: WireKind.KIND_NOOP, payload: NO_PAYLOAD };
+  return { term, kind: WireKind.KIND_CONFIGURATION, payload: encodeConfiguration(body.configuration) };
+}
+
+function entryFromWire({ term, kind, payload }: WireEntry, index: number): Entry {
+  if (term === 0) throw new MalformedFrame("an entry has no term");
+  if (kind === WireKind.KIND_COMMAND) return { index, term, body: { kind: "command", payload: ownPayload(payload) } };
+  if (kind === WireKind.KIND_NOOP) return { index, term, body: { kind: "noop" } };
+  if (kind !== WireKind.KIND_CONFIGURATION) {
+    throw new MalformedFrame(`an entry is of kind ${kind}, which this version cannot store`);
+  }
+  return { index, term, body: { kind: "configuration", configuration: decodeConfiguration(payload) } };
+}
+
+/**
+ * Copies a payload that fills less than half of its buffer. Payloads live on in the log's cache, which counts only their own
+ * bytes, and a view would keep the whole receive buffer alive.
+ */
+function ownPayload(payload: Uint8Array): Uint8Array {
+  return payload.byteLength * 2 < payload.buffer.byteLength ? new Uint8Array(payload) : payload;
+}
+
+function outcomeToWire(outcome: AppendReply["outcome"]): WireAppendReply["outcome"] {
+  if (outcome.kind === "match") return { $case: "matchIndex", value: outcome.matchIndex };
+  return outcome.kind === "conflict" ? { $case: "conflict", value: outcome } : { $case: "installing", value: true };
+}
+
+/** @returns undefined for an outcome that only a newer version knows */
+function outcomeFromWire(outcome: WireAppendReply["outcome"]): AppendReply["outcome"] | undefined {
+  if (outcome?.$case === "matchIndex") return { kind: "match", matchIndex: outcome.value };
+  if (outcome?.$case === "conflict") return { kind: "conflict", ...outcome.value };
+  return outcome && { kind: "installing" };
 }
 
 /** A status is kept: its hash must not keep the frame that brought it alive. */

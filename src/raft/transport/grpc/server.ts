@@ -3,7 +3,7 @@ import { Server, ServerCredentials, type ServerDuplexStream, type ServerWritable
 import { listenFailure } from "../../../lib/errors.js";
 import { isNodes } from "../../../lib/tls/node-names.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
-import { decodeFetch } from "../codec/snapshots.js";
+import { decodeFetch } from "../codec/frames.js";
 import { identify, identityOf, LISTENER_OPTIONS, PEER_SERVICE } from "../protocol.js";
 import type { PeerQuestions } from "./admin-handlers.js";
 import type { StreamEnd } from "./stream.js";

@@ -1,7 +1,7 @@
 import type { Client, ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import { invariant } from "../../../lib/assert.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
-import { decodeChunk, encodeFetch } from "../codec/snapshots.js";
+import { decodeChunk, encodeFetch } from "../codec/frames.js";
 import { FETCH_OPTIONS, identify, identityOf, PEER_SERVICE } from "../protocol.js";
 import { snapshotFailure } from "../snapshot-limits.js";
 import type { SnapshotFetch, SnapshotSink } from "../transport.js";

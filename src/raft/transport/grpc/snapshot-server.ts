@@ -1,6 +1,6 @@
 import { status } from "@grpc/grpc-js";
 import { invariant } from "../../../lib/assert.js";
-import { encodeChunk } from "../codec/snapshots.js";
+import { encodeChunk } from "../codec/frames.js";
 import { SNAPSHOTS_SERVED_MAX, TOO_MANY_SNAPSHOTS } from "../snapshot-limits.js";
 import type { SnapshotAnswer, SnapshotSource } from "../transport.js";
 import { endInbound, type SnapshotCall } from "./server.js";

@@ -1,6 +1,5 @@
 import { type ClientDuplexStream, type ServerDuplexStream, status } from "@grpc/grpc-js";
-import { decodeFrame } from "../codec/decoder.js";
-import { encodeFrames } from "../codec/encoder.js";
+import { decodeFrame, encodeFrames } from "../codec/frames.js";
 import type { StreamEnds } from "../codec/messages.js";
 import { FRAME_LIMIT_BYTES, MESSAGE_LIMIT_BYTES } from "../protocol.js";
 import type { TransportCounters } from "../stats.js";

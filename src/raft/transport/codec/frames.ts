@@ -1,0 +1,107 @@
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { FetchSnapshotRequest, Frame, SnapshotChunk } from "../../../generated/folio/peer/v1/peer.js";
+import type { LogIndex } from "../../core/types.js";
+import type { PeerMessage } from "../transport.js";
+import { MalformedFrame, readOrReject, toBuffer } from "./bytes.js";
+import { messageFromWire, messageToWire, type StreamEnds } from "./messages.js";
+
+/**
+ * Encodes the messages in order, in frames of at most `limitBytes`. A larger message gets its own frame, and no messages give
+ * one frame with only the clock. Frames can be concatenated: protobuf reads them as one frame with all their messages.
+ */
+export function encodeFrames(messages: readonly PeerMessage[], clock: number, limitBytes: number): Buffer[] {
+  const frame = Frame.encode({ messages: messages.map(messageToWire), clock }).finish();
+  if (frame.byteLength <= limitBytes || messages.length <= 1) return [toBuffer(frame)];
+  const middle = messages.length >> 1;
+  return [messages.slice(0, middle), messages.slice(middle)].flatMap((half) => encodeFrames(half, clock, limitBytes));
+}
+
+export interface DecodedFrame {
+  readonly messages: readonly PeerMessage[];
+  /** The sender's wall clock, in ms. */
+  readonly clock: number;
+  /** How many messages were skipped because only a newer version knows their kind. */
+  readonly unknownCount: number;
+}
+
+/**
+ * Decodes a frame, or several concatenated ones. A forward's group is a view into `bytes`, since it only lives until the leader
+ * packs it.
+ * @throws MalformedFrame
+ */
+export function decodeFrame(bytes: Uint8Array, ends: StreamEnds): DecodedFrame {
+  return readOrReject(() => {
+    const frame = Frame.decode(checked(bytes, FRAME_NESTING));
+    if (frame.clock < 0) throw new MalformedFrame("the clock is negative");
+    const messages = frame.messages
+      .map((wire) => messageFromWire(wire, ends))
+      .filter((message) => message !== undefined);
+    return { messages, clock: frame.clock, unknownCount: frame.messages.length - messages.length };
+  });
+}
+
+export function encodeFetch(leastIndex: LogIndex): Buffer {
+  return toBuffer(FetchSnapshotRequest.encode({ leastIndex }).finish());
+}
+
+/** @throws MalformedFrame */
+export function decodeFetch(bytes: Uint8Array): LogIndex {
+  return readOrReject(() => FetchSnapshotRequest.decode(checked(bytes, {})).leastIndex);
+}
+
+export function encodeChunk(data: Uint8Array): Buffer {
+  return toBuffer(SnapshotChunk.encode({ data }).finish());
+}
+
+/** Returns a view into `bytes`. @throws MalformedFrame */
+export function decodeChunk(bytes: Uint8Array): Uint8Array {
+  return readOrReject(() => SnapshotChunk.decode(checked(bytes, {})).data);
+}
+
+/** The fields of a message that hold other messages, by field number. */
+interface Nesting {
+  readonly [field: number]: Nesting;
+}
+
+/** Frame.messages, each body of a Message, AppendRequest.entries and AppendReply.conflict (peer.proto). */
+const FRAME_NESTING: Nesting = {
+  1: { 1: {}, 2: {}, 3: {}, 4: { 6: {} }, 5: { 4: {} }, 6: {}, 7: {}, 8: {}, 9: {}, 10: {}, 11: {}, 12: {} },
+};
+const VARINT_BYTES_MAX = 10;
+
+/**
+ * Rejects what the generated decoder would accept in silence: it stops at field 0 or at the end of a group, and lets a value run
+ * past the end of its message. Either could turn a damaged append into a shorter, valid one.
+ * @returns the bytes as a plain Uint8Array, whose views are cheaper to make than a Buffer's
+ */
+function checked(bytes: Uint8Array, nesting: Nesting): Uint8Array {
+  const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  checkFields(new BinaryReader(plain), plain.byteLength, nesting);
+  return plain;
+}
+
+/** Four bytes hold every tag and length of the protocol, and `uint32` would drop the high bits of a longer one. */
+function readTagOrLength(reader: BinaryReader): number {
+  const start = reader.pos;
+  const value = reader.uint32();
+  if (reader.pos - start > 4) throw new MalformedFrame("a tag or a length is too large");
+  return value;
+}
+
+function checkFields(reader: BinaryReader, end: number, nesting: Nesting): void {
+  while (reader.pos < end) {
+    const tag = readTagOrLength(reader);
+    const type = tag & 7;
+    if (tag < 8) throw new MalformedFrame("a field has number 0");
+    if (type === WireType.StartGroup || type === WireType.EndGroup) throw new MalformedFrame("a field is a group");
+    if (type === WireType.LengthDelimited) {
+      const valueEnd = readTagOrLength(reader) + reader.pos;
+      const nested = nesting[tag >>> 3];
+      if (nested !== undefined) checkFields(reader, valueEnd, nested);
+      reader.pos = valueEnd;
+    } else if (reader.skip(type).byteLength > VARINT_BYTES_MAX) {
+      throw new MalformedFrame("a number is longer than ten bytes");
+    }
+  }
+  if (reader.pos > end) throw new MalformedFrame("a value passes the end of its message");
+}
