@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Runs the checks that judge the sources without starting anything; `npm run check -- --help` lists them.
+// Runs the static checks; `npm run check -- --help` lists them.
 import { parseArgs } from "node:util";
 import { CheckFailure } from "./checks/outcome.mjs";
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Makes the console's pages and that of a store: what a browser loads from a node, in a few files each.
+// Bundles the console and the store's page for the browser.
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -23,7 +23,7 @@ const { metafile } = await build({
   tsconfig: join(root, "src/console/tsconfig.json"),
   bundle: true,
   loader: { ".md": "text" },
-  // The reading of lists was written for Node.
+  // The list reader was written for Node, and needs Buffer.
   inject: [join(root, "src/console/import/buffer.ts")],
   alias: {
     "node:buffer": join(root, "src/console/import/buffer.ts"),

@@ -1,15 +1,15 @@
 #!/usr/bin/env node
-// Builds and starts a local cluster; `npm run dev` runs it anew whenever a source changes.
+// Builds and starts a local cluster; `npm run dev` restarts it whenever a source changes.
 import { spawn, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { root } from "./paths.mjs";
 
 const run = (script, ...parameters) => [process.execPath, [join(root, script), ...parameters], { stdio: "inherit" }];
 
-// What does not compile waits for the next change.
+// After a compile error, wait for the next change.
 if (spawnSync(...run("scripts/prepare.mjs", "--folio")).status === 0) {
   const cluster = spawn(...run("dist/bin/folio/main.js", "cluster", ...process.argv.slice(2)));
-  // The next run needs the ports: it begins when this process has ended.
+  // The next run needs the ports, so this process must outlive the cluster.
   cluster.once("exit", (code) => process.exit(code ?? 0));
   for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => cluster.kill(signal));
 }

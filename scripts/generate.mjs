@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { filesUnder, root } from "./paths.mjs";
 
 const templates = ["buf.gen.yaml", "buf.gen.public.yaml"];
-/** Whatever else lies there has no source any more. */
+/** Everything in these folders is generated, so other files there are stale. */
 const generatedFolders = ["src/generated", "src/client/generated"];
-/** Here generated files lie among others, and say so in their first line. */
+/** In these folders, generated files are marked by their first line. */
 const sharedFolders = ["clients/python/src/folio_numbers", "clients/go"];
 const generator = join(root, "node_modules/@bufbuild/buf/bin/buf");
 

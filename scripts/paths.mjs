@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 /** The top of the checkout that these scripts belong to. */
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 
-/** TypeScript's, once the dependencies are installed. */
+/** The TypeScript compiler, once the dependencies are installed. */
 export const compiler = join(root, "node_modules/@typescript/native/bin/tsc");
 
 /** Every file under a folder, as paths relative to `from` with forward slashes, sorted; [] if there is no such folder. */
@@ -41,7 +41,7 @@ export function hashFiles(paths) {
 /** Where TypeScript sources live: what tsconfig.json includes. */
 export const sourceFolders = ["src", "cluster", "bench", "test"];
 
-/** For browsers: a project of its own. */
+/** The browser code, which is a separate TypeScript project. */
 export const consoleFolder = "src/console";
 
 export function typescriptSources() {

@@ -1,14 +1,17 @@
 import { spawn } from "node:child_process";
 import { compiler, root } from "./paths.mjs";
 
-/** Why the checkout could not be made ready, for a reader. */
+/** A failed preparation. The message is for people. */
 export class PrepareError extends Error {}
 
 export function say(text) {
   process.stderr.write(`prepare: ${text}\n`);
 }
 
-/** What a program prints goes to stderr: stdout belongs to the command that needed it. @returns its exit code, or the signal that ended it */
+/**
+ * Runs a program with its output on stderr, since stdout belongs to the user's command. @returns its exit code or
+ * signal
+ */
 export function run(program, parameters, options = {}) {
   const child = spawn(program, parameters, { cwd: root, stdio: ["ignore", 2, 2], ...options });
   return new Promise((resolve, reject) => {

@@ -53,9 +53,10 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   process.on(signal, () => process.exit(128 + constants.signals[signal]));
 }
 
-// Every machine tests the same nodes, however many cores it has. Tests of front processes ask for some.
+// Every machine tests the same nodes, however many cores it has. Tests of worker processes ask for them.
 const env: NodeJS.ProcessEnv = { FRONT_PROCESSES: "0", ...process.env, TAP_GREP: options.grep };
-// Each new process would spend 0.1 s on reading them. Only suites such as test/package/installed.ts reach a registry.
+// Each new process would spend 0.1 s reading extra certificates. Only suites such as test/package/installed.ts reach a
+// registry.
 if (files.every((file) => file.endsWith(".test.ts"))) delete env["NODE_EXTRA_CA_CERTS"];
 
 const results: FileResult[] = [];

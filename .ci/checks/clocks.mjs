@@ -13,8 +13,8 @@ const randomness = ["Math.random", "randomBytes", "randomInt", "randomUUID", "ge
 const environment = ["process", "Intl", "localeCompare", "toLocaleString", "toLocaleDateString", "toLocaleTimeString"];
 
 /**
- * In the core and the host, time comes as input or through a port: no Date at all. Apply may do
- * arithmetic on a given time (`new Date(time)`, `Date.UTC`) but never asks what time it is.
+ * The core and the replica get time as an input or through a port, so they may not use Date at all. Apply may do
+ * arithmetic on a given time (`new Date(time)`, `Date.UTC`), but never reads the clock.
  */
 const rules = [
   { folders: ["src/raft/core/", "src/raft/replica/"], banned: [...timers, ...randomness, ...environment, "Date"] },
@@ -24,7 +24,7 @@ const rules = [
   },
 ];
 
-/** A name that declares or labels something of our own is not a use of the platform's. */
+/** Whether an identifier declares or labels something of our own, rather than using a global. */
 function isOwnName(node) {
   const { parent } = node;
   if (ts.isImportSpecifier(parent)) return parent.propertyName !== undefined && parent.name === node;
@@ -37,7 +37,7 @@ function isOwnName(node) {
   return named && parent.name === node;
 }
 
-/** What a node uses of the platform, in the words of `rules`. */
+/** The platform globals that a syntax node uses, named as in `rules`. */
 function uses(node) {
   if (ts.isPropertyAccessExpression(node)) {
     return [`${node.expression.getText()}.${node.name.text}`.replace(/^globalThis\./, ""), node.name.text];
@@ -72,7 +72,7 @@ function scan(path, text, banned) {
   return found;
 }
 
-/** Lines that must be caught (or let through) before the scan's silence means anything. */
+/** Samples that prove the scan: each must be caught, or let through. */
 const samples = [
   [0, "const now = Date.now();", true],
   [0, "const day = new Date(0);", true],

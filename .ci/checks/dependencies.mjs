@@ -20,11 +20,11 @@ function faultsOfProject(folder, locked) {
 }
 
 function faultsOfPackage([path, entry]) {
-  // A folder of this repository.
+  // Skips this repository's own workspaces.
   if (!path.includes("node_modules/") || entry.link === true) return [];
   const lines = [];
   if (entry.resolved !== undefined) lines.push(`package-lock.json carries an address: ${path} ${entry.resolved}`);
-  // Binaries for platforms that the registry of whoever locked does not carry have a version only.
+  // Optional binaries for other platforms have no checksum if the registry used for locking didn't carry them.
   if (entry.integrity === undefined && entry.optional !== true)
     lines.push(`package-lock.json has no checksum: ${path}`);
   return lines;

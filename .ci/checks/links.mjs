@@ -34,7 +34,7 @@ function linksOf(text) {
   );
 }
 
-/** Sources and pages that the prose names: `core.ts`, `src/raft/README.md`. */
+/** The file names in a page's prose, such as `core.ts` or `src/raft/README.md`. */
 function namedFiles(text) {
   const spans = withoutFences(text).matchAll(/`((?:[\w@.-]+\/)*[\w.-]+\.(?:ts|mjs|cjs|md|proto|yml|env))`/g);
   return [...spans].map(([, path]) => path);
@@ -51,7 +51,7 @@ function faultOfLink(target, page, files) {
   return `links to ${target}: ${linked} has no such heading`;
 }
 
-/** A path that begins with a dot is meant from the page; any other is the end of a path. */
+/** Checks a file name. One that starts with a dot is relative to the page; any other must be the end of a path. */
 function faultOfName(path, page, files) {
   const exists = path.startsWith(".")
     ? files.has(join(dirname(page), path))
@@ -59,7 +59,7 @@ function faultOfName(path, page, files) {
   return exists ? undefined : `names ${path}: there is no such file`;
 }
 
-/** @param files what there is, by path, each with a function that reads it */
+/** Lists a page's broken links. @param files all files by path, each with a function that reads it */
 function faultsOf(page, files) {
   const text = files.get(page)();
   const faults = [
@@ -69,7 +69,7 @@ function faultsOf(page, files) {
   return faults.filter((fault) => fault !== undefined).map((fault) => `${page} ${fault}`);
 }
 
-/** Pages whose faults are known: the check's silence means something only if it finds these, and no others. */
+/** Proves the check on pages with known faults: it must find these, and no others. */
 function proveCheck() {
   const samples = new Map([
     [

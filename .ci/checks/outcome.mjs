@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../scripts/paths.mjs";
 
-/** What a check throws when something is wrong; the text is for a reader. */
+/** A failed check. The message is for people. */
 export class CheckFailure extends Error {}
 
 /** Runs a program of a dependency with this Node. @returns its exit status and everything it printed */
@@ -28,7 +28,7 @@ export function atLeast(count, least, what) {
   );
 }
 
-/** Builds, and runs one file of tests: for what cannot be judged without running it. @returns how many assertions passed */
+/** Builds and runs one test file, for checks that need running code. @returns how many assertions passed */
 export function runTests(test, least) {
   const { status, stdout, stderr } = spawnSync(`npm test --silent -- ${test}`, {
     cwd: root,
@@ -40,7 +40,7 @@ export function runTests(test, least) {
   return atLeast(Number(/^# \{ total: \d+, pass: (\d+)/m.exec(output)?.[1]), least, "assertions");
 }
 
-/** What git knows or would add, as paths from the root. */
+/** The tracked and unignored files, as paths from the root. */
 export function projectFiles() {
   const listed = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
     cwd: root,

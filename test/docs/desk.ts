@@ -16,13 +16,13 @@ import { type Command, root } from "./page.js";
 
 const SAMPLES = "cluster/sequences.yaml";
 
-/** Where the commands of a page are typed. */
+/** The environment in which a page's commands run. */
 export interface Desk {
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
-  /** A command with the addresses and keys of this desk in the place of the page's. */
+  /** Replaces the page's addresses and keys in a command with this environment's. */
   readonly own: (line: string) => string;
-  /** Of `typist`. */
+  /** The folder of the process that runs `folio` (typist.ts). */
   readonly typist: string;
 }
 
@@ -31,7 +31,7 @@ export interface Outcome {
   readonly output: string;
 }
 
-/** One node without a cluster, whose clock stands in November 2026: what the pages say of that year goes on to hold. */
+/** A single node whose clock is fixed in November 2026, so the pages' dates stay valid. */
 export async function quietDesk(t: Test, typist: string): Promise<Desk> {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const { sequences } = parse(readFileSync(join(root, SAMPLES), "utf8")) as {
@@ -49,12 +49,12 @@ export async function quietDesk(t: Test, typist: string): Promise<Desk> {
       line
         .replaceAll(/localhost:808\d/g, address)
         .replaceAll("admin-demo", "admin-key")
-        // The answer before has the id.
+        // The reservation's id comes from the previous response.
         .replaceAll("CN~7-0", "$(reserved CN)"),
   };
 }
 
-/** One node's port for stock. */
+/** A node's inventory port. */
 export async function stockDesk(t: Test, typist: string): Promise<Desk> {
   const { app } = await startStockServer(t);
   const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
@@ -66,7 +66,7 @@ export async function stockDesk(t: Test, typist: string): Promise<Desk> {
   };
 }
 
-/** A node's own port, and its port for stock. */
+/** A node's REST port and its inventory port. */
 export async function olderServicesDesk(t: Test, typist: string): Promise<Desk> {
   const [node, stock] = await Promise.all([quietDesk(t, typist), stockDesk(t, typist)]);
   return { ...stock, own: (line) => (line.includes("localhost:8080") ? node : stock).own(line) };
@@ -85,7 +85,7 @@ export async function ordersDesk(t: Test, typist: string): Promise<Desk> {
   };
 }
 
-/** What `npm start` runs, in a folder of its own: `folio` finds it there. */
+/** The cluster of `npm start`, in its own folder, where `folio` finds it. */
 export async function clusterDesk(t: Test, typist: string): Promise<Desk> {
   const folder = mkdtempSync(join(tmpdir(), "folio-pages-"));
   const offset = await freeOffset();
@@ -115,7 +115,7 @@ export async function clusterDesk(t: Test, typist: string): Promise<Desk> {
   };
 }
 
-/** Starts what runs `folio` for all desks (typist.ts). @returns its folder */
+/** Starts the process that runs `folio` for all pages (typist.ts). @returns its folder */
 export async function typist(t: Test): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "folio-typist-"));
   const program = join(import.meta.dirname, "typist.js");
@@ -129,7 +129,7 @@ export async function typist(t: Test): Promise<string> {
   return folder;
 }
 
-/** What a reader has installed. curl tells by its exit code that a call was refused. */
+/** Shell functions for the programs that a reader has installed. curl reports a refused request in its exit code. */
 const INSTALLED = `
 npx() {
   case $1 in
@@ -151,9 +151,8 @@ curl() { command curl --silent --show-error --fail-with-body --max-time 20 "$@";
 const END = "\n--- ended with code ";
 
 /**
- * Types the commands one after the other into one shell.
- *
- * @param before what the page takes for granted, for the same shell
+ * Runs the commands in order, in one shell.
+ * @param before setup that the page assumes
  */
 export async function typed(desk: Desk, commands: readonly Command[], before = ""): Promise<readonly Outcome[]> {
   const steps = ["{", `: ;${before}`, "} >/dev/null", ...commands.map((command) => step(desk, command))];

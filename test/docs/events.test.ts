@@ -50,7 +50,7 @@ t.test(
     t.equal(kept.state, "confirmed");
     const load = startClientLoad("LOAD", addresses);
     await until(async () => (await copied()) > 2530);
-    // The copying program loses its database in the middle of its work, and then the cluster its leader.
+    // The copying program loses its database midway, and then the cluster loses its leader.
     const others =
       "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND usename = 'folio'";
     for (let round = 0; round < 3; round++) {
@@ -67,7 +67,7 @@ t.test(
     await cluster.restart(leader);
     await load.stop();
     const { currentCounter, totalGenerated } = await folio.status("LOAD");
-    // Beside the batch and the load there are the two that were held.
+    // The two reserved numbers come on top of the batch and the load.
     await until(async () => (await copied()) >= 2502 + totalGenerated);
     stopping.abort();
     await copying;

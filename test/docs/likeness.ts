@@ -1,4 +1,6 @@
-/** What a page shows and what came are alike if they say the same of other numbers and times. Answers may have grown since. */
+/**
+ * Compares a page's sample output with the real one, ignoring numbers, times and new fields; undefined if they match.
+ */
 export function difference(shown: string, output: string): string | undefined {
   if (shown === "" || /…|\.\.\./.test(shown)) return undefined;
   const [wanted, given] = [jsonIn(shown), jsonIn(output)];
@@ -12,7 +14,7 @@ export function difference(shown: string, output: string): string | undefined {
   return absent === undefined ? undefined : `nothing like this came: ${absent}`;
 }
 
-/** The answer, which headers may stand before. */
+/** Parses the JSON body, which may follow headers. */
 function jsonIn(text: string): unknown {
   const start = /^\{/m.exec(text)?.index;
   return start === undefined ? undefined : JSON.parse(text.slice(start));

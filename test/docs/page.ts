@@ -4,7 +4,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Test } from "tap";
 import { outputOf } from "../clients/language.js";
 
-/** Of the checkout. */
+/** The repository's root. */
 export const root = fileURLToPath(new URL("../../../", import.meta.url));
 
 /** The fenced blocks of a page that are in this language. */
@@ -19,13 +19,12 @@ export function exampleOf(name: string): string {
 }
 
 /**
- * A program of a page, checked and compiled as its readers do it.
- *
- * @param addresses what it calls instead of the nodes of `npm start`
- * @returns what it exports
+ * Type-checks and compiles a page's program, as its readers would.
+ * @param addresses replace those of `npm start`
+ * @returns its exports
  */
 export async function programOf(t: Test, source: string, addresses: readonly string[]): Promise<unknown> {
-  // In the package's own scope, where its name leads to it.
+  // The file must be inside the package, so that importing the package's name works.
   mkdirSync(join(root, "dist/docs"), { recursive: true });
   const folder = mkdtempSync(join(root, "dist/docs/"));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
@@ -40,18 +39,21 @@ export async function programOf(t: Test, source: string, addresses: readonly str
   return import(pathToFileURL(join(folder, "program.mjs")).href);
 }
 
-/** Something that a reader types. */
+/** A command that a reader types. */
 export interface Command {
   readonly page: string;
-  /** With the lines that it goes on in. */
+  /** The command, including its continuation lines. */
   readonly line: string;
-  /** What the page shows as its output; "" where it shows none. */
+  /** The output that the page shows; "" if none. */
   readonly shown: string;
 }
 
 const FENCE = /^( *)```(\w*)\n(.*?)^\1```$/gms;
 
-/** The blocks of a page that show commands, by their order: those that name no language do, too. Where one has prompts, the rest is output. */
+/**
+ * A page's command blocks in order, including those without a language. In a block with prompts, the other lines are
+ * output.
+ */
 export function commandBlocksOf(page: string): readonly (readonly Command[])[] {
   const text = readFileSync(join(root, page), "utf8");
   return [...text.matchAll(FENCE)]

@@ -17,7 +17,7 @@ interface TillNumbers {
   take(): string;
 }
 
-/** Folders that are opened for reading and synced from now on. */
+/** Records the folders that are synced from now on. */
 function foldersSynced(t: Test): readonly string[] {
   const { openSync, fsyncSync } = fs;
   const opened = new Map<number, string>();
@@ -39,7 +39,7 @@ function foldersSynced(t: Test): readonly string[] {
   return synced;
 }
 
-/** What invoices.mts exports. */
+/** The exports of invoices.mts. */
 interface Recipes {
   readonly folio: FolioClient;
   readonly db: pg.Pool;
@@ -48,13 +48,13 @@ interface Recipes {
   readonly submitted: (form: { readonly id: string; readonly amount: string }) => Promise<string>;
 }
 
-/** What till.mts exports. */
+/** The exports of till.mts. */
 interface Till {
   readonly folio: FolioClient;
   readonly TillNumbers: new (site: string, path: string) => TillNumbers;
 }
 
-/** The page's commands, by their first words after `folio`. */
+/** Finds the page's command that starts with these words after `folio`. */
 function commandOf(name: string): string {
   const page = readFileSync(join(root, PAGE), "utf8");
   const [, command] = new RegExp(`^\\$ (?:FOLIO_API_KEY=\\S+ )?npx folio-numbers (${name} .*)$`, "m").exec(page) ?? [];

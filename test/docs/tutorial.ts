@@ -15,15 +15,15 @@ const BLOCK = /^```(\w+)\n(.*?)^```$/gms;
 const COMPILER = join(root, "node_modules/@typescript/native/bin/tsc");
 const OPTIONS =
   "--ignoreConfig --skipLibCheck --singleThreaded --strict --noUncheckedIndexedAccess --module nodenext --target es2023 --types node";
-/** What a reader has installed, once the programs are compiled. */
+/** A stand-in for tsx that runs the compiled programs. */
 const TSX = 'tsx() { "$NODE" "$(basename "$1" .mts).mjs"; }';
 
-/** Goes through the page as a reader does, on a cluster that runs: types its commands, saves its programs, and buys in its shop. */
+/** Follows the tutorial on a running cluster: runs its commands, saves its programs, and buys in its shop. */
 export async function followTutorial(t: Test, cluster: Desk): Promise<void> {
   const [ports] = [await freePorts(1, "127.0.0.1")];
   const shopPort = String(ports(1).rest);
   const own = (text: string) => cluster.own(text).replaceAll("3000", shopPort);
-  // In the package's own scope, where its name leads to it.
+  // The files must be inside the package, so that importing the package's name works.
   mkdirSync(join(root, "dist/docs"), { recursive: true });
   const folder = mkdtempSync(join(root, "dist/docs/"));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
@@ -52,7 +52,7 @@ export async function followTutorial(t: Test, cluster: Desk): Promise<void> {
       const { code, output = "" } = outcomes[place] ?? {};
       t.equal(code, 0, line, { output });
       t.equal(difference(shown, output), undefined, `the page shows what comes: ${line}`, { output });
-      // Of what is shown in part, each part came.
+      // If the page abbreviates the output, each part must occur.
       const parts = shown.includes("…") ? shown.split("…") : [];
       for (const part of parts) t.ok(likened(output).includes(likened(part.trim())), part, { output });
     });
@@ -63,7 +63,7 @@ function likened(text: string): string {
   return text.replace(/\d+/g, "0").replace(/\s+/g, " ");
 }
 
-/** What the page asks its reader to try. */
+/** Makes the purchases that the page suggests. */
 async function buy(t: Test, cwd: string, shop: string): Promise<void> {
   const program = spawn(process.execPath, ["shop.mjs"], { cwd, stdio: ["ignore", "pipe", "inherit"] });
   t.teardown(async () => {

@@ -3,10 +3,10 @@ import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { runHere } from "../cli/harness/in-process.js";
 
-// A process that runs `folio` for the shells of the pages, one command after the other.
-// It is asked by a socket: the working directory, FOLIO_SERVER, FOLIO_API_KEY, where the output goes, and the parameters.
+// Runs `folio` commands for the pages' shells, one at a time, without starting a process for each. A request on its
+// socket has the working directory, FOLIO_SERVER, FOLIO_API_KEY, the output's destination and the arguments.
 
-// The pages show what a terminal does.
+// The pages show a terminal's output.
 process.stdout.isTTY = true;
 process.env["NO_COLOR"] = "1";
 
@@ -20,7 +20,7 @@ server.listen(socket, () => process.send?.("ready"));
 
 async function run([cwd = "", origin = "", key = "", output = "", ...parameters]: readonly string[]): Promise<number> {
   process.chdir(cwd);
-  // Without one, `folio` finds the cluster that runs on the folder.
+  // Without a server, `folio` finds the cluster that runs in the folder.
   if (origin === "") delete process.env["FOLIO_SERVER"];
   else process.env["FOLIO_SERVER"] = origin;
   if (key === "") delete process.env["FOLIO_API_KEY"];

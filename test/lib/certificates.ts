@@ -6,7 +6,7 @@ import { Authority, type Issued } from "../../src/lib/tls/certificate-authority.
 import { CertificateWatch } from "../../src/lib/tls/certificate-watcher.js";
 import { nodeName } from "../../src/lib/tls/node-names.js";
 
-/** An authority of its own for a test. */
+/** Creates a certificate authority for one test. */
 export async function testAuthority(): Promise<{ readonly authority: Authority; readonly cert: string }> {
   const { authority, files } = await Authority.make(Date.now());
   return { authority, cert: files.cert };
@@ -16,7 +16,7 @@ export function certify(authority: Authority, ...hosts: readonly string[]): Prom
   return authority.certify({ subject: "test", hosts, now: Date.now(), days: 1 });
 }
 
-/** Of node `id`, for callers on this machine, too. */
+/** Issues a node's certificate, which is also valid for localhost. */
 export function certifyNode(authority: Authority, id: number): Promise<Issued> {
   return certify(authority, nodeName(id), "localhost", "127.0.0.1");
 }
@@ -34,9 +34,9 @@ export interface Watched {
   readonly notices: string[];
 }
 
-/** Files in a folder of the test's own, as a node watches them; read anew only when the test says so. */
+/** Writes certificates to the test's folder and watches them. They are only read again when the test asks. */
 export async function watched(t: Test, name: string, issued: Issued, ca: string): Promise<Watched> {
-  // Another call would empty it.
+  // Calling `testdir` again would empty the folder.
   const folder = join(existsSync(t.testdirName) ? t.testdirName : t.testdir(), name);
   await putFiles(folder, issued, ca);
   const notices: string[] = [];

@@ -40,7 +40,7 @@ t.test("all addresses of a name share one limit", { timeout: 20_000 }, async (t)
   t.equal(await stayingConnections(t, port, ["127.0.0.1", "127.0.0.2"]), 2);
 });
 
-/** A limit beyond which connections are dropped by hand, and what the log tells of them. */
+/** A connection limit whose drops the test triggers by hand, with its log lines. */
 function scriptedCap(sayEveryMs: number) {
   const told: unknown[] = [];
   const sink = new Writable({

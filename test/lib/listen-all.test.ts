@@ -1,7 +1,7 @@
 import t from "tap";
 import { bindEverywhere } from "../../src/lib/net/listen-all.js";
 
-/** Of an attempt: the code of its failure, or the port that it got. */
+/** The result of one bind: an error code, or the port. */
 type Attempt = string | number;
 
 async function bound(port: number, attempts: Readonly<Record<string, Attempt>>) {

@@ -18,7 +18,7 @@ folio.next(1);
 export const code: "NOT_EXECUTED" | "OTHER" = new FolioError("NOT_EXECUTED", "").code === "NOT_EXECUTED" ? "NOT_EXECUTED" : "OTHER";
 `;
 
-/** The manual's programs, which are in the project by now, without `skipLibCheck`. @param modules where TOOLS are installed */
+/** Checks that the manual's programs compile without `skipLibCheck`. @param modules where TOOLS are installed */
 export async function compiles(t: Test, own: OwnProject, modules: string): Promise<void> {
   await writeFile(join(own.folder, "typed.mts"), typed);
   const strict = "--noEmit --strict --module nodenext --target es2023 --lib es2023 --skipDefaultLibCheck";
@@ -39,7 +39,7 @@ const PROGRAMS = {
     new TestFolio().next("INV").then(({ fullNumber }) => console.log(fullNumber));`,
 };
 
-/** Each part of the package draws a number from inside a bundle, or says what to do; and doing that helps. */
+/** Checks that each entry point of the package works inside a bundle, or gives advice that makes it work. */
 export async function bundles(t: Test, own: OwnProject, modules: string): Promise<void> {
   const { grpc } = (await freePorts(1, "127.0.0.1"))(1);
   const server = await startNode({ dataDir: join(own.folder, "server"), settings: { GRPC_PORT: grpc } });

@@ -6,7 +6,7 @@ import type { Test } from "tap";
 import { outputOf } from "../clients/language.js";
 import { freeOffset } from "../cluster/harness/folio-cluster.js";
 
-/** The commands that a page shows for a project of one's own, and the program that they run. */
+/** The commands that a page shows for a user's own project, and the program that they run. */
 export interface Guide {
   readonly install: string;
   readonly cluster: string;
@@ -14,7 +14,7 @@ export interface Guide {
   readonly program: string;
 }
 
-/** What npm tells its scripts about the checkout would be taken for the project's own settings. */
+/** npm's variables about this checkout would be mistaken for the project's settings. */
 const aboutCheckout =
   /^(npm_(lifecycle|package|command|config_(local_prefix|engine_strict|omit_|loglevel))|INIT_CWD|NODE_OPTIONS|TAP)/i;
 
@@ -23,7 +23,7 @@ function cleanEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(all.map(([name, value]) => [name, aboutCheckout.test(name) ? undefined : value]));
 }
 
-/** A folder in which somebody follows the guide, by the letter but for where Folio comes from and for its ports. */
+/** A folder in which the guide is followed exactly, except for Folio's source and ports. */
 export class OwnProject {
   readonly folder: string;
   readonly #guide: Guide;
@@ -37,30 +37,30 @@ export class OwnProject {
     this.#env = { ...env, PATH: [dirname(node), env["PATH"]].join(delimiter) };
   }
 
-  /** @param source what npm finds Folio by: an address of git, or a tarball */
+  /** @param source a git URL or a tarball */
   async install(source: string): Promise<void> {
     await this.output(this.#guide.install.replace("folio-numbers", source));
   }
 
-  /** @returns what the command printed, its complaints included */
+  /** Runs a command. @returns its stdout and stderr */
   output(command: string): Promise<string> {
     return outputOf({ program: "sh", parameters: ["-c", command], cwd: this.folder, env: this.#env });
   }
 
-  /** Runs a command for as long as the test. @returns what it shows */
+  /** Runs a command until the test ends. @returns its output up to `shows` */
   async started(t: Test, command: string, shows: RegExp): Promise<string> {
     const child = spawn("sh", ["-c", `exec ${command}`], {
       cwd: this.folder,
       env: this.#env,
       stdio: ["ignore", "pipe", "pipe"],
-      // As a terminal does: Ctrl-C reaches npx and what it runs.
+      // Like a terminal, so that Ctrl-C reaches npx and its child.
       detached: true,
     });
     t.teardown(() => interrupted(child));
     return shows.exec(await shown(child, shows))?.[0] ?? "";
   }
 
-  /** Runs the guide's cluster for as long as the test, and its program. @returns what both printed */
+  /** Runs the guide's cluster until the test ends, and its program. @returns the output of both */
   async firstNumber(t: Test): Promise<{ readonly cluster: string; readonly number: string }> {
     const offset = await freeOffset();
     const cluster = await this.started(t, `${this.#guide.cluster} --port-offset ${offset}`, /^.*Try:/s);
@@ -80,7 +80,7 @@ async function interrupted(child: ChildProcess): Promise<void> {
   await closed;
 }
 
-/** @returns all that it printed until it showed the text; rejects if it ends before */
+/** Collects a process's output until it matches. Rejects if the process ends first. */
 function shown(child: ChildProcess, text: RegExp): Promise<string> {
   return new Promise((resolve, reject) => {
     let output = "";

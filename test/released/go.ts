@@ -5,7 +5,7 @@ import type { Surface, Trait } from "./surface.js";
 
 const FOLDER = "clients/go";
 
-/** What the Go package exports: fields with their places, functions with the types of their parameters. */
+/** The Go package's exports: fields with their positions, and functions with their parameter types. */
 export function goSurface(): Surface {
   const surface = new Map<string, readonly Trait[]>();
   for (const file of readdirSync(FOLDER).filter((name) => /(?<!_test)\.go$/.test(name))) {

@@ -1,4 +1,4 @@
-/** The parts of a list between commas, where brackets may hold lists of their own. */
+/** Splits a list at its commas, except inside brackets. */
 export function partsOf(text: string): readonly string[] {
   const parts = [""];
   let depth = 0;

@@ -9,7 +9,7 @@ import {
 } from "@bufbuild/protobuf/wkt";
 import type { Surface, Trait } from "./surface.js";
 
-/** What was written to disk, and what nodes of other versions say: only the numbers count there. */
+/** The formats on disk and between nodes, where only field numbers matter. */
 const INTERNAL = /^folio\./;
 
 /** The messages and calls of every protocol. */

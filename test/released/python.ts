@@ -26,7 +26,7 @@ export function pythonSurface(): Surface {
   return surface;
 }
 
-/** What the package exports, and what its methods take as keyword arguments. */
+/** The package's exports, and its methods' keyword arguments. */
 function publicNames(texts: readonly string[], classes: ReadonlyMap<string, Class>): readonly string[] {
   const exported = /__all__ = \[([^\]]*)\]/.exec(texts.join("\n"))?.[1] ?? "";
   const names = [...exported.matchAll(/"(\w+)"/g)].map(([, name = ""]) => name);
@@ -66,7 +66,7 @@ function membersOf(one: Class, classes: ReadonlyMap<string, Class>): ReadonlyMap
   return members;
 }
 
-/** Its bases first, as their fields come first. */
+/** A class and its bases, bases first, as Python orders their fields. */
 function lineage(one: Class, classes: ReadonlyMap<string, Class>): readonly Class[] {
   const bases = one.bases.flatMap((name) => classes.get(name) ?? []);
   return [...new Set([...bases.flatMap((base) => lineage(base, classes)), one])];
@@ -90,7 +90,7 @@ function alternatives(type: string): string {
   return type.replace(/^Optional\[(.*)\]$/, "$1 | None");
 }
 
-/** Whatever module a type is from. */
+/** Strips the module from a type's name. */
 function plain(type: string): string {
   return type.replace(/\b(?:options|records)\./g, "");
 }

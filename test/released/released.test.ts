@@ -28,7 +28,7 @@ function surfaceOf(...lines: readonly string[]): Surface {
   return read(lines.join("\n"));
 }
 
-/** The released surface with one text in place of another. */
+/** The released surface with one text replaced. */
 function changed(from: string, to: string): Surface {
   const text = written(released);
   if (!text.includes(from)) throw new Error(`there is no ${from}`);

@@ -13,7 +13,7 @@ import { pythonSurface } from "./python.js";
 import { read, type Surface, written } from "./surface.js";
 import { typescriptSurface } from "./typescript.js";
 
-/** Everything that callers' programs are written against, by the name of the file that holds what was released. */
+/** Everything that callers' programs depend on, by the name of its frozen file. */
 export const surfaces: Readonly<Record<string, (t: Test) => Surface | Promise<Surface>>> = {
   http: allPorts,
   protocols: protocolSurface,

@@ -5,7 +5,7 @@ const ENTRIES = ["src/client/index.ts", "src/node/embedded/start-node.ts", "src/
 
 type Direction = "takes" | "gives";
 
-/** What programs import from the package, and every type that they meet there. */
+/** The package's exports, and every type reachable from them. */
 export function typescriptSurface(): Surface {
   const { config } = ts.readConfigFile("tsconfig.json", ts.sys.readFile);
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ".");
@@ -13,7 +13,7 @@ export function typescriptSurface(): Surface {
   const reader = new TypeReader(program.getTypeChecker());
   const exported = ENTRIES.flatMap((entry) => reader.exportsOf(program.getSourceFile(entry)));
   for (const [name, symbol] of exported) reader.addValue(name, symbol);
-  // Those that no call takes are what calls give.
+  // Exported types that no call takes are results.
   for (const [name, symbol] of exported) reader.addType(name, symbol);
   return reader.surface;
 }
@@ -33,7 +33,7 @@ class TypeReader {
     });
   }
 
-  /** A function, or how objects of a class are made, and what they can do. */
+  /** Adds a function, or a class with its constructor and methods. */
   addValue(name: string, symbol: ts.Symbol): void {
     this.surface.set(name, []);
     if ((symbol.flags & ts.SymbolFlags.Value) === 0) return;
@@ -63,7 +63,7 @@ class TypeReader {
     }
   }
 
-  /** Adds what a type consists of, if it is one of ours. */
+  /** Adds a type's members, if the package declares it. */
   #follow(type: ts.Type, direction: Direction): void {
     if (type.isUnionOrIntersection()) for (const part of type.types) this.#follow(part, direction);
     const symbol = type.aliasSymbol ?? type.getSymbol();
@@ -100,7 +100,7 @@ class TypeReader {
     this.#follow(type, direction);
   }
 
-  /** Who takes more than another type takes that one, too. */
+  /** The text of a parameter's type, as its alternatives. */
   #taken(type: ts.Type): string {
     const parts = type.isUnion() ? type.types : [type];
     const names = parts.flatMap((part) => this.#basesOf(part).map((base) => this.#taken(base)));
@@ -111,7 +111,7 @@ class TypeReader {
     return type.isClassOrInterface() ? this.checker.getBaseTypes(type) : [];
   }
 
-  /** Alternatives in a fixed order: the compiler's depends on what it has seen before. */
+  /** A type's text, with its alternatives sorted: the compiler's order depends on what it has seen before. */
   #text(type: ts.Type): string {
     const text = (one: ts.Type) => this.checker.typeToString(one, undefined, ts.TypeFormatFlags.NoTruncation);
     if (!type.isUnion() || type.aliasSymbol !== undefined) return text(type);

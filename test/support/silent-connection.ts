@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 import type { Test } from "tap";
 import { until } from "../cluster/harness/wait.js";
 
-/** A connection that says nothing; ended with the test. */
+/** Opens a connection that sends nothing, until the test ends. */
 export async function silentConnection(
   t: Test,
   port: number,

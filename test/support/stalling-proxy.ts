@@ -2,7 +2,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 
 const HOST = "127.0.0.1";
 
-/** Between one node that dials and the port that it dials. What one side says can be held back, with the connection open. */
+/** A TCP proxy between two nodes that can hold back one side's data while the connection stays open. */
 export class StallingProxy {
   readonly #server: Server;
   readonly #pairs: { readonly dialler: Socket; readonly acceptor: Socket }[] = [];
@@ -31,13 +31,13 @@ export class StallingProxy {
       [acceptor, dialler],
     ] as const) {
       one.pipe(other);
-      // However one side ends, the other ends as well; who dialled sees a connection that broke.
+      // When one side ends, so does the other. The dialling node sees a broken connection.
       one.on("error", () => other.destroy());
       one.on("close", () => other.destroy());
     }
   }
 
-  /** From now on nothing that this side says gets through. */
+  /** Blocks everything that this side sends from now on. */
   stall(side: "dialler" | "acceptor"): void {
     for (const pair of this.#pairs) {
       pair[side].unpipe();

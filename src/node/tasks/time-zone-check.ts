@@ -12,6 +12,7 @@ const NAMED_MAX = 20;
  * Warns about definitions whose stored time zone rules differ from this Node's, as happens when a country changes its
  * rules. It runs once per start, since a process's rules never change.
  * @param pause yields to the event loop: expanding a zone takes about 30 ms
+ * @returns the sequences whose rules differ
  */
 export async function compareZones(
   backend: Pick<Backend, "query">,

@@ -34,7 +34,7 @@ class Cluster {
     return entry;
   }
 
-  /** What commands of one entry come to. */
+  /** Applies the commands as one entry, and returns their results. */
   run(...commands: readonly Command[]): CommandResult[] {
     this.#log.time = this.clock;
     const tagged = commands.map((command) => ({ session: this.#session, request: ++this.#request, command }));

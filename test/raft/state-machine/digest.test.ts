@@ -76,7 +76,7 @@ t.test("whatever differs once shows from there on", async (t) => {
 t.test("another result of the same command shows, too", async (t) => {
   const diverged = new World();
   for (const each of history().slice(0, 2)) diverged.apply(each);
-  // A machine that counts otherwise, as after an undetected damage.
+  // Simulates undetected damage that changes a count.
   diverged.state.put("m7/count", new TextEncoder().encode("41"));
   diverged.tally.reload();
   diverged.apply(history()[2] as Entry);

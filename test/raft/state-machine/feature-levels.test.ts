@@ -4,7 +4,7 @@ import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { identityText } from "../storage/identity-text.js";
 import { entry, group, levelRaise, registrationOf, World } from "./world.js";
 
-/** Notes the level that each of its commands was applied by. */
+/** A machine that records the level of each command. */
 function witness(): { readonly machine: Machine; readonly levels: number[] } {
   const levels: number[] = [];
   const record = Uint8Array.of(1);

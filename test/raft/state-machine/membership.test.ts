@@ -63,7 +63,7 @@ t.test(
     world.apply(entry(5, 100, registrationOf(9, "this life")));
     t.equal(world.replicated.isSessionOpen(5), false);
     world.apply(configuration(6, [member(1), member(2, { storeId: "a new disk" }), member(3)]));
-    // The disk that was taken out comes back under its old name.
+    // The removed disk comes back with its old store id.
     world.apply(entry(7, 100, registrationOf(2, "this life")));
     t.equal(world.replicated.isSessionOpen(7), false);
     t.same(world.registered, [2, 3, 4]);

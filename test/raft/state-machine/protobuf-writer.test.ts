@@ -5,7 +5,7 @@ import { WireWriter } from "../../../src/raft/state-machine/protobuf-writer.js";
 type Kind = "uint64" | "int64" | "sint64";
 const KINDS: readonly Kind[] = ["uint64", "int64", "sint64"];
 
-/** Every width that a number can have, and what lies beside it. */
+/** Every power of two, with its neighbours. */
 const NUMBERS = Array.from({ length: 53 }, (_, bits) => 2 ** bits).flatMap((power) => [power - 1, power, power + 1]);
 
 function written(writer: BinaryWriter, kind: Kind, value: string | number | bigint): string {

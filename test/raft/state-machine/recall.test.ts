@@ -1,7 +1,7 @@
 import t from "tap";
 import { entry, group, registrationOf, World } from "./world.js";
 
-/** One node's commands, some of which acted: the marks at 3, request 9 not yet there. */
+/** A session in which some requests acted. Its low-water mark is 3, and request 9 hasn't arrived. */
 function told(): World {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));

@@ -112,7 +112,7 @@ t.test("entries are applied in order, once each, with a known machine; anything 
   t.throws(() => world.apply({ index: 2, term: 0, body: { kind: "noop" } }), violation);
 });
 
-/** A history with everything in it: two nodes, repetitions, marks, a session closed, other kinds of entries. */
+/** A log with two nodes, retries, low-water marks, a closed session, and entries of every kind. */
 function history(): Entry[] {
   const entries: Entry[] = [
     { index: 1, term: 1, body: { kind: "configuration", configuration: CONFIGURATION } },
@@ -142,7 +142,7 @@ function history(): Entry[] {
   return entries;
 }
 
-/** Everything that a node holds, as bytes. */
+/** A node's whole state, as bytes. */
 function contentOf(world: World): unknown {
   world.checkpoint();
   return world.disk.rows({ gte: '"', lt: "\x7f" }).map(([key, value]) => [key, value.toString("hex")]);
@@ -157,7 +157,7 @@ t.test("wherever a node dies, from its checkpoint on it comes to the very same s
     const first = new World();
     for (const each of entries.slice(0, checkpointAt)) first.apply(each);
     if (checkpointAt > 0) first.checkpoint();
-    // Applied, but in no checkpoint: all of it is lost together.
+    // These entries are applied but not checkpointed, so the crash loses them all.
     for (const each of entries.slice(checkpointAt, checkpointAt + 5)) first.apply(each);
     const second = first.reopened();
     t.equal(second.replicated.applied.index, checkpointAt);

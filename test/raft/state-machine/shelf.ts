@@ -1,18 +1,18 @@
 import type { Applied, CommandContext, Machine, PrepareResult } from "../../../src/raft/state-machine/state-machine.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 
-/** Pieces that are put on a shelf (positive) or taken from it; "" is no key. */
+/** Adds pieces to the shelf, or takes them if negative. "" means no idempotency key. */
 export interface ShelfMove {
   readonly pieces: number;
   readonly key: string;
 }
 
 export interface ShelfResult {
-  /** On the shelf after it; null: it was refused. */
+  /** The pieces left afterwards; null if the move was refused. */
   readonly left: number | null;
-  /** The outputs of the parts before it. */
+  /** The outputs of the transaction's earlier parts. */
   readonly earlierOutputs: readonly string[];
-  /** Why it was refused; "": it was not. */
+  /** The reason for a refusal; "" otherwise. */
   readonly why: string;
 }
 
@@ -20,7 +20,7 @@ export const SHELF_MACHINE_ID = 9;
 const LEFT_KEY = "m9/left";
 const EMPTY_SHELF = "there is not enough on the shelf";
 
-/** A second machine as small as can be: one row, changed in place, and what became of each key. */
+/** A minimal second machine: one row that is changed in place, and the result of each key. */
 export class ShelfMachine implements Machine {
   readonly id = SHELF_MACHINE_ID;
   readonly name = "shelf";

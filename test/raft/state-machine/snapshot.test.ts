@@ -6,7 +6,7 @@ import { arbitraryEntry } from "../../sequence/arbitrary-entries.js";
 import { batch, configure, draw, fullNumbers, reset, seed } from "../../sequence/world.js";
 import { FOUNDERS, LogWriter, madeOf, SequenceNode } from "./sequence-node.js";
 
-/** A cluster's first days: two nodes registered, sessions 2 and 3. */
+/** A new cluster's log: two nodes have registered sessions 2 and 3. */
 function founded(): LogWriter {
   const log = new LogWriter();
   log.append({ kind: "configuration", configuration: FOUNDERS });
@@ -19,7 +19,10 @@ function founded(): LogWriter {
 
 type Three = readonly [SequenceNode, SequenceNode, SequenceNode];
 
-/** The node that applied all of it, one that was made of its snapshot, and one that lived before and had it installed. */
+/**
+ * Three nodes with the same state: one applied the entries, one was created from its snapshot, and one installed it
+ * while running.
+ */
 function three(entries: readonly Entry[]): Three {
   const node = new SequenceNode();
   for (const entry of entries) node.apply(entry);
@@ -35,7 +38,7 @@ const plainDigest = ({ replicated }: SequenceNode) => ({
   hash: Buffer.from(replicated.digest.hash).toString("hex"),
 });
 
-/** The entry comes to the same on all; with the results of a session. */
+/** Applies an entry on all three, checks that they agree, and returns one session's results. */
 function same(nodes: Three, entry: Entry, session: number) {
   const [one, ...others] = nodes.map((node) => node.apply(entry, session));
   for (const other of others) deepEqual(other, one);

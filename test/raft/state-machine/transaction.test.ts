@@ -16,7 +16,7 @@ import { SHELF_MACHINE_ID, ShelfMachine, type ShelfResult, shelfMove } from "./s
 import { levelRaise, registrationOf } from "./world.js";
 
 const PREFIX = "DN";
-/** Numbers of the sequence, after which it is exhausted. */
+/** The sequence is exhausted after this many numbers. */
 const NUMBERS = 12;
 
 /** A node that counts numbers and pieces. */
@@ -35,7 +35,7 @@ class Node {
     this.replicated = new ReplicatedState(this.state, [new SequenceMachine(this.state), this.shelf]);
   }
 
-  /** What each request of session 1 came to. */
+  /** Applies an entry, and returns session 1's results by request. */
   apply(groups: readonly Uint8Array[]): Map<number, unknown> {
     const settled = new Map<number, unknown>();
     const payload = Batch.encode({ time: Date.UTC(2026, 10, 20), groups: [...groups] }).finish();
@@ -84,7 +84,7 @@ function shelfPart({ pieces, key }: { readonly pieces: number; readonly key: str
   return { machine: SHELF_MACHINE_ID, payload: shelfMove(pieces, key) };
 }
 
-/** Each list is one command, by its parts. */
+/** Builds a group. Each inner list holds the parts of one command. */
 function groupOf(first: number, commands: readonly (readonly Pick<TaggedCommand, "machine" | "payload">[])[]) {
   const tagged = commands.flatMap((parts, place) =>
     parts.map((part, which) => ({ ...part, request: first + place, ...(which > 0 ? { joined: true } : {}) })),
@@ -175,7 +175,7 @@ function partsOf({ move, form, count }: ArbitraryCommand) {
   return form === "draw first" ? [drawn, shelfPart(move)] : [shelfPart(move), drawn];
 }
 
-/** The same in the simplest way: a number of pieces, a number of numbers, and the keys that were used. */
+/** A naive model: a count of pieces, a count of numbers, and the used keys. */
 class Model {
   left = 0;
   issued = 0;

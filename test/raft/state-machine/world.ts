@@ -13,13 +13,13 @@ import { TallyMachine } from "../replica/harness/tally.js";
 
 const STORE_ID = "0123456789abcdef0123456789abcdef";
 
-/** A node's state on a disk of its own, and the entries to feed it with. */
+/** A node's replicated state on its own in-memory disk. */
 export class World {
   readonly disk: MemoryDisk;
   readonly state: StateStore;
   readonly tally: TallyMachine;
   readonly replicated: ReplicatedState;
-  /** What the node was told of its own commands. */
+  /** The results of the node's own commands. */
   readonly settled: [request: number, result: unknown][] = [];
   readonly registered: number[] = [];
   readonly #deferred: (() => void)[] = [];
@@ -30,7 +30,7 @@ export class World {
       disk?: MemoryDisk;
       nonce?: string;
       machines?: readonly Machine[];
-      /** What its version knows. */
+      /** The highest level that the node supports. */
       newestLevel?: number;
     } = {},
   ) {
@@ -63,22 +63,22 @@ export class World {
     this.settleWrites();
   }
 
-  /** What is being written reaches the disk. */
+  /** Completes the pending writes. */
   settleWrites(): void {
     for (const run of this.#deferred.splice(0)) run();
   }
 
-  /** The other's newest checkpoint is installed as a snapshot: its rows take the place of this one's. */
+  /** Installs another node's newest checkpoint as a snapshot. */
   install(other: World): void {
     const every = { gte: '"', lt: "\x7f" };
-    // What was only in memory goes with the rest.
+    // The checkpoint moves cached rows to the disk, where they are deleted too.
     this.checkpoint();
     this.disk.apply(this.disk.rows(every).map(([key]) => ({ type: "delete", key })));
     this.disk.apply(other.disk.rows(every).map(([key, value]) => ({ type: "put", key, value })));
     this.replicated.reload();
   }
 
-  /** The node's next life, from its newest checkpoint. */
+  /** Restarts the node from its newest checkpoint. */
   reopened(nonce = "next life"): World {
     this.disk.crash("lost");
     return new World({ disk: this.disk, nonce });

@@ -85,7 +85,7 @@ const OLDER: typeof OWN = {
   "POST /v1/store/inventory/batch-updates": [{ storeId: "s1", updates: [UPDATE] }],
 };
 
-/** What the same thing is called in Folio's other calls, lists and clients. */
+/** Names for the same thing in Folio's other calls, lists and clients. */
 const NAMESAKES = [
   "delta quantity pieces available counted count stock qty amount",
   "price unit_price total_price",
@@ -103,7 +103,7 @@ const NAMESAKES = [
 ].map((row) => row.split(" "));
 /** The shop's own calls reject these names, wherever they stand. */
 const OTHER_NAMES = ["amount", "vat", "Taxes", "coupon_code", "shippingCost"];
-/** What programs may send along. */
+/** Harmless fields that programs may send. */
 const BALLAST = { colour: "red", note: "by truck", timestamp: 17, metadata: "{}", snapshot: true, _: 1 };
 
 function alone(fields: Fields): Fields[] {
@@ -126,7 +126,10 @@ function listIn(fields: Fields): readonly [string, Fields] | undefined {
   return found && [found[0], Object(found[1])[0]];
 }
 
-/** @param valid names that the call reads: renamed to one of them, a field makes another request, and no slip */
+/**
+ * Yields the request with one field misspelt, renamed or moved. @param valid names that the call reads, which would
+ * make a different valid request
+ */
 function* slipsOf(fields: Fields, isOwn: boolean, valid: readonly string[]): Generator<Required<Request>> {
   const [list = "", item = {}] = listIn(fields) ?? [];
   for (const name of Object.keys(fields)) {

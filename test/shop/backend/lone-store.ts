@@ -9,17 +9,17 @@ import { SalesJournal } from "../../../src/shop/backend/sales-journal.js";
 import { StoreBackend } from "../../../src/shop/backend/store-backend.js";
 import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 
-/** Longer than a store waits for an answer before it takes itself for cut off. */
+/** Longer than a store waits before it considers itself offline. */
 const SILENCE_MS = 3000;
 
-/** The cluster as stores see it: one line to it may break, before or after it has heard a call. */
+/** A store's link to the cluster, which can break before or after a request arrives. */
 class Line {
   readonly #centre: LoneReplica;
-  /** They are on their way, and the store does not hear what becomes of them. */
+  /** Commands in flight whose results the store never gets. */
   readonly #late: ProposedCommand[] = [];
   #state: "whole" | "broken" | "breaks at the next call" = "whole";
   #leapMs = 0;
-  /** Entries of such a node have this time. */
+  /** The clock that stamps the node's entries. */
   readonly clock = {
     monotonic: () => systemClock.monotonic() + this.#leapMs,
     wall: () => Date.UTC(2026, 10, 20, 8),
@@ -50,7 +50,7 @@ class Line {
     }
   }
 
-  /** It has been so for a while. */
+  /** Breaks the link, and lets enough time pass for the store to notice. */
   cut(): void {
     this.#state = "broken";
     this.#leapMs += SILENCE_MS;
@@ -83,7 +83,7 @@ export interface Store {
   stop(): Promise<void>;
 }
 
-/** @param directory of what it sells */
+/** @param directory where the store keeps its sales journal */
 export async function openStore(
   t: Test,
   centre: LoneReplica,
@@ -129,7 +129,7 @@ export async function openStore(
   };
 }
 
-/** 10 of A are delivered. @param share of store s1 */
+/** A central node with 10 pieces of product A. @param share the share of store s1 */
 export async function centreWith(share: number): Promise<LoneReplica> {
   const centre = new LoneReplica(NEWEST_LEVEL);
   const stock = stockOf(centre);

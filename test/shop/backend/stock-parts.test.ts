@@ -5,7 +5,7 @@ import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 const author = { principal: "till", storeId: "", requestId: "r", keyId: undefined };
 const PRODUCTS = Array.from({ length: 250 }, (_, place) => `P${place}`);
 
-/** What came to the log, as sizes of its commands, and which of them fails. */
+/** A replica that records the size of each command. @param failing the command that fails */
 function shelf(failing?: number) {
   const replica = new LoneReplica(NEWEST_LEVEL);
   const sizes: number[] = [];

@@ -14,7 +14,7 @@ interface Answer {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** At the node's own port. */
+/** Serves stock at the node's own REST port. */
 async function start(t: Test, level = NEWEST_LEVEL): Promise<Call> {
   const replica = new LoneReplica(level);
   for (const store of ["s1", "s2"]) replica.inventory.tables.putStore(store, { journal: store, setAside: 0 });

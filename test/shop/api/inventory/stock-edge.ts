@@ -14,11 +14,11 @@ import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/
 import type { OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
 import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
 
-/** A node without a cluster, as those who propose to a replica see it. */
+/** A single node without a cluster, with the interface of a replica. */
 export class LoneReplica {
-  /** What the next command comes to instead of being applied. */
+  /** If set, the next command fails with this instead of being applied. */
   failure: Parameters<Waiter["fail"]> | undefined;
-  /** Of the entries that come. */
+  /** The time of the next entries. */
   time = Date.UTC(2026, 10, 20, 8);
   readonly state: StateStore;
   readonly inventory: InventoryMachine;
@@ -59,7 +59,7 @@ export class LoneReplica {
   }
 }
 
-/** What edges see of such a node. @param way to it; directly unless given */
+/** Builds the stock backend of such a node. @param replica the route to the node; default: direct */
 export function stockOf(node: LoneReplica, replica: Pick<Replica, "propose" | "read" | "level"> = node): StockBackend {
   const { inventory: machine, queries, orderQueries: orders } = node;
   return new StockBackend({
@@ -86,7 +86,7 @@ export interface StockEdge {
   call(method: "GET" | "POST" | "PUT" | "DELETE", url: string, body?: object | string, key?: string): Promise<Answer>;
 }
 
-/** The app of stock over the real domain; closed with the test. */
+/** Starts the inventory server over the real state machines, until the test ends. */
 export async function startStockServer(
   t: Test,
   {

@@ -34,12 +34,12 @@ export interface Services {
   readonly audits: Call;
   readonly numbers: SequenceQueries;
   readonly backend: OrdersBackend;
-  /** What `users`, `orders` and `audits` call. */
+  /** The servers that `users`, `orders` and `audits` call. */
   readonly apps: Readonly<Record<"users" | "orders" | "audits", RestApp>>;
 }
 
 interface Settings extends Partial<ServiceOptions> {
-  /** The cluster's. */
+  /** The cluster's level. */
   readonly level?: number;
   readonly sellsStockOnly?: boolean;
   readonly currency?: string;
@@ -47,7 +47,7 @@ interface Settings extends Partial<ServiceOptions> {
 
 const READING = { servedBy: 1, leaderId: 1, appliedIndex: 0, lag: 0, clusterHealthy: true };
 
-/** Both services over the real domain; they end with the test. */
+/** Starts the three services over the real state machines, until the test ends. */
 export async function startServices(
   t: Test,
   { level = NEWEST_LEVEL, sellsStockOnly = false, currency = "", directory, ...options }: Settings = {},
@@ -114,7 +114,7 @@ export function callsOf(app: RestApp): Call {
   };
 }
 
-/** Products that stock knows, with so many pieces. */
+/** Creates products with these numbers of pieces. */
 export async function stockUp({ replica }: Services, products: Readonly<Record<string, number>>): Promise<void> {
   const created = Object.entries(products).map(([productId, available]) => {
     return { productId, name: productId, available, price: 1, version: 0 };

@@ -19,7 +19,7 @@ async function start(t: Test) {
   const clock = { now: Date.UTC(2026, 10, 20, 8) };
   const tokens = new OwnTokens(SETTINGS, () => clock.now);
   const services = await startServices(t, { tokens });
-  /** Whoever logged in with these roles. */
+  /** Logs in with these roles. */
   const as = async (...roles: string[]): Promise<{ readonly users: Call; readonly orders: Call }> => {
     const { body } = await services.users("POST", "/api/v1/auth/token", { ...CREDENTIALS, roles });
     const { access_token: token } = body.data as { readonly access_token: string };

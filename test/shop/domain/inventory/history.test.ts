@@ -21,7 +21,7 @@ const step = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("count"), productId, pieces }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant("transfer"), productId, pieces, from: place, to: place }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("sold offline"), productId, pieces, from: place }) },
-  // The same request once more, as of a caller who got no answer.
+  // A retry, as after a lost response.
   { weight: 3, arbitrary: fc.record({ kind: fc.constant("retry"), ago: fc.integer({ min: 1, max: 5 }) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("checkpoint") }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("kill") }) },
@@ -31,7 +31,7 @@ type Step = typeof step extends fc.Arbitrary<infer One> ? One : never;
 interface Request {
   readonly command: StockCommand;
   readonly isOrder: boolean;
-  /** What it moves if it succeeds, given what lies where. */
+  /** The pieces that the request moves if it succeeds, given the current stock. */
   readonly moves: (at: (place: string, productId: string) => number) => readonly (readonly [string, string, number])[];
 }
 
@@ -106,13 +106,13 @@ t.test("stock is what was delivered and returned, less what was sold, with count
       for (const [number, one] of steps.entries()) {
         if (one.kind === "kill" || one.kind === "checkpoint") {
           world = one.kind === "kill" ? world.killed() : world.restarted();
-          // The log gives again what the last checkpoint lacks.
+          // The log replays what the last checkpoint lacks.
           if (one.kind === "kill") sinceCheckpoint.forEach(run);
           else sinceCheckpoint = [];
           continue;
         }
         const request = "ago" in one ? asked.at(-one.ago) : requestOf(one, number + 1);
-        // The orders machine recognises a repeated order, so stock never sees it (api/orders/histories.test.ts).
+        // The orders machine recognises a repeated order, so stock never sees it (test/shop/ledger.test.ts).
         if (request === undefined || (request.isOrder && done.has(request))) continue;
         asked.push(request);
         sinceCheckpoint.push(request);

@@ -20,13 +20,13 @@ interface NaiveProduct {
 interface NaiveKey {
   readonly told: string;
   readonly until: number;
-  /** Whose, what and how many. */
+  /** The request's store, product and quantity. */
   readonly request: string;
   readonly version: number;
   readonly since: number;
 }
 
-/** Stock in the simplest way: a map, a list of events, and every key for ever. */
+/** A naive model of stock: a map, a list of events, and keys that are never deleted. */
 class Model {
   readonly products = new Map<string, NaiveProduct>();
   readonly events: string[] = [];

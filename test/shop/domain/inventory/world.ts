@@ -8,7 +8,7 @@ import type { StockCommand } from "../../../../src/shop/domain/inventory/command
 import { encodeCommand, InventoryMachine } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
 
-/** Stock on a disk in memory, one command an entry. */
+/** The stock machine on an in-memory disk, with one command per entry. */
 export class World {
   readonly #disk: MemoryDisk;
   readonly #deferred: (() => void)[] = [];
@@ -23,7 +23,7 @@ export class World {
   constructor(disk = new MemoryDisk(), senderProblem?: SenderCheck, level = NEWEST_LEVEL) {
     this.level = level;
     this.#disk = disk;
-    // Pages are read behind the caller's back, checkpoints when the test says so.
+    // Scans complete by themselves, and checkpoints when the test says so.
     const defer = (callback: () => void) => {
       this.#deferred.push(callback);
       queueMicrotask(() => this.#settle());
@@ -37,19 +37,19 @@ export class World {
     for (const run of this.#deferred.splice(0)) run();
   }
 
-  /** What each item came to; told again from its record, it is the same. */
+  /** Applies a command, checks that its record gives the same outcomes, and returns them. */
   run(command: StockCommand): readonly Outcome[] {
     return this.#enter(command, (payload, context) => this.machine.apply(payload, context));
   }
 
-  /** As a part of an order. */
+  /** Applies a command as part of an order. */
   order(command: StockCommand, name: string): readonly Outcome[] {
     return this.#enter(command, (payload, context) =>
       this.machine.apply(payload, { ...context, earlierOutputs: [name] }),
     );
   }
 
-  /** As a part of a command whose other part is refused. */
+  /** Aborts a command whose transaction's other part refused. */
   abort(command: StockCommand, why: string): readonly Outcome[] {
     return this.#enter(command, (payload, context) => this.machine.abort(payload, context, why));
   }
@@ -81,13 +81,13 @@ export class World {
     this.#settle();
   }
 
-  /** The node's next life, from a checkpoint of all that it knew. */
+  /** Restarts the node after a checkpoint. */
   restarted(): World {
     this.#checkpoint();
     return this.killed();
   }
 
-  /** Its next life, from the last checkpoint: what was applied since is gone, and comes again from the log. */
+  /** Restarts the node without a checkpoint, so later entries must be replayed. */
   killed(): World {
     this.#disk.crash("lost");
     const world = new World(this.#disk);

@@ -12,7 +12,7 @@ import { ORDER_STATUSES } from "../../../../src/shop/domain/orders/orders.js";
 
 const ALL = { offset: 0, limit: 1000 };
 
-/** Users and orders on a disk in memory, one command an entry. */
+/** The orders machine on an in-memory disk, with one command per entry. */
 class World {
   readonly #disk: MemoryDisk;
   readonly #state: StateStore;
@@ -27,7 +27,7 @@ class World {
     this.queries = new OrdersQueries(this.#state, this.#machine, () => Promise.resolve());
   }
 
-  /** Why it was refused; "": it was not. */
+  /** Applies a command, and returns its refusal; "" on success. */
   run(body: OrdersCommand["body"]): string {
     const payload = encodeCommand({ author: undefined, body });
     const index = ++this.#index;
@@ -39,7 +39,7 @@ class World {
     return refusal;
   }
 
-  /** The node's next life, from a checkpoint of all that it knew. */
+  /** Restarts the node after a checkpoint. */
   async restarted(): Promise<World> {
     this.#machine.flush();
     await new Promise((resolve) => this.#state.checkpoint(resolve));
@@ -60,7 +60,7 @@ interface NaiveOrder {
   deleted: boolean;
 }
 
-/** In the simplest way: lists of all that ever was. */
+/** A naive model: lists of all users and orders ever created. */
 class Model {
   readonly users: { id: number; email: string; name: string; active: boolean; deleted: boolean }[] = [];
   readonly orders: NaiveOrder[] = [];
