@@ -25,27 +25,27 @@ import type { Order } from "../domain/orders/state.js";
 export interface OrderPartsOptions {
   readonly replica: Pick<Replica, "level">;
   readonly products: Pick<InventoryQueries, "product" | "meant">;
-  /** Else products that stock does not know are sold without it. */
+  /** If false, products that aren't in stock's list are sold without stock. */
   readonly sellsStockOnly: boolean;
   readonly numbers: Pick<Backend, "query">;
   /** The prefix that invoices are numbered from. */
   readonly invoicePrefix: string;
-  /** Sees to it that sequences can be drawn from. @throws OperatingFailure */
+  /** Seeds the cluster's settings, which a draw needs. @throws OperatingFailure */
   readonly prepareDraws: () => void;
 }
 
-/** As long as a caller repeats itself. */
+/** Long enough for a caller's retries. */
 const STOCK_KEY_RETENTION_MS = 120_000;
 /** From this level on orders find their product by other spellings, too. */
 const SPELLINGS_LEVEL = 4;
 
-/** Pieces of a product: of an order, or of one of its lines. */
+/** The pieces of one product in an order or a line. */
 interface Pieces {
   readonly productId: string;
   readonly quantity: number;
 }
 
-/** What goes with an order's command in the same entry, for the machines of numbers and stock. */
+/** Builds the parts for the sequence and stock machines that go into one entry with an order's command. */
 export class OrderParts {
   readonly #options: OrderPartsOptions;
 
@@ -53,7 +53,7 @@ export class OrderParts {
     this.#options = options;
   }
 
-  /** What stock has under the name that a caller wrote; an outcome: it cannot be ordered. */
+  /** Looks up the product that a caller means, or returns why it can't be ordered. */
   async wareOf(asked: string): Promise<Ware | Outcome> {
     const { products, replica, sellsStockOnly } = this.#options;
     const product = products.product(asked);
@@ -69,7 +69,7 @@ export class OrderParts {
       : { productId: asked, product: undefined };
   }
 
-  /** All of them, in their order, or why one of them cannot be ordered. */
+  /** Looks up several products in order, or returns the first refusal. */
   async waresOf(asked: readonly Pick<Pieces, "productId">[]): Promise<readonly Ware[] | Outcome> {
     const wares: Ware[] = [];
     for (const { productId } of asked) {
@@ -80,7 +80,7 @@ export class OrderParts {
     return wares;
   }
 
-  /** @param purpose leads from the number to its order, once that has an id */
+  /** Builds the draw of an invoice number. @param purpose links the number to its order, once that has an id */
   draw(documentRef: string, author: Author, purpose = ""): CommandPart {
     this.#options.prepareDraws();
     const draw: Draw = {
@@ -90,23 +90,23 @@ export class OrderParts {
     return sequencePart(draw);
   }
 
-  /** They leave the stock. */
+  /** Builds the part that takes pieces from stock. */
   taken(pieces: readonly Pieces[], author: Author): CommandPart | undefined {
     return this.#stockPart(pieces, -1, author);
   }
 
-  /** They come back, save for those of products that were deleted: those have no stock. */
+  /** Builds the part that returns pieces to stock, except those of deleted products. */
   returned(pieces: readonly Pieces[], author: Author, reason: string): CommandPart | undefined {
     const counted = pieces.filter(({ productId }) => this.#options.products.product(productId) !== undefined);
     return this.#stockPart(counted, 1, author, reason);
   }
 
-  /** Goes behind the order's part, which tells it whose pieces they are. */
+  /** Builds a stock part. It must follow the order's part, whose output names the order. */
   #stockPart(pieces: readonly Pieces[], sign: 1 | -1, author: Author, reason?: string): CommandPart | undefined {
     const deltas = new Map<string, number>();
     for (const { productId, quantity } of pieces) deltas.set(productId, (deltas.get(productId) ?? 0) + sign * quantity);
     if (deltas.size === 0) return undefined;
-    // The order itself sees to it that nothing happens twice.
+    // The order's own revision prevents duplicates, so stock needs no version.
     const unseen = { version: 0, anyVersion: true };
     const changes = [...deltas].map(([productId, delta]) => {
       return { productId, delta, ...unseen, idempotencyKey: randomUUID() };
@@ -121,7 +121,10 @@ export class OrderParts {
     return { machine: INVENTORY_MACHINE_ID, payload: encodeStockCommand(command) };
   }
 
-  /** No command if the order has no number, or it is void already, or gone: another document may have it by now. */
+  /**
+   * Builds the part that voids an order's number. There is none if the order has no number, or it is already void, or
+   * it is gone and may belong to another document by now.
+   */
   async voided(order: Order, why: string, author: Author): Promise<{ number?: CommandPart; numberGone: boolean }> {
     if (order.invoiceNumber === "") return { numberGone: false };
     const found = await this.#drawOf(order, order.invoiceNumber);
@@ -145,12 +148,14 @@ export class OrderParts {
     return found && formatCivilDate(found.date);
   }
 
-  /** Another sequence may write the same text, and a forced reset gives it to other documents. */
+  /**
+   * Finds the order's own draw of a number: another sequence may produce the same text, and a forced reset repeats it.
+   */
   async #drawOf({ reference }: Order, fullNumber: string): Promise<FoundNumber | undefined> {
     const document = reference.normalize("NFC").trim();
     const isOwn = ({ draw: { documentRef = "" } }: FoundNumber): boolean =>
       documentRef === document || documentRef.replace(/ +(revision|credit) \d+$/, "") === document;
-    // It is usually from the present sequence, which saves searching all others.
+    // Trying the current sequence first usually saves searching all others.
     for (const prefix of [this.#options.invoicePrefix, undefined]) {
       // The order was just read or changed here, so this node is up to date.
       const { answer } = await this.#options.numbers.query({ kind: "number", prefix, fullNumber }, "local");

@@ -3,7 +3,7 @@ import { withFileName } from "../../cli/import/list-options.js";
 import { changeOf, type ShownProduct } from "../domain/inventory/product-fields.js";
 import { type ListedProduct, readProductList } from "../lists/product-list.js";
 
-/** @param path for the message, too @throws CommandFailure that names the line, the product and the field */
+/** Reads products from a file. @throws CommandFailure that names the line, the product and the field */
 export async function readStockFile(
   path: string,
   options: Parameters<typeof readProductList>[1],
@@ -17,7 +17,7 @@ export async function readStockFile(
   });
 }
 
-/** Its readable file has products by id, and what they were when. undefined: it is another list. */
+/** Reads the old system's JSON file, which has products by id; undefined for any other list. */
 function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
   if (!file.subarray(0, 100).toString().trimStart().startsWith("{")) return undefined;
   try {
@@ -29,7 +29,7 @@ function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
   }
 }
 
-/** So that the old system could read it. @param nextOffset of the next event */
+/** Writes products in the old system's JSON format. @param nextOffset the next event's offset */
 export function stockFileOf(products: readonly ShownProduct[], nextOffset: number): string {
   const byId = products.map((product) => {
     const { product_id: id, updated_at: lastUpdated, set_aside: setAside } = product;

@@ -9,7 +9,7 @@ import { EXPECTED, PRODUCT_FIELDS, type ProductField, type ShownProduct } from "
 type Role = Exclude<keyof ShownProduct, "updated_at">;
 type ListField = Pick<ProductField, "kind" | "columns"> & { readonly name: Role };
 
-/** What a list may say of a product, in the order of an export's columns. */
+/** The product fields that a list may have, in the order of an export's columns. */
 export const LIST_FIELDS: readonly ListField[] = [
   ...PRODUCT_FIELDS,
   { name: "version", kind: "count", columns: [/^version$/] },
@@ -21,7 +21,7 @@ const MARKED = /(?<=(?:^|[;\t\r\n])"*)'(?=[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])/g
 
 const TITLE_ROWS_MAX = 30;
 
-/** As the calls take it; what the list does not tell is absent. */
+/** A product as the API takes it. Fields that the list lacks are absent. */
 export type ListedProduct = { readonly product_id: string } & Readonly<Partial<Record<Role, string | number>>>;
 
 interface ListReading {
@@ -32,8 +32,8 @@ interface ListReading {
 }
 
 /**
- * Products from CSV, xlsx or JSON, as people save them.
- * @throws ListError for the first thing that is wrong or may mean two things: it names the line and what to do
+ * Reads products from CSV, xlsx or JSON, as people save them.
+ * @throws ListError for the first value that is wrong or ambiguous; it names the line and what to do
  */
 export async function readProductList(file: Buffer, options: ListReading = {}): Promise<readonly ListedProduct[]> {
   const { sheets, assumedEncoding } = await openSheets(file, options);
@@ -64,11 +64,11 @@ export async function readProductList(file: Buffer, options: ListReading = {}): 
 
 interface Columns {
   readonly places: ReadonlyMap<Role, number>;
-  /** The list begins below it. */
+  /** The header's line. The products start below it. */
   readonly line: number;
 }
 
-/** Below titles and addresses, the first row that names products. */
+/** Finds the header: the first row that names product columns, below any titles and addresses. */
 function columnsOf(sheet: Sheet): Columns | undefined {
   if (sheet.columnNames !== undefined) return columnsIn({ cells: sheet.columnNames, line: 0 });
   const top: Row[] = [];
@@ -125,7 +125,10 @@ function productsIn(sheet: Sheet, { places, line: top }: Columns) {
 
 type Reader = (text: string) => string | number | { readonly expected: string };
 
-/** @param texts all of the column @param isExact numbers are written as programs write them */
+/**
+ * Builds the parser for a column. @param texts all of its cells @param isExact whether numbers are in a program's
+ * format
+ */
 function readerOf(role: Role, texts: readonly string[], isExact: boolean): Reader {
   const kind = LIST_FIELDS.find(({ name }) => name === role)?.kind;
   if (kind === "count") {
@@ -140,7 +143,7 @@ function readerOf(role: Role, texts: readonly string[], isExact: boolean): Reade
 }
 
 const SHORTENED = /^\d+(?:[.,]\d+)?E\+?\d+$/i;
-/** Digits with decimals, or in groups, with decimals behind another sign. */
+/** Digits with decimals, or grouped digits with a different decimal separator. */
 const AMOUNT = /^(?:(\d+)(?:[.,](\d+))?|(\d{1,3}([.,'’ ])\d{3}(?:\4\d{3})*)(?:(?!\4)[.,](\d+))?)$/;
 const CURRENCY = /^(?:\p{Sc}|[A-Z]{3})?(.*?)(?:\p{Sc}|[A-Z]{3})?$/u;
 
