@@ -9,7 +9,7 @@ import { LaunchError, NoSuchNode } from "./launch-error.js";
 /** The requests that a running `folio cluster` accepts. */
 export type ControlRequest = { readonly kind: "add" } | { readonly kind: "remove"; readonly id: number };
 
-/** Carries a request out. @returns a sentence that says what was done; @throws LaunchError */
+/** Executes a request. @returns a sentence that says what was done @throws LaunchError */
 export type ControlHandler = (request: ControlRequest) => Promise<string>;
 
 const host = "127.0.0.1";
@@ -17,11 +17,11 @@ const bodyBytesMax = 1000;
 /** Long, because a joining node copies the whole state. */
 const answerMsMax = 120_000;
 
-interface Door {
+interface ControlFile {
   readonly port: number;
   /** Any user who can read the data can change the cluster. */
   readonly token: string;
-  /** A file: the authority of the nodes' certificates; absent: they speak without TLS. */
+  /** The path of the nodes' ca.crt; absent without TLS. */
   readonly ca?: string | undefined;
 }
 
@@ -35,7 +35,7 @@ export class ControlServer {
   #last: Promise<unknown> = Promise.resolve();
   #isOpen = false;
 
-  /** @param ca a file that callers of the nodes need; undefined: they need none */
+  /** @param ca the path of the nodes' ca.crt; undefined without TLS */
   constructor(dataDir: string, handle: ControlHandler, ca?: string) {
     this.#ca = ca;
     this.#path = join(dataDir, CONTROL_FILE);
@@ -50,8 +50,8 @@ export class ControlServer {
     await once(this.#server, "listening");
     const address = this.#server.address();
     if (address === null || typeof address === "string") throw new Error("a TCP listener has an address with a port");
-    const door: Door = { port: address.port, token: this.#token, ca: this.#ca };
-    writeFileSync(this.#path, `${JSON.stringify(door)}\n`, { mode: 0o600 });
+    const control: ControlFile = { port: address.port, token: this.#token, ca: this.#ca };
+    writeFileSync(this.#path, `${JSON.stringify(control)}\n`, { mode: 0o600 });
     this.#isOpen = true;
   }
 
@@ -111,12 +111,12 @@ function requestOf(text: string): ControlRequest | undefined {
 }
 
 /**
- * Tells the `folio cluster` that runs on this data folder.
- * @returns what it says it has done
- * @throws NoSuchNode, LaunchError if none runs, or it could not be done
+ * Sends a request to the `folio cluster` that runs on this data folder.
+ * @returns its report
+ * @throws NoSuchNode; LaunchError if none runs or the request failed
  */
 export async function askLauncher(dataDir: string, wanted: ControlRequest): Promise<string> {
-  const { port, token } = readDoor(dataDir);
+  const { port, token } = readControlFile(dataDir);
   const body = JSON.stringify(wanted);
   const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(body), "x-token": token };
   const call = request({ host, port, method: "POST", headers, timeout: answerMsMax });
@@ -136,13 +136,13 @@ export async function askLauncher(dataDir: string, wanted: ControlRequest): Prom
 
 /** The certificate authority of the nodes running on this data folder; undefined if none run or they use no TLS. */
 export function authorityOf(dataDir: string): string | undefined {
-  const { ca } = readDoor(dataDir);
+  const { ca } = readControlFile(dataDir);
   return ca;
 }
 
-function readDoor(dataDir: string): Door {
+function readControlFile(dataDir: string): ControlFile {
   try {
-    return JSON.parse(readFileSync(join(dataDir, CONTROL_FILE), "utf8")) as Door;
+    return JSON.parse(readFileSync(join(dataDir, CONTROL_FILE), "utf8")) as ControlFile;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
     throw new LaunchError(`no folio cluster runs on ${dataDir}: start it, or name its --data-dir`);

@@ -9,16 +9,16 @@ export interface Founding {
   readonly portOffset: number;
 }
 
-/** Who belongs to a local cluster now. */
+/** The current members of a local cluster. */
 export interface Members {
   readonly ids: readonly number[];
-  /** Those of them that joined while it ran; the others founded it. */
+  /** The members that joined later. The others created the cluster. */
   readonly joined: readonly number[];
 }
 
 const fileName = "cluster.json";
 
-/** Says how to reach the launcher that runs on the folder. */
+/** Holds the port and token of the launcher that runs on the folder. */
 export const CONTROL_FILE = "control.json";
 
 /**
@@ -26,7 +26,7 @@ export const CONTROL_FILE = "control.json";
  *
  * @throws LaunchError if that is damaged
  */
-export function foundingIn(dataDir: string): (Founding & Members) | undefined {
+export function readFounding(dataDir: string): (Founding & Members) | undefined {
   const path = join(dataDir, fileName);
   let text: string;
   try {
@@ -39,7 +39,7 @@ export function foundingIn(dataDir: string): (Founding & Members) | undefined {
     const shape = (JSON.parse(text) ?? {}) as Partial<Founding & Members>;
     const { nodes, portOffset } = shape;
     if (Number.isInteger(nodes) && Number.isInteger(portOffset)) {
-      // Without a note, the members are still the founders.
+      // If no members are saved, they are still the founders.
       const { ids = foundersOf(nodes as number), joined = [] } = shape;
       if (isListOfIds(ids) && isListOfIds(joined)) return { nodes, portOffset, ids, joined } as Founding & Members;
     }
@@ -58,7 +58,7 @@ export function foundersOf(nodes: number): readonly number[] {
 }
 
 /** Atomic: a killed process leaves either the old shape or the new one. */
-function writeShape(dataDir: string, shape: Founding & Partial<Members>): void {
+function writeClusterFile(dataDir: string, shape: Founding & Partial<Members>): void {
   const path = join(dataDir, fileName);
   writeFileSync(`${path}.partial`, `${JSON.stringify(shape)}\n`);
   renameSync(`${path}.partial`, path);
@@ -66,15 +66,15 @@ function writeShape(dataDir: string, shape: Founding & Partial<Members>): void {
 
 /**
  * Saves the initial settings of the cluster in `dataDir`, or checks them against the saved ones.
- *
- * @returns who belongs to it
- * @throws FolderFailure if the folder cannot be made, LaunchError if it holds a cluster of another shape: its nodes would not find each other
+ * @returns its members
+ * @throws FolderFailure if the folder can't be created; LaunchError if the settings differ, because the nodes wouldn't
+ * find each other
  */
-export function agreeWithFounding(dataDir: string, { nodes, portOffset }: Founding): Members {
-  const founded = foundingIn(dataDir);
+export function saveOrCheckFounding(dataDir: string, { nodes, portOffset }: Founding): Members {
+  const founded = readFounding(dataDir);
   if (founded === undefined) {
     makeFolders(dataDir);
-    writeShape(dataDir, { nodes, portOffset });
+    writeClusterFile(dataDir, { nodes, portOffset });
     return { ids: foundersOf(nodes), joined: [] };
   }
   if (founded.nodes === nodes && founded.portOffset === portOffset) return founded;
@@ -84,7 +84,7 @@ export function agreeWithFounding(dataDir: string, { nodes, portOffset }: Foundi
   );
 }
 
-/** Notes who belongs to it from now on: the next start starts them. */
-export function noteMembers(dataDir: string, { nodes, portOffset }: Founding, { ids, joined }: Members): void {
-  writeShape(dataDir, { nodes, portOffset, ids, joined });
+/** Saves the members for the next start. */
+export function saveMembers(dataDir: string, { nodes, portOffset }: Founding, { ids, joined }: Members): void {
+  writeClusterFile(dataDir, { nodes, portOffset, ids, joined });
 }

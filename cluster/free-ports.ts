@@ -2,12 +2,12 @@ import { randomInt } from "node:crypto";
 import { listen, type NodePorts, whyPortIsTaken } from "./ports.js";
 
 /**
- * Below the ports that systems give to outgoing connections (from 32 768 on Linux, 49 152 elsewhere): there, one that
- * is free now may be taken a moment later, while its node is down.
+ * Below the ephemeral ports (from 32 768 on Linux, 49 152 elsewhere), which an outgoing connection could take while a
+ * node is down.
  */
 const lowest = 10_240;
 const highest = 32_767;
-/** Ports of one block; the first is held for as long as the process lives, so that no other process takes the block. */
+/** The size of a block of ports. The process holds the first one until it exits, so that no other takes the block. */
 const blockSize = 32;
 const attemptsMax = 1000;
 

@@ -1,6 +1,6 @@
-/** Of a stack trace, the line that says what failed. */
+/** The line of a stack trace that names the error. */
 const ERROR_LINE = /^(?:Uncaught )?[\w.]*(?:Error|Exception)\b.*: \S/;
-/** Node ends its own traces with it. */
+/** The last line of an uncaught error's output. */
 const RUNTIME_LINE = /^Node\.js v\d/;
 
 interface LogLine {
@@ -10,10 +10,10 @@ interface LogLine {
 }
 
 /**
- * Why a process ended, by the last lines that it wrote: a sentence for people, out of JSON or a stack trace.
- * @returns undefined if it did not say
+ * Finds why a process exited in its last lines of output, which may be JSON or a stack trace.
+ * @returns a sentence; undefined if there is no reason
  */
-export function reasonIn(lines: readonly string[]): string | undefined {
+export function findExitReason(lines: readonly string[]): string | undefined {
   return sentenceIn(lines)?.replace(/\.$/, "");
 }
 
@@ -25,7 +25,7 @@ function sentenceIn(lines: readonly string[]): string | undefined {
   return plain.findLast((line) => ERROR_LINE.test(line)) ?? plain.findLast((line) => !RUNTIME_LINE.test(line));
 }
 
-/** @returns undefined if it is no line of a log */
+/** @returns undefined if it is not a JSON log line */
 function entryOf(line: string): LogLine | undefined {
   if (!line.startsWith("{")) return undefined;
   try {

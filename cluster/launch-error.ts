@@ -1,4 +1,4 @@
-/** The local cluster could not do what it was asked for; the message says which node, which port, and what it printed. */
+/** An operation on the local cluster failed. The message names the node, the port and the node's output. */
 export class LaunchError extends Error {
   override readonly name: string = "LaunchError";
 
@@ -11,7 +11,7 @@ export class LaunchError extends Error {
   }
 }
 
-/** What was asked for names a node that the cluster does not have. */
+/** A request names a node that the cluster doesn't have. */
 export class NoSuchNode extends LaunchError {
   override readonly name = "NoSuchNode";
 }

@@ -4,24 +4,24 @@ import { setTimeout as pause } from "node:timers/promises";
 import { fileStamp } from "../src/node/data-dir/timestamp.js";
 import { majority } from "../src/raft/core/quorum.js";
 import { makeFolders } from "../src/raft/storage/durable-directory.js";
-import { belongingOf, isOut } from "./belonging.js";
+import { checkMembership, isOut } from "./belonging.js";
 import { foundersOf, type Members } from "./founding.js";
 import { LaunchError, NoSuchNode } from "./launch-error.js";
-import { type Absence, type Standing, untilEnough } from "./majority.js";
+import { type Absence, type Standing, waitForEnough } from "./majority.js";
 import { host, nodeEnvironment, nodeFolder, peerAddress } from "./node-environment.js";
 import { NodeProcess, type NodeRun, nodeCommand } from "./node-process.js";
 import type { LocalClusterOptions } from "./options.js";
 import { requireFreePorts } from "./ports.js";
 import {
-  clusterKnownTo,
-  comesTo,
+  fetchBestClusterView,
   isVoter,
   type KnownCluster,
   type NodeAccess,
   type Question,
   serves,
+  waitForNode,
 } from "./readiness.js";
-import { type OtherMembers, removalOrder, removeMember, whyUndecided, withdraw } from "./removal.js";
+import { type OtherMembers, removalOrder, removeMember, whyNoQuorum, withdraw } from "./removal.js";
 
 const readyMsDefault = 30_000;
 const lateMsDefault = 10_000;
@@ -29,20 +29,20 @@ const graceMsDefault = 25_000;
 /** How often to report a node that isn't serving yet, and to check whether it was removed. */
 const waitingMs = 4000;
 const removalMsDefault = 20_000;
-/** After these the process still exists. */
+/** Signals that don't end a process. */
 const survivable: ReadonlySet<NodeJS.Signals> = new Set(["SIGSTOP", "SIGCONT", "SIGUSR1"]);
 
 /** A cluster of real processes on this machine, all on loopback. */
 export class LocalCluster {
   readonly #options: LocalClusterOptions;
   readonly #running = new Map<number, NodeRun>();
-  /** Processes on their way to `#running`, by node. */
+  /** Processes that are starting and not in `#running` yet, by node. */
   readonly #starting = new Map<number, Promise<void>>();
-  /** Members now. */
+  /** The current members. */
   readonly #ids: Set<number>;
-  /** Those of them that joined while the cluster ran. */
+  /** The members that joined after the cluster was created. */
   readonly #joined: Set<number>;
-  /** Since the last start or restart: nothing may be spawned any more. */
+  /** Set by a stop, after which no process may be spawned until the next start. */
   #stopRequested = false;
   /** Processes that the launcher has asked to exit. */
   readonly #expected = new WeakSet<NodeRun>();
@@ -50,7 +50,7 @@ export class LocalCluster {
   /** Members that an operator added by hand aren't the launcher's, so they never count as down. */
   readonly #isDown = (id: number): boolean => this.#ids.has(id) && !this.#running.has(id);
 
-  /** Whatever ends this process, the nodes do not outlive it (SIGKILL excepted). */
+  /** Kills the nodes whenever this process exits, except by SIGKILL. */
   readonly #killOnExit = (): void => this.killAll();
 
   constructor(options: LocalClusterOptions) {
@@ -59,12 +59,12 @@ export class LocalCluster {
     this.#joined = new Set(options.members?.joined ?? []);
   }
 
-  /** Of all members, running or not, ascending. */
+  /** The ids of all members, running or not, ascending. */
   get ids(): readonly number[] {
     return [...this.#ids].sort((one, other) => one - other);
   }
 
-  /** To start the same cluster again later. */
+  /** The members, for starting the same cluster again later. */
   get members(): Members {
     return { ids: this.ids, joined: this.ids.filter((id) => this.#joined.has(id)) };
   }
@@ -104,10 +104,10 @@ export class LocalCluster {
 
   /**
    * Starts all nodes and continues once a majority serves, so that a node with damaged or lost data can be removed. The
-   * first start needs all of them. A node that doesn't serve stays a member and may keep running. Former members, as after
-   * `folio recover`, are left out.
-   * @returns those that do not serve
-   * @throws LaunchError after stopping what was started, if too few serve
+   * first start needs all of them. A node that doesn't serve stays a member and may keep running. Former members, as
+   * after `folio recover`, are left out.
+   * @returns the members that don't serve
+   * @throws LaunchError after stopping the nodes, if too few serve
    */
   startMajority(): Promise<readonly Absence[]> {
     const isFounding = this.ids.every((id) => !existsSync(this.#nodeDir(id)));
@@ -120,13 +120,13 @@ export class LocalCluster {
     makeFolders(this.#options.dataDir);
     await requireFreePorts(this.ids, this.#options.ports, host);
     try {
-      // All of them settle first, so that nothing is being started while everything is being stopped.
+      // Wait for every start, so that none is still in progress while the nodes are being stopped.
       const started = await Promise.allSettled(this.ids.map((id) => this.#startNode(id)));
       for (const outcome of started) if (outcome.status === "rejected") throw outcome.reason;
-      return await untilEnough({
+      return await waitForEnough({
         ids: this.ids,
         needed,
-        standing: (id, late) => this.#comesToServe(id, late),
+        standing: (id, late) => this.#waitUntilServing(id, late),
         lateMs: this.#options.lateMs ?? lateMsDefault,
       });
     } catch (error) {
@@ -145,15 +145,14 @@ export class LocalCluster {
 
   /**
    * Starts another node, which joins the running cluster, and waits until it serves and is a voter.
-   *
-   * @returns its id, the least that is free
-   * @throws LaunchError if no member could let it in, or after stopping it, and removing it if it was let in
+   * @returns its id, the lowest free one
+   * @throws LaunchError if no member can admit it, or after stopping and removing it
    */
   async addNode(): Promise<number> {
     let id = 1;
     while (this.#ids.has(id)) id += 1;
     await requireFreePorts([id], this.#options.ports, host);
-    const obstacle = whyUndecided(await this.#knownTo(this.ids), this.#isDown);
+    const obstacle = whyNoQuorum(await this.#knownTo(this.ids), this.#isDown);
     if (obstacle !== undefined) throw new LaunchError(`no node can be added now: ${obstacle}`);
     this.#setAside(id);
     this.#ids.add(id);
@@ -185,14 +184,13 @@ export class LocalCluster {
     this.#joined.add(id);
     this.#options.onMembers?.(this.members);
     await this.restart(id);
-    await this.#comesTo(id, "become a voter", isVoter(this.#asked(id), id));
+    await this.#waitForNode(id, "become a voter", isVoter(this.#asked(id), id));
   }
 
   /**
-   * Stops a node in order and has the others remove it. What it had is kept beside it, in `node-i.removed-` and when.
-   *
-   * @returns who belongs to the cluster now, whether its processes are this launcher's or not
-   * @throws LaunchError if it cannot be removed: a node that ran runs on, or again, and is a member still
+   * Stops a node gracefully and has the others remove it. Its data is kept in `node-i.removed-TIME`.
+   * @returns the remaining members, including those that this launcher doesn't run
+   * @throws LaunchError if it can't be removed; it then stays a member, and runs if it did before
    */
   async removeNode(id: number): Promise<readonly number[]> {
     if (!this.#ids.has(id)) throw new NoSuchNode(`there is no node ${id} here: the nodes are ${this.ids.join(", ")}`);
@@ -242,20 +240,18 @@ export class LocalCluster {
     this.#options.onMembers?.(this.members);
   }
 
-  /** Resolves when the node answers that it serves; @throws LaunchError if it ends or takes too long. */
+  /** Resolves when the node is ready. @throws LaunchError if it exits or takes too long */
   async ready(id: number): Promise<void> {
-    await this.#comesTo(id, "serve", serves(this.rest(id), this.#options.ca));
+    await this.#waitForNode(id, "serve", serves(this.rest(id), this.#options.ca));
   }
 
   /**
-   * One that is no member (after `folio recover`, or `folio members remove`) would never serve: once nodes that serve say
-   * so, it is stopped and left out from now on. What is in its folder stays there. A founder is found out while it is
-   * waited for; a node that joined may still be on its way in, so the others are only asked once it has exited or is
-   * late.
-   *
-   * @throws LaunchError if it belongs to the cluster, as far as is known, and does not serve
+   * Waits until a node serves. One that was removed (by `folio recover` or `folio members remove`) never would: once
+   * the serving nodes say so, it is stopped and left out, and its folder stays. For a founder, they are asked during
+   * the wait. A node that joined may still be joining, so they are only asked once it has exited or is late.
+   * @throws LaunchError if it is a member, as far as is known, and doesn't serve
    */
-  async #comesToServe(id: number, late: AbortSignal): Promise<Standing> {
+  async #waitUntilServing(id: number, late: AbortSignal): Promise<Standing> {
     const endsAt = performance.now() + this.#readyMs;
     const others = () =>
       this.ids.filter((other) => other !== id && this.#running.has(other)).map((other) => this.#asked(other));
@@ -265,13 +261,13 @@ export class LocalCluster {
       const why = await serves(this.rest(id), this.#options.ca)();
       if (why === undefined || performance.now() < waitsSince + waitingMs) return why;
       waitsSince = performance.now();
-      if (!this.#joined.has(id) && (await belongingOf(id, others())) === "out") standing = "out";
+      if (!this.#joined.has(id) && (await checkMembership(id, others())) === "out") standing = "out";
       if (standing === "out") return undefined;
       this.#options.onWaiting?.(id, why);
       return why;
     };
     try {
-      await this.#comesTo(id, "serve", question, late);
+      await this.#waitForNode(id, "serve", question, late);
       if (standing === "serves") return standing;
     } catch (error) {
       const isOver = () => this.#stopRequested || late.aborted || performance.now() >= endsAt;
@@ -288,10 +284,10 @@ export class LocalCluster {
     this.#options.onLeftOut?.(id);
   }
 
-  async #comesTo(id: number, what: string, question: Question, late?: AbortSignal): Promise<void> {
+  async #waitForNode(id: number, what: string, question: Question, late?: AbortSignal): Promise<void> {
     const node = this.#running.get(id);
     if (node === undefined) throw new LaunchError(`node ${id} is not running`);
-    await comesTo(node, { what, question, withinMs: this.#readyMs, late });
+    await waitForNode(node, { what, question, withinMs: this.#readyMs, late });
   }
 
   /** Sends a signal; resolves when the process has ended, or at once after a signal that it survives. */
@@ -311,7 +307,7 @@ export class LocalCluster {
     process.off("exit", this.#killOnExit);
   }
 
-  /** Ends all nodes at once, without waiting: for the last moments of the process that started them. */
+  /** Kills all nodes without waiting, for when this process is about to exit. */
   killAll(): void {
     for (const node of this.#running.values()) {
       this.#expected.add(node);
@@ -322,7 +318,7 @@ export class LocalCluster {
   async #stopNode(node: NodeRun): Promise<void> {
     this.#expected.add(node);
     node.signal("SIGTERM");
-    // A stopped process receives nothing else.
+    // A paused process handles no other signal.
     node.signal("SIGCONT");
     const settled = new AbortController();
     const grace = pause(this.#options.graceMs ?? graceMsDefault, undefined, { signal: settled.signal }).then(
@@ -377,10 +373,10 @@ export class LocalCluster {
   }
 
   #knownTo(ids: readonly number[]): Promise<KnownCluster | undefined> {
-    return clusterKnownTo(ids.map((id) => this.#asked(id)));
+    return fetchBestClusterView(ids.map((id) => this.#asked(id)));
   }
 
-  /** Client calls may need a key; an administrator's opens them, too. */
+  /** The API may need a key, and an administrator's always works. */
   #asked(id: number): NodeAccess {
     const [apiKey = ""] = this.#environment(id)["ADMIN_API_KEYS"]?.split(",") ?? [];
     return { origin: this.rest(id), apiKey, ca: this.#options.ca };

@@ -3,10 +3,9 @@ import { copyFileSync, statSync, truncateSync } from "node:fs";
 export const LOG_BYTES_MAX = 10 * 1_048_576;
 
 /**
- * Moves the content of a full log to `PATH.1`, replacing what was there. It is copied, because the node keeps the file open;
- * a line written just between copying and truncating is lost.
- *
- * @returns whether the log starts anew
+ * Moves the contents of a full log to `PATH.1`, replacing that file. It copies, because the node keeps the log open, so
+ * a line written between copying and truncating is lost.
+ * @returns whether the log was rotated
  */
 export function rotateIfFull(path: string): boolean {
   try {

@@ -1,32 +1,31 @@
 import { LaunchError } from "./launch-error.js";
 
-/** A member that the others go on without. */
+/** A member that doesn't serve while the others do. */
 export interface Absence {
   readonly id: number;
   /** The reason, including the node's last output. */
   readonly why: string;
 }
 
-/** How the wait for a node ended, unless it is absent: a node that is out is no member, and counts no more. */
+/** The outcome of waiting for a node. "out": it is no longer a member, and doesn't count. */
 export type Standing = "serves" | "out";
 
 export interface Waiting {
   readonly ids: readonly number[];
-  /** How many must serve of so many members. */
+  /** How many of this many members must serve. */
   readonly needed: (members: number) => number;
-  /** Rejects with LaunchError if the node is a member and ends, takes too long, or is late. */
+  /** Rejects with LaunchError if the node is a member and exits, takes too long, or is late. */
   readonly standing: (id: number, late: AbortSignal) => Promise<Standing>;
   /** How long the others may take once enough serve. */
   readonly lateMs: number;
 }
 
 /**
- * Waits until all serve, or enough of them and the others are late.
- *
- * @returns the members that do not serve
- * @throws LaunchError as soon as it cannot be enough any more
+ * Waits until all nodes serve, or enough do and the others are late.
+ * @returns the members that don't serve
+ * @throws LaunchError as soon as too few can
  */
-export async function untilEnough({ ids, needed, standing, lateMs }: Waiting): Promise<readonly Absence[]> {
+export async function waitForEnough({ ids, needed, standing, lateMs }: Waiting): Promise<readonly Absence[]> {
   const late = new AbortController();
   const absent: Absence[] = [];
   let members = ids.length;

@@ -4,10 +4,10 @@ import { foundersOf } from "./founding.js";
 import { foreignEnvironment } from "./node-process.js";
 import type { LocalClusterOptions } from "./options.js";
 
-/** All listeners of a local cluster are bound to it. */
+/** The address that all listeners of a local cluster bind to. */
 export const host = "127.0.0.1";
 
-/** What of a launcher's options a node's own configuration depends on. */
+/** The launcher's options that a node's configuration depends on. */
 export type Surroundings = Pick<LocalClusterOptions, "nodes" | "dataDir" | "ports" | "env">;
 
 export function nodeFolder(dataDir: string, id: number): string {
@@ -21,8 +21,7 @@ export function peerAddress(id: number, ports: LocalClusterOptions["ports"]): st
 
 /**
  * The whole environment of a node's process.
- *
- * @param contacts of a node that joined: whom it may ask, should it be no member yet; undefined: it is a founder
+ * @param contacts the JOIN addresses of a node that joined; undefined for a founder
  */
 export function nodeEnvironment(
   id: number,

@@ -3,15 +3,13 @@ import { once } from "node:events";
 import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { variableNames } from "../src/node/config/config.js";
-import { reasonIn } from "./last-words.js";
+import { findExitReason } from "./last-words.js";
 import { rotateIfFull } from "./log-rotation.js";
 
 export interface NodeProcessOptions {
   readonly id: number;
   /** Program and parameters, run with this Node. */
   readonly command: readonly string[];
-  /** A wrapper that execs Node, with its arguments, such as nsenter(1); default: none. */
-  readonly within?: readonly string[];
   /** The whole environment of the process. */
   readonly env: NodeJS.ProcessEnv;
   /** stdout and stderr are appended here: a node never waits for its launcher to read. */
@@ -22,19 +20,19 @@ export interface NodeExit {
   readonly id: number;
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** The end of what it wrote since it was started. */
+  /** The last lines of its output in this run. */
   readonly lastLines: readonly string[];
   readonly logPath: string;
 }
 
-/** How and why, as the rest of a sentence about the node. */
+/** How and why a node exited, as the rest of a sentence about it. */
 export function howEnded({ code, signal, lastLines }: NodeExit): string {
   const how = signal === null ? `ended with code ${code}` : `was ended by ${signal}`;
-  const reason = reasonIn(lastLines);
+  const reason = findExitReason(lastLines);
   return reason === undefined ? how : `${how}: ${reason}`;
 }
 
-/** A line for people; the log has the rest. */
+/** A one-line summary of an exit. The log has the details. */
 export function describeExit(exit: NodeExit): string {
   return `node ${exit.id} ${howEnded(exit)}; its log is ${exit.logPath}`;
 }
@@ -58,7 +56,7 @@ function endOfFile(path: string, start: number): string {
 /** One run of a node, from its start to its end. */
 export type NodeRun = Pick<NodeProcess, "id" | "pid" | "exited" | "logPath" | "running" | "signal" | "lastLines">;
 
-/** A node in a process of its own. */
+/** A node in its own process. */
 export class NodeProcess {
   readonly id: number;
   readonly pid: number;
@@ -91,8 +89,7 @@ export class NodeProcess {
     const log = openSync(options.logPath, "a");
     try {
       const logStart = statSync(options.logPath).size;
-      const [program = "", ...parameters] = [...(options.within ?? []), process.execPath, ...options.command];
-      const child = spawn(program, parameters, {
+      const child = spawn(process.execPath, options.command, {
         env: options.env,
         stdio: ["ignore", log, log],
         // Its own process group: Ctrl-C must reach only the launcher, which stops the nodes in order.
@@ -113,7 +110,7 @@ export class NodeProcess {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** Does nothing once the process has ended: its id may belong to another by then. */
+  /** Does nothing once the process has exited, because its id may have been reused. */
   signal(signal: NodeJS.Signals): void {
     if (this.running) send(this.#child, signal);
   }
@@ -139,12 +136,12 @@ export function send(child: Pick<ChildProcess, "kill">, signal: NodeJS.Signals):
  */
 const STAY_WARM = "--no-memory-reducer";
 
-/** What runs a node: `folio node`, as the build has made it. */
+/** The arguments that run the built `folio node`. */
 export function nodeCommand(): readonly string[] {
   return [STAY_WARM, fileURLToPath(import.meta.resolve("#folio")), "node"];
 }
 
-/** What this process has in its environment and Folio does not read: a test's own settings must not leak into nodes. */
+/** This process's environment without Folio's variables, so that a test's settings don't leak into nodes. */
 export function foreignEnvironment(): NodeJS.ProcessEnv {
   const ours: readonly string[] = variableNames;
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !ours.includes(name)));

@@ -15,17 +15,17 @@ export function localPorts(id: number, offset = 0): NodePorts {
   return { rest: 8079 + id + offset, grpc: 9089 + id + offset, peer: 7069 + id + offset };
 }
 
-/** Where callers of the old inventory system look for its centre, and for the metrics of that. */
-export function centrePorts(offset: number): { readonly stock: number; readonly metrics: number } {
+/** The ports of the old inventory system's central service and its metrics. */
+export function inventoryPorts(offset: number): { readonly stock: number; readonly metrics: number } {
   return { stock: 8081 + offset, metrics: 9080 + offset };
 }
 
-/** Where they look for store `place`, from 1 on, and for its page. */
+/** The old inventory system's ports for a store and its page. `place` starts at 1. */
 export function storePorts(place: number, offset: number): { readonly store: number; readonly page: number } {
   return { store: 8082 + place + offset, page: 3009 + place + offset };
 }
 
-/** How far a local cluster's own ports move up to leave these free. */
+/** How far the nodes' ports move up to keep those of stock and stores free. */
 export const NODES_MOVE_BY = 100;
 
 export function listen(port: number, host: string): Promise<Server> {

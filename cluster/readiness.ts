@@ -6,7 +6,7 @@ import { describeExit, type NodeRun } from "./node-process.js";
 /** Checks once. @returns undefined if the condition holds, otherwise why not */
 export type Question = () => Promise<string | undefined>;
 
-/** Seldom enough to leave the processor to the nodes that are waited for. */
+/** Long enough to leave the processor to the nodes that are starting. */
 const pollMs = 100;
 const pollTimeoutMs = 2000;
 /** An election may be under way. */
@@ -32,19 +32,19 @@ export interface KnownMember {
   readonly reachable: boolean;
 }
 
-/** What a node tells about its cluster. */
+/** A node's view of its cluster. */
 export interface KnownCluster {
   readonly ready: boolean;
-  /** A leader is known, and a quorum in touch. */
+  /** A leader is known, and is in contact with a quorum. */
   readonly healthy: boolean;
   readonly nodes: readonly KnownMember[];
 }
 
-/** A node's origin, and a key that its client calls are open to; "" where they need none. */
+/** A node's origin and an API key; "" if it needs none. */
 export interface NodeAccess {
   readonly origin: string;
   readonly apiKey: string;
-  /** Of its certificate, in PEM; undefined: it speaks without TLS. */
+  /** The authority of its certificate, in PEM; undefined without TLS. */
   readonly ca?: string | undefined;
 }
 
@@ -57,8 +57,8 @@ export function isVoter(asked: NodeAccess, id: number): Question {
     });
 }
 
-/** What the node tells of its cluster, whether it serves or not; undefined if it does not answer. */
-export async function clusterReportedBy(asked: NodeAccess): Promise<KnownCluster | undefined> {
+/** A node's view of its cluster, whether it serves or not; undefined if it doesn't respond. */
+export async function fetchClusterView(asked: NodeAccess): Promise<KnownCluster | undefined> {
   let report: KnownCluster | undefined;
   await getCluster(asked, (cluster) => {
     report = cluster;
@@ -67,14 +67,14 @@ export async function clusterReportedBy(asked: NodeAccess): Promise<KnownCluster
   return report;
 }
 
-/** What the node knows of its cluster; undefined as long as it does not serve. */
+/** A node's view of its cluster; undefined while it doesn't serve. */
 async function clusterAt(asked: NodeAccess): Promise<KnownCluster | undefined> {
-  const report = await clusterReportedBy(asked);
+  const report = await fetchClusterView(asked);
   return report?.ready === true ? report : undefined;
 }
 
-/** As one of these nodes knows it that serves, one in touch with a quorum if there is any; undefined if none serves. */
-export async function clusterKnownTo(asked: readonly NodeAccess[]): Promise<KnownCluster | undefined> {
+/** The view of a serving node, preferably one in contact with a quorum; undefined if none serves. */
+export async function fetchBestClusterView(asked: readonly NodeAccess[]): Promise<KnownCluster | undefined> {
   const endsAt = performance.now() + quorumMs;
   for (;;) {
     const answers = await Promise.all(asked.map((one) => clusterAt(one)));
@@ -102,15 +102,16 @@ async function get(
     const response = await trustedFetch(ca)(url, { headers, signal: AbortSignal.timeout(pollTimeoutMs) });
     return judge(response, await response.text());
   } catch (error) {
-    // Not listening yet, or too busy: the next poll tells.
+    // The node is not listening yet, or is too busy.
     const { message, cause } = error as { readonly message: string; readonly cause?: NodeJS.ErrnoException };
     return cause?.code === "ECONNREFUSED" ? "it is still starting" : (cause?.message ?? message);
   }
 }
 
 /**
- * Asks until it is so. A deadline by the clock: a timeout signal that nothing else holds may be collected before it fires.
- * @returns undefined if it is so, else what stood against it last
+ * Polls until the condition holds. The deadline uses the clock, because an unreferenced timeout signal may be collected
+ * before it fires.
+ * @returns undefined if it holds, otherwise the last reason why not
  */
 export async function poll(
   question: Question,
@@ -125,8 +126,8 @@ export async function poll(
   return last;
 }
 
-export interface Coming {
-  /** What is asked, as a verb. */
+export interface NodeWait {
+  /** The awaited condition, as a verb for the error message. */
   readonly what: string;
   readonly question: Question;
   readonly withinMs: number;
@@ -134,8 +135,8 @@ export interface Coming {
   readonly late: AbortSignal | undefined;
 }
 
-/** @throws LaunchError if the node ends before, takes too long, or is late */
-export async function comesTo(node: NodeRun, { what, question, withinMs, late }: Coming): Promise<void> {
+/** Waits for a condition. @throws LaunchError if the node exits first, takes too long, or is late */
+export async function waitForNode(node: NodeRun, { what, question, withinMs, late }: NodeWait): Promise<void> {
   const endsAt = performance.now() + withinMs;
   const settled = new AbortController();
   const gaveUp = late === undefined ? settled.signal : AbortSignal.any([settled.signal, late]);

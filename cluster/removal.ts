@@ -5,21 +5,21 @@ import { peersOf } from "../src/raft/transport/grpc/tls.js";
 import { LaunchError } from "./launch-error.js";
 import type { KnownCluster, KnownMember } from "./readiness.js";
 
-/** How long the others may take to remove a node that did not get as far as serving: the user is waiting. */
+/** The time limit for removing a node that never served. It is short, because the user is waiting. */
 const withdrawalMs = 5000;
 
 /**
- * In which order a node goes. Stopped first, it answers the calls that it has, and its callers see nothing. As long as it
- * is stopped and still counts, the others must be a majority without it; where they are one only once it is removed
- * (of two voters, or beside one that is down), it is removed first, and calls that it has then may fail.
+ * The order of stopping and removing a node. Stopping first lets it finish its calls, but the others must be a majority
+ * while it still counts. If they aren't (with two voters, or another one down), it is removed first, and its calls in
+ * progress may fail.
  */
 export type RemovalOrder = "stop first" | "remove first";
 
-/** Whether the process of a node is known to be gone: its peers may not have noticed yet. */
+/** Whether a node's process is known to have exited, which its peers may not have noticed yet. */
 export type IsDown = (id: number) => boolean;
 
-/** Why no change of the membership can be decided; undefined if one can. */
-export function whyUndecided(known: KnownCluster | undefined, isDown: IsDown): string | undefined {
+/** Why the membership can't be changed now; undefined if it can. */
+export function whyNoQuorum(known: KnownCluster | undefined, isDown: IsDown): string | undefined {
   if (known === undefined) return "no node serves";
   const voters = votersOf(known);
   const isDecided = known.healthy && answering(voters, isDown).length >= majority(voters.length);
@@ -27,13 +27,12 @@ export function whyUndecided(known: KnownCluster | undefined, isDown: IsDown): s
 }
 
 /**
- * Asked before anything is done: a node that was stopped and cannot be removed takes the quorum along.
- *
- * @throws LaunchError if the voters that would be left could not decide anything
+ * Checks before anything is stopped, because a stopped node that can't be removed may cost the quorum.
+ * @throws LaunchError if the remaining voters would have no majority
  */
 export function removalOrder(id: number, known: KnownCluster | undefined, isDown: IsDown): RemovalOrder {
   const stays = `node ${id} runs on, and stays a member`;
-  if (known?.healthy !== true) throw new LaunchError(`${stays}: ${whyUndecided(known, isDown)}`);
+  if (known?.healthy !== true) throw new LaunchError(`${stays}: ${whyNoQuorum(known, isDown)}`);
   const voters = votersOf(known);
   if (voters.every((voter) => voter.id !== id)) return "stop first";
   const left = voters.filter((voter) => voter.id !== id);
@@ -62,17 +61,16 @@ function nodes(ids: readonly number[]): string {
 
 /** The members that can answer for the cluster. */
 export interface OtherMembers {
-  /** Of their peer ports. */
+  /** Their peer addresses. */
   readonly addresses: readonly string[];
-  /** Certificates to be shown there; undefined: they speak without TLS. */
+  /** The certificates to present to them; undefined without TLS. */
   readonly tlsDir: string | undefined;
 }
 
 /**
- * Has the leader remove a node; one that is no member is fine.
- *
- * @returns who belongs to the cluster now
- * @throws LaunchError with the reason, if they do not
+ * Has the leader remove a node, unless it is already gone.
+ * @returns the remaining members
+ * @throws LaunchError with the reason
  */
 export async function removeMember(id: number, others: OtherMembers, deadlineMs: number): Promise<readonly number[]> {
   const calls = new PeerClient(await peersOf(others.tlsDir));
@@ -86,11 +84,11 @@ export async function removeMember(id: number, others: OtherMembers, deadlineMs:
   );
   if (answer.kind === "done") return answer.reply.configuration?.members.map((member) => member.id) ?? [];
   const why = answer.kind === "refused" ? answer.reply.reason : answer.why;
-  // Reasons are sentences; this one stands within another.
+  // The reason becomes part of another sentence.
   throw new LaunchError(why.replace(/\.$/, ""));
 }
 
-/** Removes a node that was stopped on its way in, if it is a member. @returns what became of it, in a sentence */
+/** Removes a node that was stopped while joining, if it is a member. @returns the outcome as a sentence */
 export async function withdraw(id: number, others: OtherMembers): Promise<string> {
   const stopped = `Node ${id} was stopped, and is not started again`;
   try {

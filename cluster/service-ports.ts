@@ -1,7 +1,7 @@
 import { LaunchError } from "./launch-error.js";
 import { type NodePorts, requireFreePort } from "./ports.js";
 
-/** Ports that nodes have besides their own, where these variables name one. */
+/** The variables that open more ports on a node. */
 export const SERVICE_PORTS = [
   "INVENTORY_PORT",
   "INVENTORY_METRICS_PORT",
@@ -15,8 +15,8 @@ type Variable = (typeof SERVICE_PORTS)[number];
 const NODES_MAX = 50;
 
 /**
- * The first node takes the ports that the environment names, as far as they are not decided elsewhere, and the others those above, as it
- * is with REST. Where several variables name neighbours, each node's ports are further apart, so that no two are the same.
+ * Spreads the ports that the environment names over the nodes: the first node takes them, and the others the next ones,
+ * as with REST. If the named ports are adjacent, the step between nodes grows so that none collide.
  */
 export class ServicePorts {
   readonly #first: readonly (readonly [Variable, number])[];
@@ -35,7 +35,7 @@ export class ServicePorts {
     this.#step = stepBetween(this.#first.map(([, port]) => port));
   }
 
-  /** @param id of the node, from 1 on */
+  /** @param id the node's id */
   of(id: number): readonly (readonly [Variable, number])[] {
     return this.#first.map(([variable, port]) => [variable, port + (id - 1) * this.#step]);
   }

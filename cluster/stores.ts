@@ -4,10 +4,10 @@ import { LaunchError } from "./launch-error.js";
 import { host } from "./node-environment.js";
 import { foreignEnvironment, howEnded, NodeProcess, nodeCommand } from "./node-process.js";
 import { type NodePorts, requireFreePort } from "./ports.js";
-import { comesTo, serves } from "./readiness.js";
+import { serves, waitForNode } from "./readiness.js";
 import { Supervisor } from "./supervisor.js";
 
-/** What the launcher's messages call it; the cluster assigns another id. */
+/** The first store's id in the launcher's messages. The cluster assigns another. */
 const FIRST_NODE = 50;
 const READY_MS = 60_000;
 const GRACE_MS = 25_000;
@@ -20,9 +20,9 @@ export interface StorePorts extends NodePorts {
 
 export interface LocalStoresOptions {
   readonly count: number;
-  /** Each keeps its data in `store-s1` and so on below it. */
+  /** Each store keeps its data in a subfolder: `store-s1` and so on. */
   readonly dataDir: string;
-  /** Of store `place`, from 1 on. */
+  /** The ports of a store. `place` starts at 1. */
   readonly ports: (place: number) => StorePorts;
   readonly env: NodeJS.ProcessEnv;
   /** Peer addresses of the cluster, host:port. */
@@ -31,7 +31,7 @@ export interface LocalStoresOptions {
   readonly restarts: boolean;
 }
 
-/** Stores beside a local cluster: learners, each a process of its own. */
+/** The stores of a local cluster: learners, each in its own process. */
 export class LocalStores {
   readonly #options: LocalStoresOptions;
   readonly #running = new Map<number, NodeProcess>();
@@ -86,7 +86,7 @@ export class LocalStores {
     });
     const { rest } = this.#options.ports(place);
     const question = serves(`http://${host}:${rest}`);
-    await comesTo(node, { what: "serve", question, withinMs: READY_MS, late: undefined });
+    await waitForNode(node, { what: "serve", question, withinMs: READY_MS, late: undefined });
   }
 
   #logPath(place: number): string {
@@ -113,7 +113,7 @@ export class LocalStores {
     };
   }
 
-  /** In order, or killed if they take too long. */
+  /** Stops the stores gracefully, and kills those that take too long. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#supervisor.stop();

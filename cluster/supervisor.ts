@@ -1,27 +1,27 @@
 import { LaunchError } from "./launch-error.js";
 
-/** Before each further start of a node that did not come to serve. */
+/** The pauses before each retry of a node that failed to start. */
 const pausesMsDefault: readonly number[] = [500, 1000, 2000, 4000, 8000];
 
 export interface SupervisorOptions {
-  /** Starts a node again; resolves when it serves, rejects with LaunchError if it ends before or takes too long. */
+  /** Restarts a node. Resolves when it serves, and rejects with LaunchError if it exits first or takes too long. */
   readonly restart: (id: number) => Promise<void>;
-  /** Whether the node is to run, and does not. */
+  /** Whether the node should be running but isn't. */
   readonly isMissing: (id: number) => boolean;
-  /** Called when a node has ended that had served: it is started again. `how` is the rest of a sentence about the node. */
+  /** Called when a node that was serving exits and is restarted. `how` is the rest of a sentence about the node. */
   readonly onRestart: (id: number, how: string) => void;
-  /** Called when a node serves again that needed more than one start for it. */
+  /** Called when a node serves again after more than one attempt. */
   readonly onRecovered: (id: number) => void;
-  /** Called when a node has ended at each of so many starts: it is left alone from now on. */
+  /** Called when a node has exited at each of `starts` attempts and is no longer restarted. */
   readonly onGivenUp: (id: number, how: string, starts: number) => void;
   readonly pausesMs?: readonly number[];
 }
 
-/** Starts nodes again that have ended by themselves, with pauses that grow; one that never comes to serve is given up. */
+/** Restarts nodes that exit unexpectedly, with growing pauses, and gives up on one that never serves. */
 export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #pausesMs: readonly number[];
-  /** Starts since the node served last. */
+  /** Attempts since each node last served. */
   readonly #starts = new Map<number, number>();
   readonly #pauses = new Map<number, NodeJS.Timeout>();
   /** Nodes that are being added or removed, and which of them have exited meanwhile. */
@@ -101,7 +101,7 @@ export class Supervisor {
       this.#starts.delete(id);
       if (starts > 1) this.#options.onRecovered(id);
     } catch (error) {
-      // If it has ended, `ended` was called; if it is slow, it may still come.
+      // If it has exited, `ended` was called. If it is only slow, it may still become ready.
       if (!(error instanceof LaunchError)) this.ended(id, `cannot be started: ${String(error)}`);
     }
   }

@@ -39,7 +39,7 @@ async function node(t: Test, at: { ports: NodePorts; dataDir: string }, env: Nod
   return child;
 }
 
-async function comesTo(child: NodeProcess, question: Parameters<typeof poll>[0]): Promise<void> {
+async function waitForNode(child: NodeProcess, question: Parameters<typeof poll>[0]): Promise<void> {
   const gaveUp = new AbortController().signal;
   const obstacle = await poll(question, { endsAt: performance.now() + 90_000, gaveUp });
   if (obstacle !== undefined) throw new Error([obstacle, ...child.lastLines()].join("\n"));
@@ -77,7 +77,7 @@ t.test("nodes that come to a running cluster", async (t) => {
       { ports: own, dataDir: join(dataDir, "by-hand") },
       { PEERS: `${founders},4=${address}` },
     );
-    await comesTo(child, async () => {
+    await waitForNode(child, async () => {
       const response = await fetch(`http://${host}:${own.rest}/livez`).catch((error: Error) => error);
       return response instanceof Error ? response.message : undefined;
     });
@@ -87,7 +87,7 @@ t.test("nodes that come to a running cluster", async (t) => {
 
     const added = await folio(`members add 4 ${address} --voter`, env);
     t.equal(added.code, 0, added.stderr);
-    await comesTo(child, serves(`http://${host}:${own.rest}`));
+    await waitForNode(child, serves(`http://${host}:${own.rest}`));
     const promoted = await folio("members promote 4", env);
     t.equal(promoted.code, 0, promoted.stderr);
     const drawn = await getJson<{ readonly counter: number }>(`http://${host}:${own.rest}/api/v1/next/SG`);
@@ -95,7 +95,7 @@ t.test("nodes that come to a running cluster", async (t) => {
 
     const removed = await folio("members remove 4", env);
     t.equal(removed.code, 0, removed.stderr);
-    await comesTo(child, async () => {
+    await waitForNode(child, async () => {
       const { status } = await fetch(`http://${host}:${own.rest}/ready`);
       return status === 503 ? undefined : `it is ${status}`;
     });
@@ -118,8 +118,8 @@ t.test("nodes that come to a running cluster", async (t) => {
         await child.exited;
       }
       const child = await node(t, at, { JOIN });
-      await comesTo(child, isVoter({ origin: `http://${host}:${own.rest}`, apiKey: "" }, 4));
-      await comesTo(child, serves(`http://${host}:${own.rest}`));
+      await waitForNode(child, isVoter({ origin: `http://${host}:${own.rest}`, apiKey: "" }, 4));
+      await waitForNode(child, serves(`http://${host}:${own.rest}`));
       const before = load.drawn;
       await until(() => load.drawn > before + 20);
       await load.stop();

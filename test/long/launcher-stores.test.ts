@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t from "tap";
-import { centrePorts, localPorts, NODES_MOVE_BY, storePorts } from "../../cluster/ports.js";
+import { inventoryPorts, localPorts, NODES_MOVE_BY, storePorts } from "../../cluster/ports.js";
 import { folio } from "../cli/harness/command-line.js";
 import { folioCluster, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
 import { until } from "../cluster/harness/wait.js";
@@ -10,7 +10,7 @@ t.test(
   async (t) => {
     const offset = await freeOffset(0, (offset) =>
       [
-        centrePorts(offset),
+        inventoryPorts(offset),
         storePorts(1, offset),
         ...[1, 2, 3].map((id) => localPorts(id, offset + NODES_MOVE_BY)),
       ].flatMap(Object.values),
@@ -20,7 +20,7 @@ t.test(
       folioCluster(t, "--stores", "1", "--port-offset", String(offset), "--data-dir", join(folder, name));
     const run = start("cluster");
     await run.shows("Try:");
-    const { stock, metrics } = centrePorts(offset);
+    const { stock, metrics } = inventoryPorts(offset);
     const { store, page } = storePorts(1, offset);
     const node = `http://${host}:${localPorts(1, offset + NODES_MOVE_BY).rest}`;
     t.equal(await next(node, "SG"), "SG000001", "the nodes have made way");

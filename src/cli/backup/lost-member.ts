@@ -1,11 +1,10 @@
-import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { isStoreName, readClaim } from "../../node/data-dir/identity.js";
 import { SET_ASIDE } from "../../node/data-dir/known-files.js";
 import type { Configuration, Member } from "../../raft/core/types.js";
-import { LevelDisk } from "../../raft/storage/leveldb/disk.js";
+import { LevelDisk, namesIn } from "../../raft/storage/leveldb/disk.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { nodeOf } from "../../raft/storage/store-identity.js";
 import { type Description, PeerCallFailure, type PeerCalls } from "../../raft/transport/transport.js";
@@ -17,35 +16,34 @@ export interface LostMember {
   readonly join: readonly string[];
 }
 
-/** What the node had, as far as the cluster and the directory still tell. */
+/** The lost node's membership, as far as the cluster and its folder still show it. */
 export interface FormerMember {
-  /** undefined: it was removed already. */
+  /** undefined if it was already removed. */
   readonly member: Member | undefined;
   /** The cluster had assigned its id (NODE_ID=auto). */
   readonly isAssigned: boolean;
 }
 
 export const WITHOUT_MAJORITY =
-  "without a majority of all voters, folio recover --new-cluster lets a survivor go on alone, and folio restore a backup";
+  "without a majority of all voters, continue with a survivor (folio recover --new-cluster) or a backup (folio restore)";
 
 const DESCRIBE_MS = 3000;
 
 /**
- * A slip in --node-id would remove a node that is well. Refused: what the directory says is another node's, who
- * answers with the very store that the cluster knows, and an id that is no member's, unless this directory is that node's.
- *
- * @returns what it had
+ * Guards against a typo in --node-id, which would remove a healthy node. Rejects a folder that belongs to another node,
+ * a node that still responds with the store that the cluster knows, and an id that is not a member, unless the folder
+ * is that node's.
  * @throws CommandFailure
  */
 export async function requireLost(
   { nodeId, dataDir, join: addresses }: LostMember,
   calls: PeerCalls,
 ): Promise<FormerMember> {
-  const entries = await entriesOf(dataDir);
-  // A note that is damaged is one of the reasons for a repair.
+  const entries = await namesIn(dataDir);
+  // A damaged claim file is one of the reasons for a repair.
   const claim = await readClaim(dataDir).catch(() => undefined);
   const owner = claim?.nodeId ?? (await ownerOf(dataDir, entries));
-  // One that is leaving has noted so under any id.
+  // A leaving node writes a claim file whatever its id.
   const isAssigned = claim !== undefined && claim.stage !== "leaving";
   if (owner !== undefined && owner !== nodeId) {
     throw refused(`${dataDir} belongs to node ${owner}, not to node ${nodeId}: check --data-dir and --node-id`);
@@ -53,7 +51,7 @@ export async function requireLost(
   const configurations = await configurationsAt(addresses, calls);
   const known = configurations.flatMap(({ members }) => members.filter(({ id }) => id === nodeId));
   if (known.length === 0) {
-    // A run before this one was interrupted, or is repeated: the node is removed and the directory was its own.
+    // An earlier run already removed the node, and the folder was its own.
     if (owner === nodeId || entries.some((name) => name.startsWith(SET_ASIDE)))
       return { member: undefined, isAssigned };
     const ids = new Set(configurations.flatMap(({ members }) => members.map(({ id }) => id)));
@@ -71,10 +69,10 @@ function refused(sentence: string): CommandFailure {
 async function requireDown({ id, storeId, address }: Member, calls: PeerCalls): Promise<void> {
   const found = await describe(address, calls);
   if (found instanceof PeerCallFailure || found.nodeId !== id || found.storeId !== storeId) return;
-  throw refused(`node ${id} is up at ${address}, with the very store that the cluster knows: it is not lost`);
+  throw refused(`node ${id} is up at ${address}, with the store that the cluster knows: it is not lost`);
 }
 
-/** The configurations of the nodes that answer and belong to a cluster. */
+/** The configurations of the nodes that respond and belong to a cluster. */
 async function configurationsAt(addresses: readonly string[], calls: PeerCalls): Promise<readonly Configuration[]> {
   const found = await Promise.all(addresses.map((address) => describe(address, calls)));
   const reported = found.flatMap((answer) =>
@@ -97,16 +95,7 @@ async function describe(address: string, calls: PeerCalls): Promise<Description 
   }
 }
 
-async function entriesOf(dataDir: string): Promise<readonly string[]> {
-  try {
-    return await readdir(dataDir);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
-    throw error;
-  }
-}
-
-/** Whose stores are in the directory, from whatever in it can still be read; undefined if nothing says so. */
+/** The id of the node whose stores are in the folder, from any that can still be read; undefined if none can. */
 export async function ownerOf(dataDir: string, entries: readonly string[]): Promise<number | undefined> {
   for (const name of entries.filter(isStoreName).sort()) {
     const owner = await ownerOfStore(join(dataDir, name));
@@ -116,8 +105,8 @@ export async function ownerOf(dataDir: string, entries: readonly string[]): Prom
 }
 
 export async function ownerOfStore(directory: string): Promise<number | undefined> {
-  // LevelDB would make a store of a folder without this file.
-  if (!(await entriesOf(directory)).includes("CURRENT")) return undefined;
+  // Without this file, LevelDB would create a new store in the folder.
+  if (!(await namesIn(directory)).includes("CURRENT")) return undefined;
   try {
     const disk = await LevelDisk.open({ directory, writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
     try {

@@ -6,19 +6,19 @@ import type { PeerAddress } from "../../raft/transport/transport.js";
 import { writeLine } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 
-/** What restoring and recovering have in common: a node becomes the only member of a new cluster. */
+/** Output shared by `folio restore` and `folio recover`, which both make a node the only member of a new cluster. */
 
 export function peerAddress(text: string): string {
   if (isPeerAddress(text)) return text;
   throw new InvalidArgumentError("It must be host:port, an IPv6 host in brackets, such as [::1]:7070.");
 }
 
-/** Something an operator should read, in a sentence. */
+/** Writes a warning or hint for the operator to stderr. */
 export function notice(message: string): void {
   process.stderr.write(`folio: ${message}\n`);
 }
 
-/** The new cluster, by the names that JSON answers use. */
+/** Describes the new cluster with the API's field names. */
 export function clusterReport({ configuration, end, series, revoked, lastCursor }: Omit<RecoveryReport, "before">) {
   const { clusterId, members } = configuration;
   return {
@@ -49,7 +49,7 @@ function seriesReport({ prefix, period, scopeKey, isKnown, outcome }: SkippedSer
 
 export function writeSeries(report: ReturnType<typeof clusterReport>): void {
   if (report.series.length === 0) return;
-  writeLine("Numbers that are skipped, journalled as such:");
+  writeLine("Skipped numbers, as the audit trail records them:");
   writeRows(report.series, [
     ["SEQUENCE", "prefix"],
     ["PERIOD", "period"],
@@ -65,14 +65,13 @@ export function writeSeries(report: ReturnType<typeof clusterReport>): void {
 export function eventsNotice({ lastCursor }: Pick<RecoveryReport, "lastCursor">): string {
   if (lastCursor === undefined) return "";
   return `
-Programs that read the events: those that had come further than ${lastCursor} have seen events that are lost.
-They are refused (400), and read on with after=${lastCursor}.`;
+Programs that have read events beyond ${lastCursor} have seen some that are lost.
+They get a 400, and must resume with after=${lastCursor}.`;
 }
 
 /**
- * How the node is started, and how the others come in.
- *
- * @param at.others voters of the cluster that was left: named, so that the node notices should they be up after all
+ * Explains how to start the node and add others.
+ * @param at.others the old cluster's voters; PEERS lists them so that the node notices if they are still running
  */
 export function nextSteps(at: {
   readonly nodeId: number;
@@ -85,14 +84,14 @@ export function nextSteps(at: {
   const host = address.slice(0, address.lastIndexOf(":"));
   const peers = [{ id: nodeId, address }, ...others].sort((a, b) => a.id - b.id);
   const named = peers.map((peer) => `${peer.id}=${peer.address}`).join(",");
-  const instead = others.length > 0 ? "the new members instead" : "all of them, too";
+  const instead = others.length > 0 ? "the new members instead of the old" : "all of them";
   return `
 Start the node (with its HOST, PORT, GRPC_PORT and keys as before):
   NODE_ID=${nodeId} PEERS=${named} ADVERTISE_ADDRESS=${host} PEER_PORT=${port} DATA_DIR=${dataDir} folio node
 
-It leads alone. Let others join it, each with an id of its own and an empty folder; they become voters by themselves:
+It leads alone. Add others, each with its own id and an empty folder. They become voters by themselves:
   NODE_ID=... JOIN=${address} DATA_DIR=... folio node
 
-Once they have, let PEERS of this node name ${instead}: should its folder be lost, a node that PEERS names alone
-founds another cluster, which counts from the start again.`;
+Once they have joined, list ${instead} in this node's PEERS. If it is alone there and loses its folder,
+it creates another cluster, which counts from 1 again.`;
 }

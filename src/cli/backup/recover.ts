@@ -30,7 +30,7 @@ export function recoverCommand(): Command {
     .description("continue with one surviving node after losing the majority for good")
     .requiredOption("--new-cluster", "required, because data that only the lost nodes had is lost")
     .requiredOption("--data-dir <folder>", "the surviving node's folder; the node must be stopped")
-    .requiredOption("--node-id <id>", "of the surviving node", nodeId)
+    .requiredOption("--node-id <id>", "the surviving node's id", nodeId)
     .option("--address <host:port>", "its peer address, if it has changed", peerAddress)
     .addOption(
       new Option("--safety-distance <count>", "how many numbers each counter skips, so that lost ones aren't repeated")
@@ -50,9 +50,9 @@ export function recoverCommand(): Command {
 }
 
 const HELP = `
-Take the survivor that knows most: compare "log ends at entry" over all of them; without a confirmation nothing changes.
-As long as a majority can come back, start it instead: then nothing is lost. When it fails or is interrupted, no node starts on
-the folder until it has run again; that run goes on from what the first one knew, with the larger of both safety distances.
+If a majority can come back, start it instead: nothing is lost. Otherwise run this on each survivor without confirming, and choose
+the one with the highest "log ends at entry". If the command fails or is interrupted, no node starts there until you run it again.
+It then resumes with the larger of both safety distances.
 
 Examples:
   $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1
@@ -85,19 +85,19 @@ function writeSurvey(known: Survey): void {
     `log ends at entry ${logEnd.index} of term ${logEnd.term}; newest term known: ${term}`,
     `state has applied entry ${applied.index}; newest entry is of ${new Date(newestTime).toISOString()}`,
     "",
-    "What may be lost, and what to mind:",
+    "What may be lost:",
     ...possibleLoss(known).map((loss) => `- ${loss}`),
     "",
   ];
   process.stderr.write(`${lines.join("\n")}\n`);
 }
 
-/** What this run takes from the one that was interrupted: its own options alone would be too little. */
+/** Explains what this run takes over from the interrupted one, since its own options may skip too little. */
 function writeInterrupted(interrupted: RecoveryPlan, safetyDistance: number): void {
   const { knownUntil } = interrupted;
   const slots = Math.max(safetyDistance, interrupted.safetyDistance);
   notice(
-    `this goes on from an interrupted run: what was drawn since ${new Date(knownUntil).toISOString()} may be unknown here, and every series ` +
+    `resuming an interrupted run: numbers drawn since ${new Date(knownUntil).toISOString()} may be unknown here, and every series ` +
       `skips ${slots} slots, the larger of its safety distance, ${interrupted.safetyDistance}, and of this run's, ${safetyDistance}`,
   );
 }
@@ -106,10 +106,10 @@ async function confirm(): Promise<void> {
   if (!process.stdin.isTTY) {
     throw new CommandFailure(
       exitCode.usage,
-      "nothing was changed: confirm with --yes, since there is no terminal to ask at",
+      "nothing was changed: confirm with --yes, since there is no terminal to ask in",
     );
   }
-  if ((await ask('Go on alone with what this node knows? Type "yes": ')) === "yes") return;
+  if ((await ask('Continue with only this node\'s data? Type "yes": ')) === "yes") return;
   throw new CommandFailure(exitCode.usage, "nothing was changed: that was not a yes");
 }
 

@@ -1,7 +1,7 @@
 import type { Member } from "../../raft/core/types.js";
 import type { FormerMember, LostMember } from "./lost-member.js";
 
-/** How a node is started that was removed and whose directory was set aside, so that it becomes what it was. */
+/** Explains how to start a repaired node so that it gets its former role back. */
 export function rejoinSteps({ nodeId, dataDir, join }: LostMember, { member, isAssigned }: FormerMember): string {
   const isLearner = member?.kind === "learner";
   const asBefore = isLearner ? "its HOST, ports, keys and LEAVE" : "JOIN instead of PEERS, its HOST, ports and keys";
@@ -15,7 +15,7 @@ export function rejoinSteps({ nodeId, dataDir, join }: LostMember, { member, isA
   const steps = `
 Start the node (with ${asBefore} as before); ${becomes(member?.kind)}${assigned}:
   ${variables.join(" ")} folio node`;
-  // Only founders have PEERS, and they are voters under ids of their own.
+  // Only founders have PEERS, and they are voters with fixed ids.
   return isLearner || isAssigned ? steps : `${steps}\n${byHand(nodeId, member?.address ?? "HOST:PEER_PORT")}`;
 }
 
@@ -30,7 +30,7 @@ function becomes(kind: Member["kind"] | undefined): string {
   }
 }
 
-/** Both together are refused: JOIN and PEERS. */
+/** The steps for a founder, which can't simply add JOIN to its PEERS. */
 function byHand(nodeId: number, address: string): string {
   return `
 Where PEERS stay in its environment, as a founder's in docker-compose.yml, start it as it is, and let it in through any member:

@@ -52,10 +52,9 @@ export function repairCommand(): Command {
 }
 
 const HELP = `
-A majority of all voters must be up, without this node: the cluster removes it, not this folder. Nothing is
-deleted. What was done stays done when the command is interrupted; run it again. Without a majority, folio recover
---new-cluster lets a survivor go on alone, and folio restore makes a new cluster from a backup, which is all that a lone
-node has.
+A majority of all voters must be up without this node, because the cluster removes it. Nothing is deleted. If the command is
+interrupted, run it again. Without a majority, continue with a survivor (folio recover --new-cluster) or a backup (folio restore).
+A single node can only be restored.
 
 Example:
   $ folio repair --rejoin --data-dir ./data/node-3 --node-id 3 --join 10.0.0.1:7070,10.0.0.2:7070
@@ -75,7 +74,7 @@ interface RepairReport {
   readonly node_id: number;
   /** Whether this run removed the node from the cluster. */
   readonly seat: "freed" | "free already";
-  /** What the node was; null: removed already. */
+  /** The node's former role; null if it was already removed. */
   readonly kind: "voter" | "learner" | null;
   /** null: there was nothing to keep. */
   readonly set_aside: string | null;

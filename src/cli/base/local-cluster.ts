@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { authorityOf } from "../../../cluster/control.js";
-import { CONTROL_FILE, foundingIn } from "../../../cluster/founding.js";
+import { CONTROL_FILE, readFounding } from "../../../cluster/founding.js";
 import { LaunchError } from "../../../cluster/launch-error.js";
 import { localPorts } from "../../../cluster/ports.js";
 
@@ -24,7 +24,7 @@ interface LocalServers {
 function runningIn(folder: string) {
   if (!existsSync(join(folder, CONTROL_FILE))) return undefined;
   try {
-    const founded = foundingIn(folder);
+    const founded = readFounding(folder);
     return founded && { ...founded, ca: authorityOf(folder) };
   } catch (error) {
     // The folder is damaged, which `folio cluster` reports.

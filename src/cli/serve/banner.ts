@@ -1,10 +1,10 @@
 import type { LocalCluster } from "../../../cluster/launcher.js";
-import { centrePorts, storePorts } from "../../../cluster/ports.js";
+import { inventoryPorts, storePorts } from "../../../cluster/ports.js";
 import type { ServicePorts } from "../../../cluster/service-ports.js";
 import { nodeEnvironment } from "../../node/config/config.js";
 import { PROGRAM_NAME, quotedWord } from "../base/program-name.js";
 
-/** No secret: the banner prints it, and a local cluster listens on loopback only. */
+/** Not a secret: the banner prints it, and a local cluster only listens on loopback. */
 export const adminKey = "admin-demo";
 
 interface Layout {
@@ -16,7 +16,7 @@ interface Layout {
 interface Standing {
   readonly serving: readonly number[];
   readonly timeZone: string;
-  /** Where the authority is; undefined: nodes speak without TLS. */
+  /** The folder with ca.crt; undefined without TLS. */
   readonly certs: string | undefined;
   readonly services: ServicePorts;
 }
@@ -32,7 +32,7 @@ export function row(cluster: LocalCluster, id: number): string {
 function stockRows({ stores, stockOffset }: Layout): string {
   if (stores === 0) return "";
   const at = (port: number) => `http://127.0.0.1:${port}`;
-  const { stock, metrics } = centrePorts(stockOffset);
+  const { stock, metrics } = inventoryPorts(stockOffset);
   const rows = Array.from({ length: stores }, (_, place) => {
     const { store, page } = storePorts(place + 1, stockOffset);
     return `  store s${place + 1}            ${at(page)}/   calls ${at(store)}/v1/store/\n`;
@@ -43,7 +43,7 @@ ${rows.join("")}  Sample products     ${PROGRAM_NAME} stock import --samples --s
 `;
 }
 
-/** What `folio cluster` prints once it serves. */
+/** The text that `folio cluster` prints once it is ready. */
 export function banner(
   cluster: LocalCluster,
   { serving, timeZone, certs, services }: Standing,

@@ -15,7 +15,7 @@ Exit codes:
   1  failed; the message says why
   2  the command or a value is not valid`;
 
-/** Of the options of `folio cluster` those that its commands go by. */
+/** The help of subcommands only shows the one option of `folio cluster` that applies to them. */
 const SHOWS_DATA_DIR: HelpConfiguration = {
   showGlobalOptions: true,
   visibleGlobalOptions: (command) => command.parent?.options.filter(({ long }) => long === "--data-dir") ?? [],
@@ -54,7 +54,7 @@ export function clusterCommand(): Command {
     });
 }
 
-/** `folio cluster add`: tells the running `folio cluster` of the same data folder. */
+/** `folio cluster add`: sends a request to the `folio cluster` that runs on the same data folder. */
 function addCommand(): Command {
   return new Command("add")
     .description("add a node to the local cluster that runs in --data-dir")

@@ -3,12 +3,12 @@ import { loadConfig } from "../../node/config/config.js";
 import { ConfigError } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
 
-/** A secret that was replaced in its file is in force within that time. */
+/** A changed key file takes effect within this time. */
 const REREAD_MS = 60_000;
 const VARIABLES = ["API_KEYS_FILE", "ADMIN_API_KEYS_FILE"] as const;
 
-interface Taker {
-  /** Called where the keys are others than before. */
+interface Listener {
+  /** Called when the keys have changed. */
   readonly take: (keys: KeySettings) => void;
   readonly notice: (level: "info" | "warn", message: string) => void;
 }
@@ -16,24 +16,24 @@ interface Taker {
 /** Polls API_KEYS_FILE and ADMIN_API_KEYS_FILE, because mounts swap symlinks without triggering a file watcher. */
 export class KeyFiles {
   readonly #env: NodeJS.ProcessEnv;
-  readonly #taker: Taker;
+  readonly #listener: Listener;
   #known: string;
   #fault = "";
 
-  /** @param env as the node was started with, the files' content not yet in it */
-  constructor(env: NodeJS.ProcessEnv, taker: Taker) {
+  /** @param env the node's environment at startup, without the files' contents */
+  constructor(env: NodeJS.ProcessEnv, listener: Listener) {
     this.#env = env;
-    this.#taker = taker;
+    this.#listener = listener;
     this.#known = JSON.stringify(keysIn(env));
   }
 
-  /** Until the process ends. */
+  /** Polls until the process exits. */
   watch(): void {
     if (VARIABLES.some((name) => (this.#env[name] ?? "") !== "")) setInterval(() => this.reread(), REREAD_MS).unref();
   }
 
   reread(): void {
-    const { take, notice } = this.#taker;
+    const { take, notice } = this.#listener;
     try {
       const keys = keysIn(this.#env);
       const text = JSON.stringify(keys);
@@ -41,11 +41,11 @@ export class KeyFiles {
       if (text === this.#known) return;
       this.#known = text;
       take(keys);
-      notice("info", "the keys in API_KEYS_FILE and ADMIN_API_KEYS_FILE were read again, and are in force");
+      notice("info", "the keys in API_KEYS_FILE and ADMIN_API_KEYS_FILE were reloaded");
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      // Once, and not every minute.
-      if (error.message !== this.#fault) notice("warn", `the keys before stay in force: ${error.message}`);
+      // Log each fault once, not every minute.
+      if (error.message !== this.#fault) notice("warn", `the previous keys stay in effect: ${error.message}`);
       this.#fault = error.message;
     }
   }

@@ -23,16 +23,16 @@ import { stopSignals } from "../base/signals.js";
 import { KeyFiles } from "./key-files.js";
 import { Systemd } from "./systemd.js";
 
-/** Calls under way are answered for this long after a signal; then the process ends anyhow. */
+/** After a signal, calls in progress get this long to finish. */
 const GRACE_MS = 10_000;
 const CLOSE_DEADLINE_MS = 20_000;
 
 /**
- * What close-with-grace would take besides SIGTERM, SIGINT and SIGHUP. Those of a fault, such as a read of a mapped
- * table that the disk cannot give, must end the process where they are raised: for a listener in JavaScript the failed
- * instruction runs again, and so for ever. The others aren't used to stop a node.
+ * Signals that close-with-grace must not handle. A fault, such as a failed read of a memory-mapped table, must end the
+ * process immediately: with a JavaScript listener, the failed instruction would run again forever. The others aren't
+ * used to stop a node.
  */
-const LEFT_TO_THE_SYSTEM: closeWithGrace.Signals[] = [
+const UNHANDLED_SIGNALS: closeWithGrace.Signals[] = [
   ...(["SIGBUS", "SIGSEGV", "SIGILL", "SIGFPE", "SIGTRAP", "SIGABRT"] as const),
   ...(["SIGQUIT", "SIGUSR2"] as const),
 ];
@@ -71,12 +71,12 @@ Another node joins it while it runs, as a learner that becomes a voter unless VO
   NODE_ID=4 JOIN=10.0.0.1:7070,10.0.0.2:7070 HOST=10.0.0.4 folio node
 
 Exit codes:
-  0  stopped in order by SIGTERM, SIGINT or, where it writes to a terminal, SIGHUP; a second one ends it at once, with 1
+  0  stopped gracefully by SIGTERM, SIGINT or, where it writes to a terminal, SIGHUP; a second one ends it at once, with 1
   1  it could not start, or had to end: the last line of its log says why, with LOG_LEVEL=silent that of stderr
   2  the configuration is not valid`;
 
 function isListenFailure(failure: Error): boolean {
-  // REST says it in the words of the system, which name the address.
+  // The REST server passes on the system's error, which names the address.
   const { syscall } = failure as NodeJS.ErrnoException;
   return failure instanceof ListenFailure || syscall === "listen" || syscall === "getaddrinfo";
 }
@@ -106,12 +106,12 @@ function endOf(failure: Error): { readonly sentence: string; readonly details: o
 }
 
 /** grpc-js writes to stderr what its callers get as errors anyway. GRPC_VERBOSITY turns that back on. */
-function quietenGrpc(): void {
+function silenceGrpc(): void {
   if (process.env["GRPC_VERBOSITY"] === undefined) setLogVerbosity(logVerbosity.NONE);
 }
 
 async function runNode(version: string): Promise<void> {
-  quietenGrpc();
+  silenceGrpc();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
   const config = orExit(() => configOf(env));
   if (process.env[WORKER_MARKER] !== undefined) return (await import("../../node/workers/worker.js")).runWorker(config);
@@ -125,7 +125,7 @@ async function runNode(version: string): Promise<void> {
   const systemd = new Systemd(process.env, (message) => logger.warn(message));
   const fatal = (failure: Error) => {
     logEnd(failure, logger, output);
-    // At once: nothing may be acknowledged any more.
+    // Exit immediately, so that nothing more is acknowledged.
     process.exit(failure instanceof ConfigError ? exitCode.usage : exitCode.unexpected);
   };
   const stopping = new AbortController();
@@ -149,8 +149,8 @@ async function runNode(version: string): Promise<void> {
     }
   };
   const started = start();
-  // From the first moment: a node may ask for long to be let in.
-  const skip = [...LEFT_TO_THE_SYSTEM];
+  // Handle signals from the start, because joining can take long.
+  const skip = [...UNHANDLED_SIGNALS];
   process.on("SIGBREAK", () => process.emit("SIGINT"));
   if (!stopSignals.includes("SIGHUP")) {
     skip.push("SIGHUP");
@@ -177,7 +177,7 @@ async function runNode(version: string): Promise<void> {
   }
 }
 
-/** Loaded where there are any. */
+/** Only loads the pool if there are workers. */
 async function workersOf(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["workers"]> {
   const count = workerCount(config);
   if (count === 0) return undefined;
@@ -186,9 +186,9 @@ async function workersOf(config: Config, output: LineOutput, logger: Logger): Pr
 }
 
 function warnOfSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {
-  // Never their values: one of them may be a key.
+  // Never log the values: one may be a key.
   for (const { given, meant } of misspeltVariables(env)) {
-    logger.warn({ variable: given }, `${given} is set, but no node reads it: is it to be ${meant}?`);
+    logger.warn({ variable: given }, `${given} is set, but no node reads it: did you mean ${meant}?`);
   }
   for (const doubt of founderDoubts(config, env)) logger.warn(doubt);
   if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
@@ -196,7 +196,7 @@ function warnOfSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger):
 
 function otherSpelling({ dataDir }: Config, meant: string): string {
   return (
-    `this node's data are in ${quoted(dataDir)}, as DATA_DIR was written once, and stay there: ` +
+    `this node's data is in ${quoted(dataDir)}, as DATA_DIR was once spelled, and stays there: ` +
     `stop the node and rename the folder to ${quoted(meant)}`
   );
 }

@@ -3,7 +3,7 @@ import type { Writable } from "node:stream";
 import type { ClusterView } from "../../api/backend.js";
 
 const READY_POLL_MS = 100;
-/** Node has no datagram sockets of the Unix domain. One shell, started early, spares a large node a fork for each message. */
+/** Node has no Unix datagram sockets. One shell, started early, saves a large process a fork for each message. */
 const RELAY = 'while read -r line; do systemd-notify "$line"; done';
 
 /** Reports to systemd that the node is ready, alive or stopping (sd_notify(3)). Does nothing outside a unit of `Type=notify`. */
@@ -21,7 +21,8 @@ export class Systemd {
     const failed = ({ message }: Error) => warn(`systemd cannot be notified: ${message}`);
     shell.on("error", failed).unref();
     this.#relay = shell.stdin.on("error", failed);
-    // It proves that the thread runs, not that the node is ready: a restart brings no lost majority back.
+    // The watchdog only shows that the thread runs, not that the node is ready: a restart wouldn't bring back a lost
+    // majority.
     const watchdogMs = Number(WATCHDOG_USEC) / 1000;
     if (watchdogMs > 0) setInterval(() => this.#send("WATCHDOG=1"), watchdogMs / 3).unref();
   }
@@ -40,7 +41,7 @@ export class Systemd {
     }, READY_POLL_MS).unref();
   }
 
-  /** @param withinMs how long it may take, even if the unit allows less */
+  /** @param withinMs how long stopping may take, even if the unit allows less */
   stopping(withinMs: number): void {
     clearInterval(this.#starting);
     this.#send(`EXTEND_TIMEOUT_USEC=${withinMs * 1000}`);

@@ -20,7 +20,7 @@ import {
   quoted,
 } from "./parsers.js";
 import { presetPeers, requireAlone } from "./single-node-check.js";
-import { type Misspelt, misspeltAmong } from "./unknown-variables.js";
+import { findMisspelt, type Misspelt } from "./unknown-variables.js";
 import { plainEnvironment } from "./unquote.js";
 import { type Described, described, flag, integer, optional, port } from "./variable-schemas.js";
 
@@ -33,9 +33,9 @@ export interface Config extends ShopConfig {
   readonly port: number;
   readonly grpcPort: number;
   readonly peerPort: number;
-  /** The founding members; empty where the node joins. */
+  /** The members that create the cluster; empty for a node that joins. */
   readonly peers: readonly Founder[];
-  /** Peer addresses of the cluster to join, host:port; empty where the node is a founder. */
+  /** Peer addresses of the cluster to join, as host:port; empty for a founder. */
   readonly join: readonly string[];
   /** A node that joins becomes a voter once it has caught up. */
   readonly voter: boolean;
@@ -50,16 +50,16 @@ export interface Config extends ShopConfig {
   readonly dataDir: string;
   /** Holds tls.crt, tls.key and ca.crt for the peer port; "": peers speak without TLS. */
   readonly peerTlsDir: string;
-  /** The same for REST and gRPC. */
+  /** Holds tls.crt, tls.key and ca.crt for REST and gRPC; "": no TLS. */
   readonly tlsDir: string;
-  /** Ports with TLS take connections without it, too, as long as nodes and callers change over. */
+  /** Ports with TLS also accept plain connections, while nodes and clients switch over. */
   readonly tlsOptional: boolean;
-  /** The sequences that a new cluster begins with; "": none. Read only while it is founded. */
+  /** The sequences of a new cluster; "": none. Only read while the cluster is created. */
   readonly sequencesFile: string;
   readonly logLevel: string;
-  /** A line for every call. */
+  /** Logs a line for every call. */
   readonly logRequests: boolean;
-  /** Of an OpenTelemetry collector; "": none. */
+  /** The URL of an OpenTelemetry collector; "": none. */
   readonly tracesEndpoint: string;
   /** Drawers may run demonstrations. */
   readonly demoEnabled: boolean;
@@ -70,27 +70,27 @@ export interface Config extends ShopConfig {
   readonly rateLimitEnabled: boolean;
   readonly rateLimitMax: number;
   readonly rateLimitWindowMs: number;
-  /** Origins whose pages may call, or "*". */
+  /** Origins whose web pages may call the API, or "*". */
   readonly allowedOrigins: readonly string[];
   /** Addresses and networks (10.0.0.0/8) whose X-Forwarded-For counts. */
   readonly trustedProxies: readonly string[];
   /** undefined: callers send keys only. */
   readonly tokens: TokenSettings | undefined;
-  /** What tokens are signed with that stand for keys; "": there are none. */
+  /** Signs the tokens that Folio issues for API keys; "": it issues none. */
   readonly tokenSecret: string;
   readonly keepAliveTimeoutMs: number;
   /** How long a stopping node keeps serving while it reports that it is not ready. */
   readonly shutdownDrainMs: number;
   readonly requestDeadlineMs: number;
-  /** "auto": as many as suit the machine. */
+  /** The number of worker processes; "auto" depends on the machine. */
   readonly frontProcesses: number | "auto";
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
   readonly maxClockSkewMs: number;
-  /** The log is cut when it holds more than that below the durable checkpoint, by entries or by bytes, */
+  /** The log is compacted when it has more entries or bytes than this below the durable checkpoint. */
   readonly logEntriesMax: number;
   readonly logBytesMax: number;
-  /** and this many entries are kept for slow followers. */
+  /** How many entries compaction keeps for slow followers. */
   readonly logTailEntries: number;
   readonly snapshotBytesPerSecond: number;
   readonly holdLevel: boolean;
@@ -103,7 +103,7 @@ export interface Config extends ShopConfig {
   readonly idempotencyKeysMax: number;
 }
 
-/** Of a node whose id is known: given, or assigned by the cluster that it joined. */
+/** The configuration of a node whose id is known, either set or assigned by the cluster. */
 export type NodeConfig = Config & { readonly nodeId: number };
 
 const millisecondsMax = 3_600_000;
@@ -111,7 +111,7 @@ const mebibyte = 1_048_576;
 
 const logLevels = ["fatal", "error", "warn", "info", "debug", "trace", "silent"] as const;
 
-/** Every variable that a node reads; what is not here is not looked at. */
+/** Every variable that a node reads. */
 const environmentSchema = Type.Object({
   NODE_ID: described(
     Type.String({ pattern: "^(auto|[1-9][0-9]{0,4})$", default: "1" }),
@@ -148,7 +148,7 @@ const environmentSchema = Type.Object({
   RATE_LIMIT_WINDOW_MS: integer(1, 24 * millisecondsMax, 1000),
   ALLOWED_ORIGINS: described(Type.String({ default: "" }), "origins, comma-separated, or *"),
   TRUSTED_PROXIES: described(Type.String({ default: "" }), "addresses and networks, comma-separated"),
-  // Longer than balancers keep a connection (Google's 600 s, others less), so that none is closed with a request on its way.
+  // Longer than load balancers keep a connection (Google's 600 s, others less), so that none is closed under a request.
   KEEP_ALIVE_TIMEOUT_MS: integer(1000, millisecondsMax, 620_000),
   SHUTDOWN_DRAIN_MS: integer(0, millisecondsMax, 0),
   REQUEST_DEADLINE_MS: integer(1, millisecondsMax, 10_000),
@@ -192,9 +192,9 @@ export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return plainEnvironment(env, variableNames);
 }
 
-/** Variables that are probably misspelt: what a node does not read is otherwise passed over in silence. */
+/** Variables that are probably misspelt, and would otherwise be ignored silently. */
 export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
-  return misspeltAmong(env, variableNames, shopSettings.formerNames);
+  return findMisspelt(env, variableNames, shopSettings.formerNames);
 }
 
 /** The ports that plugins open, by variable. */
@@ -207,7 +207,7 @@ function refused(name: VariableName, env: NodeJS.ProcessEnv): ConfigError {
 
 const wholeNumber = /^-?\d{1,15}$/;
 
-/** Plain decimal and literal form only: "Infinity", "1e3" and blanks stay text, and are refused. */
+/** Accepts only plain decimals and true or false: "Infinity", "1e3" and spaces stay text, and fail validation. */
 function parsed(text: string, { type }: Described): unknown {
   if (type === "integer" && wholeNumber.test(text)) return Number(text);
   if (type === "boolean" && (text === "true" || text === "false")) return text === "true";
@@ -234,7 +234,7 @@ function parseNodeId(text: string, env: NodeJS.ProcessEnv): Config["nodeId"] {
   return Number(text);
 }
 
-/** A node either founds a cluster with the others in PEERS, or joins one that runs. */
+/** Checks a node that creates a cluster with the others in PEERS. */
 function checkFounder(config: Config, variables: Environment, env: NodeJS.ProcessEnv): void {
   const fault = (variable: VariableName, message: string) => new ConfigError(variable, message);
   if (config.nodeId === "auto") {
@@ -307,7 +307,7 @@ function parseContacts(
   return { peers: [], join: [...new Set([...peers.map(({ address }) => address), ...join])], otherAddresses: [] };
 }
 
-/** Who the node is, where, and beside whom. */
+/** The node's id, its addresses, and how it finds the cluster. */
 function placeOf(variables: Environment, env: NodeJS.ProcessEnv, interfaces: () => Interfaces): Place {
   const nodeId = parseNodeId(variables.NODE_ID, env);
   const contacts = parseContacts(variables, nodeId);

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 
-/** An edge has this many callers at most, however many descriptors it may have: each costs memory, too. */
+/** The most connections per server, whatever the descriptor limit: each also costs memory. */
 const CONNECTIONS_MAX = 10_000;
-/** Where the system does not tell its limit. */
+/** Used if the system doesn't report its limit. */
 const CONNECTIONS_MAX_FALLBACK = 1000;
-/** Of the descriptors that the callers of each edge may take; of gRPC's, each brings many calls on one connection. */
+/** Each server's share of the file descriptors. gRPC needs fewer, because one connection carries many calls. */
 const SHARES = { rest: 3 / 8, grpc: 2 / 8 };
 
 /** How many connections each of a node's public ports may have at once. */
@@ -14,21 +14,20 @@ export interface ConnectionsMax {
 }
 
 /**
- * An open connection takes a file descriptor, and without one left the next file that LevelDB begins fails, which ends
- * the node. Source: the process's soft limit of descriptors, which Node raises to the hard one as it starts; Node offers
- * no getrlimit, but Linux tells it in /proc/self/limits.
+ * Each connection takes a file descriptor, and once none is left, LevelDB can't create its next file and the node
+ * exits. The limits derive from the process's soft limit, which Node raises to the hard one at startup. Node has no
+ * getrlimit, but Linux reports it in /proc/self/limits.
  */
 export function connectionsMax(): ConnectionsMax {
-  return connectionsMaxOf(descriptorLimit());
+  return connectionsMaxFor(descriptorLimit());
 }
 
 /**
- * The rest is for the stores and for what is not limited here: LevelDB itself keeps tables open by at most a fifth
- * of all descriptors (beyond the first thousand tables, which it maps), and the peers need theirs.
- *
- * @param limit descriptors that the process may have open; undefined: not known
+ * The remaining descriptors are for the peers and the stores. LevelDB uses at most a fifth of all for open tables,
+ * beyond the first thousand, which it maps.
+ * @param limit the process's descriptor limit; undefined if unknown
  */
-export function connectionsMaxOf(limit: number | undefined): ConnectionsMax {
+export function connectionsMaxFor(limit: number | undefined): ConnectionsMax {
   const most = (share: number): number =>
     limit === undefined ? CONNECTIONS_MAX_FALLBACK : Math.min(CONNECTIONS_MAX, Math.max(1, Math.floor(limit * share)));
   return { rest: most(SHARES.rest), grpc: most(SHARES.grpc) };
@@ -39,14 +38,14 @@ function descriptorLimit(): number | undefined {
   try {
     table = readFileSync("/proc/self/limits", "utf8");
   } catch {
-    // Not Linux, or a /proc that is hidden.
+    // Not Linux, or /proc is hidden.
     return undefined;
   }
-  return descriptorLimitIn(table);
+  return parseDescriptorLimit(table);
 }
 
-/** @param table as Linux gives it in /proc/self/limits: name, soft limit, hard limit, unit */
-export function descriptorLimitIn(table: string): number | undefined {
+/** @param table the text of /proc/self/limits: name, soft limit, hard limit, unit */
+export function parseDescriptorLimit(table: string): number | undefined {
   const soft = /^Max open files +(\d+|unlimited) /m.exec(table)?.[1];
   if (soft === undefined) return undefined;
   return soft === "unlimited" ? Number.POSITIVE_INFINITY : Number(soft);

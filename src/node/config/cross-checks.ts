@@ -1,6 +1,6 @@
 import { ConfigError } from "./parsers.js";
 
-/** Of a node's configuration: what may contradict each other. */
+/** The settings that can contradict each other. */
 interface Related {
   readonly advertiseAddress: string;
   readonly heartbeatMs: number;
@@ -15,7 +15,7 @@ interface Related {
 /** Wildcard addresses can be bound to, but not advertised. */
 export const wildcards: readonly string[] = ["0.0.0.0", "::"];
 
-/** Variables that are right by themselves may contradict each other. @throws ConfigError */
+/** Checks settings that are valid alone but may contradict each other. @throws ConfigError */
 export function requireTogether(config: Related, pluginPorts: Readonly<Record<string, number | undefined>>): void {
   if (wildcards.includes(config.advertiseAddress)) {
     throw new ConfigError(

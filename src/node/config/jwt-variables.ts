@@ -5,7 +5,7 @@ import { described } from "./variable-schemas.js";
 
 const text = (what: string) => described(Type.String({ default: "", pattern: "^[\\x21-\\x7e]{0,500}$" }), what);
 
-/** Of an identity provider whose tokens callers may send. */
+/** The variables for an identity provider whose tokens clients may send. */
 export const tokenVariables = {
   JWT_ISSUER: text("what the tokens' `iss` says"),
   JWT_AUDIENCE: text("what the tokens' `aud` holds"),

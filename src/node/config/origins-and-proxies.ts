@@ -14,7 +14,7 @@ export function parseOrigins(value: string): readonly string[] {
   });
 }
 
-/** As browsers write it: small letters, no port where it is the usual one. */
+/** Normalizes an origin as browsers do: lower case, without the default port. */
 function originOf(text: string): string | undefined {
   if (!URL.canParse(text)) return undefined;
   const { protocol, host, pathname, search, hash, username, password } = new URL(text);

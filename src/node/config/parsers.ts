@@ -3,7 +3,7 @@ import type { NetworkInterfaceInfo } from "node:os";
 import { CALLER_NAME_EXPECTED, isCallerName, type NamedKey } from "../../api/auth/caller-name.js";
 import { plainList } from "./unquote.js";
 
-/** A variable that does not make sense. The message is one sentence that names it; it stops the start. */
+/** An invalid variable, which stops the node from starting. The message is one sentence that names it. */
 export class ConfigError extends Error {
   override readonly name = "ConfigError";
   constructor(
@@ -36,11 +36,11 @@ function bracketed(text: string): string {
   return isIPv6(host) ? `; an IPv6 address needs brackets: [${host}]:${port}` : "";
 }
 
-/** The host name or address that the text is, without the brackets that an IPv6 address may have; undefined: neither. */
+/** Parses a host name or address, removing an IPv6 address's brackets; undefined if it is neither. */
 export function hostOf(text: string): string | undefined {
   if (hostName.test(text)) return text;
   const address = text.startsWith("[") && text.endsWith("]") ? text.slice(1, -1) : text;
-  // A zone (fe80::1%eth0) means something on one machine only.
+  // A zone (fe80::1%eth0) only has a meaning on one machine.
   return isIPv6(address) && !address.includes("%") ? address : undefined;
 }
 
@@ -103,7 +103,7 @@ export function parseJoin(value: string): readonly string[] {
 
 const keyPattern = /^[\x21-\x7e]{1,256}$/;
 
-/** "erp: KEY". Without the blank it is a key that has a colon in it, as keys may. */
+/** "erp: KEY". Without the space, it is a key that contains a colon. */
 const namedKey = /^(?<name>[^\s:]+):\s+(?<key>.*)$/;
 
 function parseKey(name: string, text: string): string | NamedKey {
@@ -120,8 +120,8 @@ function parseKey(name: string, text: string): string | NamedKey {
 }
 
 /**
- * Keys, each alone or behind its caller's name and a colon and a blank.
- * The message tells where a key is wrong and never shows it: messages end up in logs.
+ * Parses keys, each optionally preceded by a client's name, a colon and a space. Errors give a wrong key's position but
+ * never the key, because they end up in logs.
  */
 export function parseKeys(
   name: "API_KEYS" | "ADMIN_API_KEYS" | "MONITORING_KEYS",
@@ -139,7 +139,7 @@ export function parseKeys(
   return keys;
 }
 
-/** The machine's network interfaces, as os.networkInterfaces tells them. */
+/** The machine's network interfaces, as from os.networkInterfaces(). */
 export type Interfaces = NodeJS.Dict<Pick<NetworkInterfaceInfo, "address" | "internal">[]>;
 
 /**

@@ -9,11 +9,9 @@ export const secretVariables: readonly string[] = variableNames.filter((name) =>
 const BYTES_MAX = 65_536;
 
 /**
- * Secrets may stand in files, as containers are given them: `API_KEYS_FILE` names the one with API_KEYS, several of them a line
- * each.
- *
- * @returns the environment with what stands in the files
- * @throws ConfigError that shows nothing of their content
+ * Reads secrets from files, as containers get them: `API_KEYS_FILE` names the file with API_KEYS, one per line.
+ * @returns the environment with the files' contents
+ * @throws ConfigError, which never shows the contents
  */
 export function withSecretFiles(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const read = secretVariables.flatMap((name) => {

@@ -5,7 +5,7 @@ import type { Misspelt } from "./unknown-variables.js";
 const loopback = "127.0.0.1";
 const presetPeerPort = 7070;
 
-/** The founders where neither PEERS nor JOIN is given: a node to try, at its own peer port. */
+/** The default for PEERS: a single node on loopback. */
 export function presetPeers(peerPort: number): string {
   return `1=${loopback}:${peerPort === 0 ? presetPeerPort : peerPort}`;
 }
@@ -14,8 +14,8 @@ function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || host === "[::1]" || (isIPv4(host) && host.startsWith("127."));
 }
 
-/** Why a node without PEERS and JOIN is one of several. */
-function signOfOthers(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt[]): string | undefined {
+/** Finds a hint that a node without PEERS and JOIN is meant to be one of several. */
+function hintOfOtherNodes(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt[]): string | undefined {
   const nearly = misspelt.find(({ meant }) => meant === "PEERS" || meant === "JOIN");
   if (nearly !== undefined) return `${nearly.given} is set`;
   const { NODE_ID = "", ADVERTISE_ADDRESS = "" } = env;
@@ -25,12 +25,12 @@ function signOfOthers(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt[]): st
 }
 
 /**
- * Of a node with neither PEERS nor JOIN: a slip in their name would let it found a cluster of its own, which hands out
- * once more what the others do. HOST and PEER_PORT are no signs: a single node may be reached from elsewhere, too.
- * @throws ConfigError if anything says that there are others
+ * Checks a node without PEERS and JOIN: after a typo in either name it would create its own cluster and issue the other
+ * nodes' numbers again. HOST and PEER_PORT are no hints, because a single node can be reachable from elsewhere too.
+ * @throws ConfigError if anything suggests that there are other nodes
  */
 export function requireAlone(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt[]): void {
-  const sign = signOfOthers(env, misspelt);
+  const sign = hintOfOtherNodes(env, misspelt);
   if (sign === undefined) return;
   throw new ConfigError(
     "PEERS",

@@ -10,20 +10,20 @@ export interface Misspelt {
 /** The prefix of the Compose file's own variables. Only a node in Folio's image reads them. */
 const PREFIX = "FOLIO_";
 /** One letter from NODE_ID, but commonly set in containers. */
-const OF_OTHERS: readonly string[] = ["NODE_IP"];
+const UNRELATED: readonly string[] = ["NODE_IP"];
 
 /**
- * What is nearly the name of a variable that is not set: by a letter too many, too few, changed or swapped, by case, or by
- * the prefix.
+ * Finds variables that nearly match one that isn't set: by one added, missing, changed or swapped letter, by case, or
+ * by the prefix.
  */
-export function misspeltAmong(
+export function findMisspelt(
   env: NodeJS.ProcessEnv,
   known: readonly string[],
   formerNames: Readonly<Record<string, string>>,
 ): readonly Misspelt[] {
   const missing = known.filter((name) => (env[name] ?? "") === "");
   return Object.entries(env).flatMap(([given, value = ""]) => {
-    if (value === "" || SERVICE_ADDRESS.test(value) || known.includes(given) || OF_OTHERS.includes(given)) return [];
+    if (value === "" || SERVICE_ADDRESS.test(value) || known.includes(given) || UNRELATED.includes(given)) return [];
     // Kubernetes sets X_SERVICE_PORT for a service named x, together with its host.
     const isOfService = given.endsWith("PORT") && env[given.replace(/PORT$/, "HOST")] !== undefined;
     const former = isOfService || !Object.hasOwn(formerNames, given) ? undefined : formerNames[given];

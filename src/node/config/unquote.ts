@@ -1,9 +1,6 @@
 const QUOTED = /^(?:"([^"]*)"|'([^']*)'|“([^“”]*)”|‘([^‘’]*)’)$/;
 
-/**
- * Cleans up a value: Docker, systemd and others hand on the quotes, the blanks and the carriage returns (of a file that
- * was saved on Windows) that a shell would have taken away.
- */
+/** Removes the quotes, spaces and Windows line endings that a shell would remove, but Docker and systemd pass on. */
 export function plainText(written: string): string {
   const text = written.trim();
   const [, ...inner] = QUOTED.exec(text) ?? [];
@@ -11,7 +8,7 @@ export function plainText(written: string): string {
   return within === undefined ? text : plainText(within);
 }
 
-/** What stands between the commas; each part may have quotes of its own. */
+/** Splits at commas. Each part may have its own quotes. */
 export function plainList(written: string): readonly string[] {
   return written === "" ? [] : written.split(",").map(plainText);
 }

@@ -1,9 +1,9 @@
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
 
 export interface Described {
-  /** What a reader should have written; ends the sentence of a ConfigError. */
+  /** The expected value, which ends the sentence of a ConfigError. */
   readonly description: string;
-  /** JSON Schema's. */
+  /** The JSON Schema type. */
   readonly type?: string;
   readonly default?: unknown;
 }

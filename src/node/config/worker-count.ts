@@ -4,40 +4,43 @@ import type { Config } from "./config.js";
 
 type Settings = Pick<Config, "frontProcesses" | "rateLimitEnabled" | "tracesEndpoint">;
 
-/** With fewer processors the node, its log and its disk need them all. */
+/** With fewer processors, the node's own thread, log and disk need them all. */
 const PROCESSORS_MIN = 4;
-/** The node itself does half of what a draw costs: two or three others keep it busy. */
+/** The node's own thread does half the work of a draw, so two or three workers keep it busy. */
 const FEW = 2;
 const SOME = 3;
-/** Each takes about 100 MB. */
+/** Each worker takes about 100 MB. */
 const MEMORY_MIN = 2 ** 30;
 
-/** How many front processes a node has. Budgets and traces of all callers are kept in one place: with these it has none. */
+/**
+ * How many worker processes a node starts. Rate limits and traces must be kept in one process, so with either it starts
+ * none.
+ */
 export function workerCount(
   { frontProcesses, rateLimitEnabled, tracesEndpoint }: Settings,
   platform = process.platform,
 ): number {
-  // Windows has no sockets in the file system by which they could reach their node.
+  // Windows has no Unix sockets through which workers could reach the node.
   if (rateLimitEnabled || tracesEndpoint !== "" || platform === "win32") return 0;
   return frontProcesses === "auto" ? workerCountFor(ownProcessors(), process.constrainedMemory()) : frontProcesses;
 }
 
 /**
- * How many suit a node.
- * @param processors that it has to itself
- * @param memory that its container may take, in bytes; 0: there is no limit
+ * The default number of workers.
+ * @param processors how many the node has to itself
+ * @param memory its container's limit in bytes; 0: none
  */
 export function workerCountFor(processors: number, memory = 0): number {
   if (processors < PROCESSORS_MIN || (memory > 0 && memory < MEMORY_MIN)) return 0;
   return processors < 2 * PROCESSORS_MIN ? FEW : SOME;
 }
 
-/** Of this process: Node knows the machine's, and which of them it may run on, but no container's share of their time. */
+/** The processors available to this process. Node accounts for CPU affinity, but not for a container's quota. */
 export function ownProcessors(): number {
-  return Math.min(availableParallelism(), processorsIn(readQuota()));
+  return Math.min(availableParallelism(), parseCpuQuota(readQuota()));
 }
 
-/** Empty where the system is no Linux, or an older one. */
+/** Returns "" on systems without cgroups v2. */
 function readQuota(): string {
   try {
     return readFileSync("/sys/fs/cgroup/cpu.max", "utf8");
@@ -46,9 +49,9 @@ function readQuota(): string {
   }
 }
 
-/** @param quota as Linux has it: microseconds in each period, or max, and the period */
-export function processorsIn(quota: string): number {
+/** @param quota the text of cpu.max: microseconds per period or "max", then the period */
+export function parseCpuQuota(quota: string): number {
   const [share, period] = quota.trim().split(" ").map(Number);
-  // "max" is no number.
+  // "max" parses as NaN.
   return share !== undefined && period !== undefined && share > 0 ? share / period : Number.POSITIVE_INFINITY;
 }

@@ -8,37 +8,37 @@ import { continued, type PlanKeeper, type RecoveryPlan } from "./plan.js";
 import { type SkippedSeries, skipAhead } from "./safety-distance.js";
 import { endOf, RecoveryRefused, type Stores } from "./stores.js";
 
-/** Who the new cluster is. */
+/** The identity of a new cluster and its only member. */
 export interface NewCluster {
   readonly nodeId: NodeId;
   /** host:port of its peer listener. */
   readonly address: string;
   /** Fresh: 32 random hexadecimal digits. */
   readonly clusterId: string;
-  /** Slots that every series passes over; 0: none. */
+  /** How many slots each series skips; 0: none. */
   readonly safetyDistance: number;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }
 
 export interface RecoveryReport {
-  /** What the node knew before. */
+  /** The node's state before the recovery. */
   readonly before: Survey;
-  /** In force from now on. */
+  /** The new cluster's configuration. */
   readonly configuration: Configuration;
   /** The last entry of the log: durable, and applied. */
   readonly end: Position;
   /** One per series; empty without a safety distance. */
   readonly series: readonly SkippedSeries[];
-  /** Of the last event that the old cluster and the new one have in common; undefined: there was none. */
+  /** The cursor of the last event that both clusters share; undefined if there was none. */
   readonly lastCursor: string | undefined;
-  /** Whose API keys were revoked, by name. */
+  /** The names of the clients whose API keys were revoked. */
   readonly revoked: readonly string[];
 }
 
 /**
- * @returns the node itself, as a member
- * @throws RecoveryRefused if it has none, or nothing was ever committed
+ * @returns the node's own entry in the configuration
+ * @throws RecoveryRefused if it is not a member, or nothing was ever committed
  */
 export function requireMember({ nodeId, storeId, configuration }: Survey): Member {
   const own = configuration.members.find((member) => member.id === nodeId && member.storeId === storeId);
@@ -50,20 +50,20 @@ export function requireMember({ nodeId, storeId, configuration }: Survey): Membe
     );
   }
   if (configuration.clusterId === "") {
-    throw new RecoveryRefused("The cluster was founded and never committed anything: start empty instead.");
+    throw new RecoveryRefused("The cluster never committed anything: start empty instead.");
   }
   return own;
 }
 
 /**
- * Makes a surviving node the only member of a new cluster, after the others are lost for good. Everything that its log
- * holds counts as committed. Say `survey` and `possibleLoss` to the operator first.
+ * Makes a surviving node the only member of a new cluster, after the others are lost for good. Everything in its log
+ * counts as committed, so show the operator `survey` and `possibleLoss` first.
  *
- * The node leads alone at its next start. When it is interrupted, or fails, the stores are as they were, or the new
- * cluster stands and a part of the skipping is missing: the plan is kept from before the first write until after the
- * last, no node starts beside it, and the next run goes on from it.
+ * The node leads alone at its next start. After an interruption or failure, either the stores are unchanged, or the new
+ * cluster exists but hasn't skipped everything yet. The plan is therefore kept from before the first write until after
+ * the last: no node starts while it exists, and the next run resumes from it.
  *
- * @throws RecoveryRefused when nothing was changed; StorageFailure when a store fails; what `keeper` throws
+ * @throws RecoveryRefused if nothing was changed; StorageFailure if a store fails; errors of `keeper`
  */
 export async function recoverNewCluster(
   stores: Stores,
@@ -78,7 +78,7 @@ export async function recoverNewCluster(
   const when = new Date(before.newestTime).toISOString();
   const reason = `recovered from node ${cluster.nodeId} as of entry ${before.logEnd.index} of ${when}`;
   await keeper.keep(plan);
-  const after = await goOnAlone(stores, cluster, {
+  const after = await continueAlone(stores, cluster, {
     ...plan,
     end: endOf(stores.log.recovery),
     term: before.term + 1,
@@ -90,13 +90,13 @@ export async function recoverNewCluster(
   return { before, ...after };
 }
 
-/** How the stores stand, and in whose name what follows is done. */
+/** The state of the stores, and the reason to record in the audit trail. */
 interface Beginning extends RecoveryPlan {
   /** The last entry of the log. */
   readonly end: Position;
-  /** Later than any that the log or its hard state knows. */
+  /** Higher than any term in the log or its hard state. */
   readonly term: number;
-  /** Of a log that begins with this. */
+  /** The new base of the log, after a restore. */
   readonly base?: LogCut;
   readonly by: "recover" | "restore";
   readonly reason: string;
@@ -104,8 +104,8 @@ interface Beginning extends RecoveryPlan {
   readonly revokesKeys: boolean;
 }
 
-/** The node becomes the only member; then, if asked to, every series passes over some slots. */
-export async function goOnAlone(
+/** Makes the node the only member, then skips the safety distance in every series. */
+export async function continueAlone(
   stores: Stores,
   cluster: NewCluster,
   { knownUntil, safetyDistance, end, term, base, by, reason, revokesKeys }: Beginning,

@@ -9,21 +9,21 @@ import { endOf, RecoveryRefused, type Stores } from "./stores.js";
 export interface Survey {
   readonly nodeId: NodeId;
   readonly storeId: string;
-  /** The newest configuration in the log, the one that is in force at this node. */
+  /** The newest configuration in the log, which is the one this node uses. */
   readonly configuration: Configuration;
-  /** undefined: this store is no member. */
+  /** undefined if this store is not a member. */
   readonly kind: "voter" | "learner" | undefined;
-  /** The newest term it knows. */
+  /** The highest term that the node knows. */
   readonly term: Term;
-  /** Where its log begins: what is below is in the state. */
+  /** The position before the log's first entry. Everything up to it is in the state. */
   readonly logBase: Position;
-  /** Where its log ends. */
+  /** The log's last entry. */
   readonly logEnd: Position;
-  /** Up to where its state has applied the log. */
+  /** The last entry applied to the state. */
   readonly applied: Position;
-  /** Of the newest applied entry, ms since the epoch; 0 before the first command. */
+  /** The time of the last applied entry, in ms since the epoch; 0 before the first command. */
   readonly appliedTime: number;
-  /** Of the newest entry in the log that has one, ms since the epoch; applied or not. */
+  /** The time of the newest entry that has one, applied or not, in ms since the epoch. */
   readonly newestTime: number;
 }
 
@@ -75,7 +75,7 @@ function assertWhole(recovery: LogRecovery, applied: Position): void {
   );
 }
 
-/** The stamp of the newest command between two entries, looking from the end. */
+/** The time of the newest command between two entries. */
 function newestTime({ log }: Stores, first: LogIndex, last: LogIndex): number | undefined {
   for (let end = last; end >= first; end -= ENTRIES_PER_READ) {
     const entries = log.read(Math.max(first, end - ENTRIES_PER_READ + 1), end);
@@ -86,7 +86,7 @@ function newestTime({ log }: Stores, first: LogIndex, last: LogIndex): number | 
   return undefined;
 }
 
-/** What may be lost when this node goes on alone, in sentences. */
+/** Describes what may be lost if this node continues alone. */
 export function possibleLoss(known: Survey): readonly string[] {
   const { configuration, logEnd, applied, newestTime: time } = known;
   const others = configuration.members.filter(({ id }) => id !== known.nodeId);

@@ -8,7 +8,7 @@ import { decodeDefinition, seriesOfRow } from "../../sequence/machine/codec/rows
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import { RecoveryRefused, rowsOf } from "./stores.js";
 
-/** One counter of a sequence, as its row names it. */
+/** Identifies one counter of a sequence, as its row key does. */
 export interface SeriesName {
   readonly prefix: string;
   /** "" when it never resets, else 2026, 2026-11 or 2026-11-20. */
@@ -17,29 +17,29 @@ export interface SeriesName {
   readonly scopeKey: string;
 }
 
-/** A series that numbers may have been drawn from after the state was as it is. */
+/** A series that may have been drawn from since the surviving state. */
 export interface CandidateSeries extends SeriesName {
-  /** It has a row; else it may have begun since, in a period that came since. */
+  /** true: it has a row. false: its period started later, so it may exist in the lost data. */
   readonly isKnown: boolean;
-  /** The definition in force does not reach it: it is of another reset rule or scope. */
+  /** false if it belongs to another reset rule or scope than the current definition's. */
   readonly isReachable: boolean;
 }
 
 /** Times in ms since the epoch. */
 export interface Window {
-  /** Up to when the state is known. */
+  /** The time of the newest surviving entry. */
   readonly from: number;
   /** Now; or the newest entry's time where that is ahead. */
   readonly to: number;
-  /** By this machine's clock: what is lost may have been drawn today, after the cluster's clock was set back. */
+  /** This machine's clock. If the cluster's clock was set back, lost numbers may have been drawn today. */
   readonly now: number;
 }
 
 const DAY_MS = 86_400_000;
-/** More than ten years: a clock that is that far off is wrong. */
+/** Over ten years. A clock that is this far off is wrong. */
 const DAYS_MAX = 4000;
 
-/** Every definition in force, by prefix. */
+/** Yields all current definitions, ordered by prefix. */
 export async function* definitionsOf(state: StateStore): AsyncGenerator<Definition> {
   for await (const rows of rowsOf(state, definitionRange(""))) {
     for (const { value } of rows) yield decodeDefinition(value);
@@ -47,10 +47,10 @@ export async function* definitionsOf(state: StateStore): AsyncGenerator<Definiti
 }
 
 /**
- * Every series of the sequence that has a row, whatever its period and scope; and the periods that began in the
- * window, for the scopes that are known.
+ * Yields every series of the sequence that has a row, in any period and scope, and for each known scope the periods
+ * that started in the window.
  */
-export async function candidatesOf(
+export async function candidateSeries(
   state: StateStore,
   definition: Definition,
   window: Window,
@@ -78,7 +78,7 @@ export async function candidatesOf(
   return candidates;
 }
 
-/** @throws RecoveryRefused when the clock is so far off that the window would hold more days than there can be */
+/** @throws RecoveryRefused if the window is so long that the clock must be wrong */
 export function assertPlausible({ from, to }: Pick<Window, "from" | "to">): void {
   if (to - from <= DAYS_MAX * DAY_MS) return;
   const day = new Date(from).toISOString().slice(0, 10);
@@ -93,7 +93,7 @@ function reaches(definition: Definition, period: string, scopeKey: string): bool
   return isPeriod && scopeValuesOf(definition.scope, scopeKey) !== undefined;
 }
 
-/** The periods that days of the window, and today, belong to, in the definition's time zone. */
+/** The periods that contain today or a day of the window, in the definition's time zone. */
 function periodsIn(definition: Definition, { from, to, now }: Window): ReadonlySet<string> {
   const first = daysFromCivil(localDate(from, definition.zoneTransitions));
   const last = daysFromCivil(localDate(Math.max(from, to), definition.zoneTransitions));

@@ -13,12 +13,11 @@ const ENTRIES_PER_READ = 256;
 const CHECKPOINT_BYTES = 8 * 1024 * 1024;
 
 /**
- * A node without a cluster: writes entries behind everything that its log holds and applies them, as
- * the only member that there is from then on. What it leaves behind is what a node leaves that led alone: log,
- * state, journal and sessions of the same history.
+ * Appends entries to a stopped node's log and applies them, as the cluster's only member. It leaves the log, state,
+ * journal and sessions as a running leader would.
  */
 export class OfflineNode {
-  /** Of the newest entry: read it freely between two calls. */
+  /** The state after the newest entry. It can be read between calls. */
   readonly machine: SequenceMachine;
   readonly #stores: Stores;
   readonly #replicated: ReplicatedState;
@@ -30,8 +29,8 @@ export class OfflineNode {
   #request = 0;
 
   /**
-   * @param end the last entry of the log
-   * @param nonce used once in all time
+   * @param end the log's last entry
+   * @param nonce must never be reused
    */
   constructor(stores: Stores, options: { readonly nodeId: number; readonly nonce: string; readonly end: Position }) {
     this.#stores = stores;
@@ -48,16 +47,16 @@ export class OfflineNode {
     return this.#end;
   }
 
-  /** Effective time of what was applied last, ms. */
+  /** The cluster time of the last applied entry, in ms. */
   get time(): number {
     return this.#replicated.time;
   }
 
   /**
-   * Opens a new term as the configuration's only voter. One write makes that so for ever: what the log held
-   * before counts as committed. Then all of it is applied, and every session of another store closes.
-   * @param term later than any that this store knows
-   * @param base where the log begins from then on; undefined: as it is
+   * Opens a new term as the configuration's only voter. One write makes this final, and the earlier log counts as
+   * committed. Then it applies the whole log, which closes the sessions of all other stores.
+   * @param term higher than any that this store knows
+   * @param base the log's new base; undefined: unchanged
    */
   async lead(configuration: Configuration, term: number, base?: LogCut): Promise<void> {
     const entry: Entry = { index: this.#end.index + 1, term, body: { kind: "configuration", configuration } };
@@ -67,7 +66,7 @@ export class OfflineNode {
     await this.#applyLog();
   }
 
-  /** Journalled as one entry, with `time` as its stamp: what became of each. */
+  /** Applies the commands as one entry with this timestamp, and returns their results. */
   async run(commands: readonly Command[], time: number): Promise<readonly CommandResult[]> {
     if (this.#session === 0) await this.#register(time);
     const first = this.#request + 1;
@@ -88,7 +87,7 @@ export class OfflineNode {
     });
   }
 
-  /** Everything that was applied becomes durable in the state. */
+  /** Makes everything that was applied durable in the state. */
   async checkpoint(): Promise<void> {
     this.#replicated.flush();
     await checkpoint(this.#stores.state);
@@ -110,7 +109,7 @@ export class OfflineNode {
     await this.#applyLog();
   }
 
-  /** All that the log holds behind the state. */
+  /** Applies the entries that the state doesn't have yet. */
   async #applyLog(): Promise<void> {
     const { log, state } = this.#stores;
     while (this.#replicated.applied.index < this.#end.index) {

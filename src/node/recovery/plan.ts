@@ -1,27 +1,27 @@
-/** What a recovery was begun with, as far as another run needs it to go on where this one is interrupted. */
+/** The parameters of a recovery that the next run needs if this one is interrupted. */
 export interface RecoveryPlan {
   /**
-   * Up to when the survivor knew what was drawn, ms since the epoch. A run that goes on cannot ask the log for it: the
-   * newest entry may be one of the interrupted run.
+   * The time of the newest surviving entry, in ms since the epoch. A later run can't get it from the log, whose newest
+   * entry may be from the interrupted run.
    */
   readonly knownUntil: number;
-  /** Slots that every series passes over; 0: none. */
+  /** How many slots each series skips; 0: none. */
   readonly safetyDistance: number;
 }
 
-/** Keeps the plan beside the stores: while it is there, nothing else opens them. */
+/** Stores the plan in the data folder. While it is there, no node opens the stores. */
 export interface PlanKeeper {
-  /** Of a run that was interrupted; undefined: none was. */
+  /** The plan of an interrupted run, if there was one. */
   readonly interrupted: RecoveryPlan | undefined;
-  /** Durably, in place of the one that is kept. */
+  /** Saves the plan durably, replacing an earlier one. */
   keep(plan: RecoveryPlan): Promise<void>;
-  /** Durably. */
+  /** Deletes the plan durably. */
   drop(): Promise<void>;
 }
 
 /**
- * Numbers may have been drawn since the interrupted run's survivor knew, and the larger distance is taken: how far the
- * interrupted run came cannot be seen, and a gap that is explained does no harm.
+ * Merges a plan with an interrupted one, taking the earlier time and the larger distance: nothing shows how far the
+ * interrupted run got, and an explained gap does no harm.
  */
 export function continued(plan: RecoveryPlan, interrupted: RecoveryPlan | undefined): RecoveryPlan {
   if (interrupted === undefined) return plan;

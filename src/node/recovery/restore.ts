@@ -4,21 +4,21 @@ import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import type { SnapshotPart } from "../../raft/storage/snapshot/stream.js";
 import type { StateBuilder, StateRow, StateStore } from "../../raft/storage/state-store.js";
 import { mountMachines } from "../state-machines.js";
-import { goOnAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
+import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
 import { assertPlausible } from "./known-series.js";
 import { RecoveryRefused, rowsOf, type Stores } from "./stores.js";
 
 export interface RestoreReport extends Omit<RecoveryReport, "before"> {
-  /** What the backup is a backup of. */
+  /** The backup's header. */
   readonly backup: SnapshotHeader;
-  /** Effective time of the newest entry in the backup, ms since the epoch. */
+  /** The cluster time of the backup's newest entry, in ms since the epoch. */
   readonly time: number;
   readonly rows: number;
   readonly bytes: number;
 }
 
 export interface RestoredCluster extends NewCluster {
-  /** Otherwise all are revoked: a key that was revoked after the backup was taken would work again. */
+  /** By default all keys are revoked, because one that was revoked after the backup would work again. */
   readonly keepsKeys?: boolean;
 }
 
@@ -26,16 +26,15 @@ export interface RestoredCluster extends NewCluster {
 const AFTER_ALL_KEYS = "\x7f";
 
 /**
- * Makes a new cluster of one member out of a backup. Sequences go on where the backup ends, or a safety distance further;
- * sessions of the old cluster are closed.
+ * Creates a one-node cluster from a backup. Sequences continue where the backup ends, or a safety distance further, and
+ * the old cluster's sessions are closed.
  *
- * One write of the log puts the backup in force, and the skipping follows: stores in which this failed, or was interrupted,
- * are not started from. The caller removes them, or marks them until this has ended.
+ * One log write activates the backup, and the skipping follows. No node may start from stores where this failed or was
+ * interrupted, so the caller must remove them, or mark them until this returns.
  *
- * @param stores of a new directory, in which nothing was ever written
- * @param parts of the backup, in order (raft/storage/snapshot/file.ts reads them from a file)
- * @throws RecoveryRefused, SnapshotDamaged and what `parts` throws: nothing of it may be used; StorageFailure when a store
- * fails
+ * @param stores new and empty
+ * @param parts the backup's parts in order, as from readSnapshotFile
+ * @throws RecoveryRefused, SnapshotDamaged and errors of `parts`; StorageFailure if a store fails
  */
 export async function restore(
   stores: Stores,
@@ -44,7 +43,7 @@ export async function restore(
 ): Promise<RestoreReport> {
   const { log, state } = stores;
   if (!log.recovery.empty || !(await isEmpty(state))) {
-    throw new RecoveryRefused("This directory holds something already: a backup is restored into a new one only.");
+    throw new RecoveryRefused("This directory is not empty: a backup can only be restored into a new one.");
   }
   const builder = await beginBuild(state);
   const { header, ...size } = await build(builder, parts).catch(async (error: unknown) => {
@@ -56,7 +55,7 @@ export async function restore(
   if (cluster.safetyDistance > 0) assertPlausible({ from: time, to: cluster.now });
   const { position, configuration, currentTerm } = header;
   const when = new Date(time).toISOString();
-  const done = await goOnAlone(stores, cluster, {
+  const done = await continueAlone(stores, cluster, {
     knownUntil: time,
     safetyDistance: cluster.safetyDistance,
     end: position,
@@ -83,7 +82,7 @@ function beginBuild(state: StateStore): Promise<StateBuilder> {
   });
 }
 
-/** Takes the whole backup in, until its end has been seen. */
+/** Reads the whole backup into the builder. */
 async function build(
   builder: StateBuilder,
   parts: AsyncIterable<SnapshotPart>,
@@ -94,7 +93,7 @@ async function build(
       header = part.header;
       if (header.level > NEWEST_LEVEL) {
         throw new RecoveryRefused(
-          `The backup goes by level ${header.level}, and this version of Folio knows levels up to ${NEWEST_LEVEL}: use the version that wrote it.`,
+          `The backup needs level ${header.level}, and this version of Folio knows levels up to ${NEWEST_LEVEL}: use the version that wrote it.`,
         );
       }
       if (header.configuration.clusterId === "") {
@@ -108,7 +107,7 @@ async function build(
       return { header, rows: part.rows, bytes: part.bytes };
     }
   }
-  throw new RecoveryRefused("The backup has no beginning, or no end: it is not whole.");
+  throw new RecoveryRefused("The backup is incomplete: it has no beginning or no end.");
 }
 
 function add(builder: StateBuilder, rows: readonly StateRow[]): Promise<void> {
@@ -117,7 +116,7 @@ function add(builder: StateBuilder, rows: readonly StateRow[]): Promise<void> {
   });
 }
 
-/** The rows must be of the entry that the header names. Returns that entry's time. */
+/** Checks that the rows belong to the entry that the header names, and returns that entry's time. */
 function checkedTime(state: StateStore, { position }: SnapshotHeader): number {
   const { applied, time } = new ReplicatedState(state, Object.values(mountMachines(state)));
   if (applied.index === position.index && applied.term === position.term) return time;

@@ -8,20 +8,20 @@ import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/res
 import { floorFor } from "../../sequence/state/ledger.js";
 import { nextCounter, roomFrom } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
-import { type CandidateSeries, candidatesOf, definitionsOf, type SeriesName, type Window } from "./known-series.js";
+import { type CandidateSeries, candidateSeries, definitionsOf, type SeriesName, type Window } from "./known-series.js";
 import type { OfflineNode } from "./offline-node.js";
 
-/** What was done about one series. */
+/** The outcome of skipping one series. */
 export interface SkippedSeries extends SeriesName {
-  /** It was in the state; else it may have begun since, in a period that came since. */
+  /** true: it had a row. false: its period started later, so it may exist in the lost data. */
   readonly isKnown: boolean;
   readonly outcome: /** Journalled as skipped: no document will ever carry these. `isLast`: the series has no number left. */
     | { readonly kind: "skipped"; readonly range: NumberRange; readonly slots: number; readonly isLast: boolean }
-    /** It had no number left before. */
+    /** It already had no numbers left. */
     | { readonly kind: "exhausted" }
-    /** The definition in force does not reach it: it is of an earlier reset rule or scope, and draws nothing. */
+    /** It belongs to an earlier reset rule or scope, so nothing draws from it. */
     | { readonly kind: "unreachable" }
-    /** Draws are refused, too: the sentence says why. */
+    /** The reset was rejected, as draws would be. */
     | { readonly kind: "refused"; readonly code: RefusalCode; readonly detail: string };
 }
 
@@ -29,12 +29,12 @@ export interface SkipOptions {
   /** Slots per series, 1 or more. */
   readonly distance: number;
   readonly provenance: Provenance;
-  /** For the audit trail: why, in words. */
+  /** The reason for the audit trail. */
   readonly reason: string;
   readonly window: Window;
 }
 
-/** A reset that skips, and what the report says if it is done. */
+/** A reset that skips, and its entry in the report if it succeeds. */
 interface Plan {
   readonly reset: Reset;
   readonly done: SkippedSeries;
@@ -43,20 +43,20 @@ interface Plan {
 const RESETS_PER_ENTRY = 500;
 
 /**
- * Lets every series that numbers may have been drawn from since begin further on, by real resets: they stand in the
- * journal, and their slots count as skipped. What does not fit below the maximum is skipped as far as it goes.
+ * Advances every series that may have been drawn from since the surviving state. It uses real resets, so the journal
+ * shows the slots as skipped. A series near its maximum skips as far as it can.
  */
 export async function skipAhead(
   node: OfflineNode,
   state: StateStore,
   options: SkipOptions,
 ): Promise<readonly SkippedSeries[]> {
-  // Series are found by their rows.
+  // Series are found by scanning rows, which needs a checkpoint.
   await node.checkpoint();
   const report: SkippedSeries[] = [];
   for await (const definition of definitionsOf(state)) {
     const plans: Plan[] = [];
-    for (const candidate of await candidatesOf(state, definition, options.window)) {
+    for (const candidate of await candidateSeries(state, definition, options.window)) {
       const plan = planOf(node.machine.tables, candidate, options);
       if ("reset" in plan) plans.push(plan);
       else report.push(plan);
@@ -89,7 +89,7 @@ function planOf(tables: SequenceTables, candidate: CandidateSeries, options: Ski
   };
   if (first === undefined) {
     const exhausted: SkippedSeries = { ...name, outcome: { kind: "exhausted" } };
-    // Released numbers may have been drawn again since: the reset holds them back.
+    // Released numbers may have been drawn again since, so the reset withholds them.
     if (series === undefined || series.pooled === 0) return exhausted;
     return { reset: resetTo(Math.max(series.current, floor)), done: exhausted };
   }

@@ -2,13 +2,13 @@ import type { LogWrite } from "../../raft/core/types.js";
 import type { LogRecovery, LogStore } from "../../raft/storage/log-store.js";
 import type { StateRow, StateStore } from "../../raft/storage/state-store.js";
 
-/** The two stores of one directory, opened: the state is the one that the log says is in force. Nothing else has them open. */
+/** The open log and state of one data folder, held exclusively. The state is the generation that the log names. */
 export interface Stores {
   readonly log: LogStore;
   readonly state: StateStore;
 }
 
-/** What was asked for cannot be done with these stores, or this file; nothing was changed. A sentence for the operator. */
+/** The stores or the file don't allow the operation, and nothing was changed. The message is for the operator. */
 export class RecoveryRefused extends Error {
   override readonly name = "RecoveryRefused";
 }
@@ -30,7 +30,7 @@ export function checkpoint(state: StateStore): Promise<void> {
 }
 
 /**
- * Rows in the order of their keys, page by page.
+ * Yields rows in key order, reading a page at a time.
  * @throws StorageFailure DAMAGED
  */
 export async function* rowsOf(
@@ -43,7 +43,7 @@ export async function* rowsOf(
     if (rows.length > 0) yield rows;
     const last = rows.at(-1);
     if (last === undefined || rows.length < ROWS_PER_PAGE) return;
-    // A space sorts before everything that a key may go on with.
+    // A space sorts before every character that can follow in a key.
     gte = `${last.key} `;
   }
 }

@@ -2,32 +2,32 @@ import { constants, fstatSync, openSync, type Stats, write, writeSync } from "no
 import { performance } from "node:perf_hooks";
 import { visibleText } from "../../lib/escape-invisible.js";
 
-/** What waits for the descriptor, in characters: some thousands of lines. */
+/** The queue's limit in characters: a few thousand lines. */
 const WAITING_MAX = 1_048_576;
-/** Written at once, in characters; one line may go beyond. */
+/** The size of one write in characters. A single line may be longer. */
 const CHUNK_LENGTH = 65_536;
-/** Between two tries at a descriptor that takes nothing. */
+/** The pause before retrying a descriptor that accepts nothing. */
 const RETRY_MS = 100;
-/** A process that ends gives a slow reader this long, in such steps. */
+/** How long an exiting process waits for a slow reader. */
 const LAST_LINES_MS = 500;
 const LAST_LINES_STEP_MS = 10;
 
-/** Where lines go. */
+/** The destination of log lines. */
 export interface LineDescriptor {
   readonly fd: number;
-  /** A write may take long, as on a disk that is busy: it is left to another thread. */
+  /** Writes may block, as on a busy disk, so they go to another thread. */
   readonly isSlow: boolean;
 }
 
 /**
- * The descriptor of stdout or stderr in a form that never waits for a reader. A thread that did would keep the process
- * from ending, too.
+ * Returns a descriptor for stdout or stderr that never waits for a reader. A thread that waited would also keep the
+ * process from exiting.
  */
 export function lineDescriptor(
   stream: Pick<NodeJS.WriteStream, "isTTY"> & { readonly fd: number },
   stat: (fd: number) => Stats = fstatSync,
 ): LineDescriptor {
-  // Node has made pipes and sockets non-blocking, as it made the stream (libuv's uv_pipe_open).
+  // Node made pipes and sockets non-blocking when it created the stream (libuv's uv_pipe_open).
   const { fd, isTTY } = stream;
   const kind = isTTY ? undefined : kindOf(fd, stat);
   if (!isTTY && kind?.isFIFO() !== true) return { fd, isSlow: kind?.isFile() ?? true };
@@ -41,7 +41,7 @@ export function lineDescriptor(
   }
 }
 
-/** undefined if the system doesn't say, as Windows for inherited handles. */
+/** undefined if fstat fails, as on Windows for inherited handles. */
 function kindOf(fd: number, stat: (fd: number) => Stats): Stats | undefined {
   try {
     return stat(fd);
@@ -88,7 +88,7 @@ export class LineOutput {
     return this.#dropped;
   }
 
-  /** Lines that were not taken yet. */
+  /** How many lines are queued. */
   get waiting(): number {
     return this.#waiting.length + (this.#chunk?.lines ?? 0);
   }
@@ -105,20 +105,20 @@ export class LineOutput {
     this.#waitingLength += line.length;
     if (this.#isBusy) return;
     this.#isBusy = true;
-    // Lines of one turn go together, and are still here should the process end in it.
+    // Lines from one turn of the event loop are written together, and stay queued if the process exits in that turn.
     if (this.#to.isSlow) setImmediate(() => this.#writeAside());
     else this.#writeNow();
   }
 
   /**
-   * For the last lines of a process: writes what waits while nothing else happens, for a moment at most. pino calls it
-   * after a fatal line.
-   * @returns whether all was taken
+   * Writes the queue synchronously, for a short time at most, before the process exits. pino calls it after a fatal
+   * line.
+   * @returns whether everything was written
    */
   flushSync(): boolean {
     const wasBusy = this.#isBusy;
     this.#isBusy = true;
-    // The other thread ends before the process does.
+    // The other thread finishes its chunk before the process exits.
     if (this.#isAside) this.#chunk = undefined;
     this.#lastUntil ??= performance.now() + LAST_LINES_MS;
     let failure = this.#writeAll();
@@ -135,7 +135,7 @@ export class LineOutput {
     else setTimeout(() => this.#writeNow(), RETRY_MS).unref();
   }
 
-  /** @returns why not */
+  /** @returns the error that stopped it, if any */
   #writeAll(): NodeJS.ErrnoException | undefined {
     try {
       for (let chunk = this.#next(); chunk !== undefined; chunk = this.#next()) {

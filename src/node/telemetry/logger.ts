@@ -1,7 +1,7 @@
 import { type DestinationStream, type Logger, pino, stdSerializers, stdTimeFunctions } from "pino";
 
 export interface LoggerOptions {
-  /** A level of pino's, or "silent". */
+  /** A pino level, or "silent". */
   readonly level: string;
   /** "auto" until the cluster has assigned one. */
   readonly nodeId: number | "auto";
@@ -12,7 +12,7 @@ export function createLogger(options: LoggerOptions, destination?: DestinationSt
   const settings = {
     level: options.level,
     base: { node_id: options.nodeId, pid: process.pid },
-    // pino's own joins the messages of all causes to one text; here each stays with its error.
+    // pino's default joins the messages of all causes into one text. This keeps each with its error.
     serializers: { err: stdSerializers.errWithCause },
     timestamp: stdTimeFunctions.isoTime,
     formatters: { level: (label: string) => ({ level: label }) },
@@ -20,7 +20,7 @@ export function createLogger(options: LoggerOptions, destination?: DestinationSt
   return destination === undefined ? pino(settings) : pino(settings, destination);
 }
 
-/** Says in the log that lines are missing here, whatever its level is. */
+/** Logs that lines were dropped here, whatever the log level. */
 export function logDropped(logger: Logger, dropped: number): void {
   logger
     .child({}, { level: "warn" })

@@ -23,7 +23,7 @@ export interface OpenTelemetrySettings {
   readonly metrics: { readonly exportIntervalMillis: number; readonly exportTimeoutMillis: number };
 }
 
-/** @param warn gets a sentence for each value that counts for nothing: the specification lets no such value stop a program */
+/** @param warn called for each invalid value, which is ignored: the specification doesn't let it stop the program */
 export function openTelemetrySettings(env: NodeJS.ProcessEnv, warn: (sentence: string) => void): OpenTelemetrySettings {
   const number = (name: string, preset: number, most = Number.MAX_SAFE_INTEGER): number => {
     const text = env[name]?.trim() ?? "";

@@ -23,10 +23,10 @@ import { RegistryProducer } from "./otel-metrics-bridge.js";
 const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/;
 
 /** How long a stopping node waits for the collector to accept the remaining data. */
-const LAST_WORDS_MS_MAX = 2000;
+const FLUSH_MS_MAX = 2000;
 
 export interface OpenTelemetryOptions {
-  /** Of a collector, such as http://collector:4318. */
+  /** The collector's URL, such as http://collector:4318. */
   readonly endpoint: string;
   readonly nodeId: number | "auto";
   readonly version: string;
@@ -34,7 +34,7 @@ export interface OpenTelemetryOptions {
   readonly warn: (sentence: string) => void;
 }
 
-/** Sends spans, and the metrics that /metrics shows, to a collector; undefined: OTEL_SDK_DISABLED forbids it. */
+/** Sends spans and the metrics of /metrics to a collector. Returns undefined if OTEL_SDK_DISABLED is set. */
 export function startOpenTelemetry(options: OpenTelemetryOptions): Tracing | undefined {
   const { endpoint, nodeId, version, registry, warn } = options;
   if (process.env["OTEL_SDK_DISABLED"]?.trim().toLowerCase() === "true") return undefined;
@@ -42,7 +42,7 @@ export function startOpenTelemetry(options: OpenTelemetryOptions): Tracing | und
   const own = { "service.name": "folio", "service.version": version, "service.instance.id": `node-${nodeId}` };
   // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES.
   const resource = resourceFromAttributes(own).merge(detectResources({ detectors: [envDetector] }));
-  // Without addresses of their own they go to OTEL_EXPORTER_OTLP_ENDPOINT, or to those that their own variables name.
+  // The exporters find their endpoints in OTEL_EXPORTER_OTLP_ENDPOINT or their own variables.
   const spans = new TracerProvider({
     resource,
     sampler: settings.sampler,
@@ -59,8 +59,8 @@ export function startOpenTelemetry(options: OpenTelemetryOptions): Tracing | und
   const metrics = new MeterProvider({ resource, readers: settings.sendsMetrics ? [reader()] : [] });
   return new Spans(spans.getTracer("folio", version), async () => {
     const sent = Promise.allSettled([spans.shutdown(), metrics.shutdown()]);
-    // The exporters would go on trying for ten seconds and more.
-    await Promise.race([sent, isGone(endpoint), pause(LAST_WORDS_MS_MAX, undefined, { ref: false })]);
+    // The exporters would keep retrying for ten seconds or more.
+    await Promise.race([sent, isGone(endpoint), pause(FLUSH_MS_MAX, undefined, { ref: false })]);
   });
 }
 

@@ -14,7 +14,7 @@ import type { MetricObjectWithValues, MetricValue, MetricValueWithName, Registry
 type Metric = MetricObjectWithValues<MetricValue<string> | MetricValueWithName<string>>;
 type Sample = MetricValueWithName<string>;
 
-/** What /metrics shows, in the form that OpenTelemetry sends. */
+/** Converts the metrics of /metrics to OpenTelemetry's format. */
 export class RegistryProducer implements MetricProducer {
   readonly #registry: Registry;
   readonly #resource: Resource;
@@ -41,7 +41,7 @@ export class RegistryProducer implements MetricProducer {
     const point = <Value>(labels: Attributes, value: Value): DataPoint<Value> => {
       return { startTime: this.#startTime, endTime, attributes: labels, value };
     };
-    // prom-client names the kinds in small letters, whatever its type says.
+    // At runtime prom-client's types are lower-case strings, despite its type declarations.
     switch (String(type)) {
       case "counter": {
         const dataPoints = values.map(({ labels, value }) => point(labels as Attributes, value));
@@ -61,7 +61,7 @@ export class RegistryProducer implements MetricProducer {
   }
 }
 
-/** One for each set of labels. Prometheus counts what is below each bound; OpenTelemetry what lies between two. */
+/** One histogram per label set. Prometheus's buckets are cumulative, OpenTelemetry's are not. */
 function histograms(name: string, samples: readonly Sample[]): { labels: Attributes; value: Histogram }[] {
   const found = new Map<string, { labels: Attributes; below: [number, number][]; sum: number; count: number }>();
   for (const { metricName, labels, value } of samples) {

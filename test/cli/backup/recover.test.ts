@@ -59,7 +59,7 @@ t.test(
     t.equal(smaller.code, 0, smaller.stderr);
     t.match(
       smaller.stderr,
-      /goes on from an interrupted run.*skips 10 .*larger of its safety distance, 10, and of this run's, 3/,
+      /resuming an interrupted run.*skips 10 .*larger of its safety distance, 10, and of this run's, 3/,
     );
     const { node } = await soloNode(dataDir);
     const [next = 0] = await draw(node, "SG", 1);
@@ -76,7 +76,7 @@ t.test("who recovers names the voters that it left, so that it notices should th
   ];
   const steps = nextSteps({ nodeId: 2, dataDir: "data", address: "b:7", others });
   t.match(steps, "NODE_ID=2 PEERS=1=a:7,2=b:7,3=c:7 ADVERTISE_ADDRESS=b PEER_PORT=7 DATA_DIR=data folio node");
-  t.match(steps, "let PEERS of this node name the new members instead");
+  t.match(steps, "list the new members instead of the old in this node's PEERS");
   t.end();
 });
 

@@ -33,7 +33,7 @@ t.test("keys that are replaced in their file are in force after the next look, w
   files.reread();
   files.reread();
   t.same(await statuses(), [401, 200], "an empty file opens no door");
-  t.match(notices, [/^warn: the keys before stay in force: API_KEYS_FILE .* is empty/]);
+  t.match(notices, [/^warn: the previous keys stay in effect: API_KEYS_FILE .* is empty/]);
   t.equal(notices.length, 1, "told once");
   t.notMatch(notices.join(), /second-key/);
 });

@@ -1,5 +1,5 @@
 import t from "tap";
-import { reasonIn } from "../../../cluster/last-words.js";
+import { findExitReason } from "../../../cluster/last-words.js";
 import { LaunchError } from "../../../cluster/launch-error.js";
 import { Supervisor } from "../../../cluster/supervisor.js";
 import { until } from "../harness/wait.js";
@@ -82,9 +82,9 @@ t.test("whoever removes a node has it for himself, and it is started again if it
 t.test("the reason of an end is a sentence, whatever the process wrote", async (t) => {
   const info = '{"level":"info","msg":"folio node listens"}';
   const fatal = '{"level":"fatal","msg":"this node ends: the log fails its checksum."}';
-  t.equal(reasonIn([info, fatal, info]), "this node ends: the log fails its checksum");
+  t.equal(findExitReason([info, fatal, info]), "this node ends: the log fails its checksum");
   const broken = '{"level":"fatal","err":{"message":"no leader"},"msg":"it can no longer be trusted"}';
-  t.equal(reasonIn([broken]), "it can no longer be trusted: no leader");
+  t.equal(findExitReason([broken]), "it can no longer be trusted: no leader");
   const trace = [
     "/a/b.js:3",
     "    throw new TypeError()",
@@ -93,8 +93,8 @@ t.test("the reason of an end is a sentence, whatever the process wrote", async (
     "TypeError: x is no function",
     "    at f (/a/b.js:3)",
   ];
-  t.equal(reasonIn([info, ...trace, "", "Node.js v24.1.0"]), "TypeError: x is no function");
-  t.equal(reasonIn(["PORT is not valid"]), "PORT is not valid");
-  t.equal(reasonIn([info]), undefined, "a killed process says nothing");
-  t.equal(reasonIn([]), undefined);
+  t.equal(findExitReason([info, ...trace, "", "Node.js v24.1.0"]), "TypeError: x is no function");
+  t.equal(findExitReason(["PORT is not valid"]), "PORT is not valid");
+  t.equal(findExitReason([info]), undefined, "a killed process says nothing");
+  t.equal(findExitReason([]), undefined);
 });

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { nodeCommand } from "../../../cluster/node-process.js";
-import { connectionsMaxOf, descriptorLimitIn } from "../../../src/node/config/connection-limits.js";
+import { connectionsMaxFor, parseDescriptorLimit } from "../../../src/node/config/connection-limits.js";
 import { until } from "../../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
@@ -24,20 +24,20 @@ function limits(soft: string): string {
 }
 
 t.test("the soft limit is what counts of the system's table", (t) => {
-  t.equal(descriptorLimitIn(limits("1024")), 1024);
-  t.equal(descriptorLimitIn(limits("unlimited")), Number.POSITIVE_INFINITY);
-  t.equal(descriptorLimitIn("Max processes 31450"), undefined);
-  t.equal(descriptorLimitIn(""), undefined);
+  t.equal(parseDescriptorLimit(limits("1024")), 1024);
+  t.equal(parseDescriptorLimit(limits("unlimited")), Number.POSITIVE_INFINITY);
+  t.equal(parseDescriptorLimit("Max processes 31450"), undefined);
+  t.equal(parseDescriptorLimit(""), undefined);
   t.end();
 });
 
 t.test("connections take a share of a small limit, and never more than a fixed number", (t) => {
-  t.strictSame(connectionsMaxOf(200), { rest: 75, grpc: 50 });
-  t.strictSame(connectionsMaxOf(1024), { rest: 384, grpc: 256 });
-  t.strictSame(connectionsMaxOf(1_048_576), { rest: 10_000, grpc: 10_000 });
-  t.strictSame(connectionsMaxOf(Number.POSITIVE_INFINITY), { rest: 10_000, grpc: 10_000 });
-  t.strictSame(connectionsMaxOf(undefined), { rest: 1000, grpc: 1000 });
-  t.strictSame(connectionsMaxOf(1), { rest: 1, grpc: 1 }, "0 would be no limit at all");
+  t.strictSame(connectionsMaxFor(200), { rest: 75, grpc: 50 });
+  t.strictSame(connectionsMaxFor(1024), { rest: 384, grpc: 256 });
+  t.strictSame(connectionsMaxFor(1_048_576), { rest: 10_000, grpc: 10_000 });
+  t.strictSame(connectionsMaxFor(Number.POSITIVE_INFINITY), { rest: 10_000, grpc: 10_000 });
+  t.strictSame(connectionsMaxFor(undefined), { rest: 1000, grpc: 1000 });
+  t.strictSame(connectionsMaxFor(1), { rest: 1, grpc: 1 }, "0 would be no limit at all");
   t.end();
 });
 

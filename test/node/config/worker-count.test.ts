@@ -1,5 +1,5 @@
 import t from "tap";
-import { processorsIn, workerCount, workerCountFor } from "../../../src/node/config/worker-count.js";
+import { parseCpuQuota, workerCount, workerCountFor } from "../../../src/node/config/worker-count.js";
 
 const GIBIBYTE = 2 ** 30;
 
@@ -17,9 +17,9 @@ t.test("front processes come with processors that the node does not need itself"
 });
 
 t.test("a container's share of processor time counts", async (t) => {
-  t.equal(processorsIn("150000 100000\n"), 1.5);
-  t.equal(processorsIn("max 100000\n"), Number.POSITIVE_INFINITY);
-  t.equal(processorsIn(""), Number.POSITIVE_INFINITY);
+  t.equal(parseCpuQuota("150000 100000\n"), 1.5);
+  t.equal(parseCpuQuota("max 100000\n"), Number.POSITIVE_INFINITY);
+  t.equal(parseCpuQuota(""), Number.POSITIVE_INFINITY);
 });
 
 t.test("a number that somebody gave counts, but budgets and traces are kept by the node itself", async (t) => {

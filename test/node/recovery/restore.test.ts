@@ -357,7 +357,7 @@ t.test("a directory with anything in it is not restored into", async (t) => {
   await restore(stores, partsOf(bytes), CLUSTER);
   await close(stores);
   const again = directory.open();
-  await t.rejects(restore(again, partsOf(bytes), CLUSTER), /holds something already/);
+  await t.rejects(restore(again, partsOf(bytes), CLUSTER), /is not empty/);
   t.match(survey(again, 1), { configuration: { clusterId: "facade" } });
   await close(again);
 });

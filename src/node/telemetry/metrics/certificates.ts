@@ -1,13 +1,13 @@
 import { Gauge, type Registry } from "prom-client";
 
-/** Whom a certificate is shown to. */
+/** The expiry of the certificate for peers or for callers. */
 export interface CertificateExpiry {
   readonly to: "peers" | "callers";
   /** ms since the epoch. */
   readonly expiresAt: number;
 }
 
-/** @param certificates those in force, read when metrics are */
+/** @param certificates the current ones, read at each scrape */
 export function registerCertificateGauge(registry: Registry, certificates: () => readonly CertificateExpiry[]): void {
   const gauge = new Gauge({
     name: "tls_certificate_expiry_timestamp_seconds",

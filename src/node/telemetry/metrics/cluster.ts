@@ -3,7 +3,7 @@ import type { ClusterView, MemberView } from "../../../api/backend.js";
 
 const ROLES: readonly MemberView["role"][] = ["leader", "follower", "candidate", "learner", "unknown"];
 
-/** Registers gauges of this node's view of the cluster; they are read when metrics are. */
+/** Registers gauges for this node's view of the cluster, read at each scrape. */
 export function registerClusterGauges(registry: Registry, view: () => ClusterView): void {
   const registers = [registry];
   const gauge = (name: string, help: string) => new Gauge({ name, help, registers });
@@ -13,7 +13,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     help: "1 for the role that this node has, 0 for the others.",
     labelNames: ["role"],
     registers,
-    // The first to be collected of those that are set here: it sets them all from one view.
+    // This gauge is collected first, and sets all others from the same view.
     collect: () => {
       const cluster = view();
       setCluster(cluster);
@@ -32,7 +32,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const timeAhead = gauge("cluster_time_ahead_seconds", "How far the cluster's time is ahead of this node's clock.");
   const backup = gauge(
     "backup_timestamp_seconds",
-    "When a backup was last made and found whole, since the epoch; 0 if none was reported.",
+    "When a backup was last made and verified, since the epoch; 0 if none was reported.",
   );
   const match = perMember("raft_member_match_index", "Up to here the member's durable log equals the leader's.");
   const lag = perMember("raft_member_lag_entries", "Entries that the member is behind the leader's last one.");

@@ -4,7 +4,7 @@ import { Gauge, type Registry } from "prom-client";
 const RESOLUTION_MS = 100;
 const NS_PER_MS = 1e6;
 
-/** By the names and in the words of prom-client. Delays count from the call before: the time that the timer was to sleep is no lag. */
+/** prom-client's names and descriptions. A delay includes the timer's own interval, which isn't lag. */
 const GAUGES: readonly (readonly [name: string, help: string, ms: (delays: IntervalHistogram) => number])[] = [
   ["nodejs_eventloop_lag_seconds", "Lag of event loop in seconds.", lateBy(({ mean }) => mean)],
   ["nodejs_eventloop_lag_min_seconds", "The minimum recorded event loop delay.", lateBy(({ min }) => min)],
@@ -30,8 +30,8 @@ function lateBy(ns: (delays: IntervalHistogram) => number): (delays: IntervalHis
 }
 
 /**
- * How late the event loop was since the metrics were read last. prom-client asks a hundred times a second, which is most of what
- * wakes an idle node; its gauges are replaced.
+ * Measures the event loop's lag since the last scrape. Replaces prom-client's gauges, whose hundred samples a second
+ * cause most of an idle node's wakeups.
  */
 export function measureEventLoopLag(registry: Registry): void {
   const delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
@@ -43,7 +43,7 @@ export function measureEventLoopLag(registry: Registry): void {
   };
   const gauges = GAUGES.map(([name, help, ms], place) => {
     registry.removeSingleMetric(name);
-    // The first one sets them all: the others are read after it.
+    // The first gauge is collected first, and sets them all.
     const gauge = new Gauge({ name, help, registers: [registry], ...(place === 0 ? { collect: setAll } : {}) });
     return { gauge, ms };
   });

@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from "prom-client";
 
-/** @param usage read when metrics are */
+/** @param usage read at each scrape */
 export function registerKeyGauges(
   registry: Registry,
   usage: () => { readonly count: number; readonly max: number },

@@ -1,12 +1,12 @@
 import { Counter, Gauge, type Registry } from "prom-client";
 
-/** What became of the lines of the log. */
+/** Counts of dropped and queued log lines. */
 export interface LineCounts {
   readonly dropped: number;
   readonly waiting: number;
 }
 
-/** Registers what is read from the log's output when metrics are. */
+/** Registers metrics for the log's output, read at each scrape. */
 export function registerLogMetrics(registry: Registry, counts: LineCounts): void {
   const registers = [registry];
   let seen = 0;

@@ -7,7 +7,7 @@ import { RangeMetrics } from "./ranges.js";
 import { ReplicaMetrics } from "./replica.js";
 import { StorageMetrics } from "./storage.js";
 
-/** All metrics of one node, in a registry of its own: two nodes in one process do not mix. */
+/** All metrics of one node. Each has its own registry, so that two nodes can share a process. */
 export interface NodeMetrics {
   readonly registry: Registry;
   readonly draws: DrawMetrics;
@@ -18,10 +18,10 @@ export interface NodeMetrics {
   readonly storage: StorageMetrics;
 }
 
-/** As seldom as a timer can be asked for: prom-client's own gauges of the event loop are replaced. */
+/** The longest timer interval, which turns off prom-client's sampling of the event loop. */
 const NEVER_MS = 2 ** 31 - 1;
 
-/** Register the view of the cluster by registerClusterGauges once there is one. */
+/** Call registerClusterGauges later, once there is a view of the cluster. */
 export function createMetrics(): NodeMetrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: NEVER_MS });

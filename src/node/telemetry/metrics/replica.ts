@@ -14,7 +14,7 @@ const TRANSITIONS: readonly Transition["kind"][] = [
 ];
 const DIRECTIONS: readonly SnapshotMoved["direction"][] = ["sent", "fetched"];
 
-/** What the replica and its storage do, counted. Means come from the histograms' _sum and _count. */
+/** Metrics of the replica and its storage. Means come from the histograms' _sum and _count. */
 export class ReplicaMetrics {
   readonly #commandsPerEntry: Histogram;
   readonly #entryDuration: Histogram;
@@ -94,7 +94,7 @@ export class ReplicaMetrics {
       labelNames: ["what"],
       registers,
     });
-    // A series that begins with its first event would not show that one as an increase.
+    // Start at zero, or Prometheus wouldn't see the first event as an increase.
     for (const kind of TRANSITIONS) this.#transitions.labels(kind).inc(0);
     for (const direction of DIRECTIONS) {
       for (const outcome of ["done", "failed"]) this.#snapshots.labels(direction, outcome).inc(0);
@@ -104,7 +104,7 @@ export class ReplicaMetrics {
 
   transition(transition: Transition): void {
     this.#transitions.labels(transition.kind).inc();
-    // Another leader may put others in their places.
+    // A new leader may overwrite these entries.
     if (transition.kind === "leaderChanged") this.#underWay = [];
   }
 

@@ -1,10 +1,10 @@
 import { Gauge, type Registry } from "prom-client";
 import type { SecurityWarning } from "../../../api/backend.js";
 
-/** What a network must not reach without protection. */
+/** The warnings that mean unprotected access over the network. */
 const WATCHED: readonly SecurityWarning["about"][] = ["draws", "peers"];
 
-/** @param notes read when metrics are */
+/** @param notes read at each scrape */
 export function registerSafetyGauge(registry: Registry, notes: () => readonly SecurityWarning[]): void {
   const gauge = new Gauge({
     name: "unprotected_access",

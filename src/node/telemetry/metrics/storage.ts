@@ -1,6 +1,6 @@
 import { Counter, Gauge, type Registry } from "prom-client";
 
-/** What the checks of the files on disk found in order. */
+/** Metrics of the periodic check of the files on disk. */
 export class StorageMetrics {
   readonly #scrubbedBytes: Counter;
   readonly #scrubbedAt: Gauge;
@@ -14,12 +14,12 @@ export class StorageMetrics {
     });
     this.#scrubbedAt = new Gauge({
       name: "storage_scrub_timestamp_seconds",
-      help: "When a directory's tables were last found in order, since the epoch; 0 before the first time.",
+      help: "When a directory's tables last passed their check, since the epoch; 0 before the first time.",
       registers,
     });
   }
 
-  /** A directory was checked to its end. */
+  /** Records that a directory was checked completely. */
   scrubbed(bytes: number): void {
     this.#scrubbedBytes.inc(bytes);
     this.#scrubbedAt.setToCurrentTime();

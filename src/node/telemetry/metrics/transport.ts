@@ -1,6 +1,6 @@
 import { Counter, Gauge, type Registry } from "prom-client";
 
-/** What the peer transport counts, since it was made. */
+/** The peer transport's counters, since it was created. */
 export interface PeerTraffic {
   readonly framesSent: number;
   readonly framesReceived: number;
@@ -22,7 +22,7 @@ const COUNTERS: readonly { readonly name: string; readonly help: string; readonl
   { name: "raft_peer_streams_opened_total", help: "Streams to and from peers that came up.", of: "streamsOpened" },
 ];
 
-/** Registers counters that are read from the transport when metrics are: nothing on the hot path. */
+/** Registers counters that are read from the transport at each scrape, which keeps them off the hot path. */
 export function registerTransportCounters(registry: Registry, traffic: () => PeerTraffic): void {
   const registers = [registry];
   for (const { name, help, of } of COUNTERS) {
