@@ -20,6 +20,7 @@ const AUDITS_WAITING_MAX = 64;
 /** Queries that read much of the journal, or many rows. */
 const LONG_READS: ReadonlySet<Query["kind"]> = new Set(["audit", "export", "gaps", "validation"]);
 const BEGINNING = "The sequences that this cluster begins with are not defined yet.";
+const DISK_FULL = "The node's disk is almost full, and the node stops once it can't write.";
 
 /** What the state holds of the cluster as a whole. */
 type Remembered = Pick<ClusterView, "timeZone" | "lastBackup">;
@@ -36,6 +37,7 @@ export class NodeBackend implements Backend {
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
   readonly #seedIsAwaited: boolean;
   readonly #remembered: Remembered;
+  readonly #isDiskFull: (() => boolean) | undefined;
 
   /** Commands of the node itself that have not been answered. */
   #ownWaiting = 0;
@@ -53,6 +55,7 @@ export class NodeBackend implements Backend {
     /** Calls are refused until it is applied: sequences are defined before it (bootstrap/seeder.ts). */
     readonly seedIsAwaited?: boolean;
     readonly remembered?: Remembered;
+    readonly isDiskFull?: () => boolean;
   }) {
     this.#nodeId = options.nodeId;
     this.#replica = options.replica;
@@ -62,6 +65,7 @@ export class NodeBackend implements Backend {
     this.#seed = options.seed;
     this.#seedIsAwaited = options.seedIsAwaited ?? false;
     this.#remembered = options.remembered ?? { timeZone: "", lastBackup: undefined };
+    this.#isDiskFull = options.isDiskFull;
   }
 
   /**
@@ -175,7 +179,8 @@ export class NodeBackend implements Backend {
 
   cluster(): ClusterView {
     const own = this.#replica.view();
-    const view = this.#isStopAnnounced ? { ...own, ready: false, reason: STOPPING } : own;
+    const reason = this.#isStopAnnounced ? STOPPING : this.#isDiskFull?.() ? DISK_FULL : undefined;
+    const view = reason === undefined ? own : { ...own, ready: false, reason };
     const lastIndex = view.members.find(({ id }) => id === view.leader)?.lastIndex;
     return {
       clusterId: view.clusterId,

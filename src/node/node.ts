@@ -42,7 +42,7 @@ import { watchTypos } from "./tasks/typo-warning.js";
 import { watchYearEnd } from "./tasks/year-end-warning.js";
 import { registerCertificateGauge } from "./telemetry/metrics/certificates.js";
 import { registerClusterGauges } from "./telemetry/metrics/cluster.js";
-import { registerDiskGauges } from "./telemetry/metrics/disk.js";
+import { fullDiskCheck, registerDiskGauges } from "./telemetry/metrics/disk.js";
 import { registerKeyGauges } from "./telemetry/metrics/idempotency-keys.js";
 import { registerLogMetrics } from "./telemetry/metrics/logs.js";
 import { createMetrics, type NodeMetrics } from "./telemetry/metrics/registry.js";
@@ -137,6 +137,7 @@ async function startOn(
     // A joining node does not know whether the founders have a file.
     seedIsAwaited: isDefining || !isFounder || config.timeZone !== "",
     remembered: sequence,
+    isDiskFull: fullDiskCheck(config.dataDir),
   });
   const watches = [watchRanges(metrics.ranges, logger), watchTypos(inner, logger)];
   const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, ...watches);

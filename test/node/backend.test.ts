@@ -2,6 +2,7 @@ import t from "tap";
 import type { MemberView } from "../../src/api/backend.js";
 import { NodeBackend } from "../../src/node/backend.js";
 import { proposed } from "../../src/node/replica-calls.js";
+import { fullDiskCheck } from "../../src/node/telemetry/metrics/disk.js";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
@@ -11,7 +12,7 @@ import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js"
 import { VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
 
 /** What the edges of a node of the virtual cluster see of it. */
-function backendOf({ id, replica, time }: VirtualNode): NodeBackend {
+function backendOf({ id, replica, time }: VirtualNode, isDiskFull = () => false): NodeBackend {
   if (replica === undefined) throw new Error(`node ${id} does not run`);
   const state = openMemoryStateStore({ disk: new MemoryDisk(), nodeId: id, storeId: "0".repeat(32) });
   const machine = new SequenceMachine(state);
@@ -24,6 +25,7 @@ function backendOf({ id, replica, time }: VirtualNode): NodeBackend {
       setBackMs: () => replica.setBackMs,
     }),
     requestDeadlineMs: 10_000,
+    isDiskFull,
     wall: () => time.wall(),
     seed: {
       command: {
@@ -105,4 +107,12 @@ t.test("a new cluster that has not reached its level yet is starting, and asks f
     });
   }
   t.same([...new Set(await Promise.all(refusals))], ["NOT_EXECUTED: The node is still starting."]);
+});
+
+t.test("a node whose disk is almost full is not ready", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const readiness = (freeBytesMin: number) => backendOf(cluster.leader, fullDiskCheck(".", freeBytesMin)).cluster();
+  t.match(readiness(1), { ready: true });
+  t.match(readiness(Number.MAX_SAFE_INTEGER), { ready: false, reason: /disk is almost full/ });
 });

@@ -1,6 +1,10 @@
-import type { StatsFs } from "node:fs";
+import { type StatsFs, statfsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { Gauge, type Registry } from "prom-client";
+
+/** LevelDB needs this much for its next log file and tables. */
+const FREE_BYTES_MIN = 16 * 1024 ** 2;
+const CHECK_INTERVAL_MS = 1000;
 
 const BYTES = [
   {
@@ -15,7 +19,7 @@ const BYTES = [
   },
 ];
 
-/** How much room a node's data has: a node that cannot write stops. */
+/** Registers gauges for the data folder's disk, because a node that can't write stops. */
 export function registerDiskGauges(registry: Registry, dataDir: string): void {
   for (const { name, help, of } of BYTES) {
     new Gauge({
@@ -27,4 +31,23 @@ export function registerDiskGauges(registry: Registry, dataDir: string): void {
       },
     });
   }
+}
+
+/** @returns a cheap check of whether the disk is so full that the node is about to fail */
+export function fullDiskCheck(dataDir: string, freeBytesMin = FREE_BYTES_MIN): () => boolean {
+  let isFull = false;
+  let checkedAt = Number.NEGATIVE_INFINITY;
+  return () => {
+    if (performance.now() - checkedAt < CHECK_INTERVAL_MS) return isFull;
+    checkedAt = performance.now();
+    try {
+      const { blocks, bavail, bsize } = statfsSync(dataDir);
+      // Some network file systems report no size.
+      isFull = blocks > 0 && bavail * bsize < freeBytesMin;
+    } catch {
+      // The stores report a folder that can't be used.
+      isFull = false;
+    }
+    return isFull;
+  };
 }
