@@ -24,20 +24,22 @@ LABEL org.opencontainers.image.title="Folio" \
   org.opencontainers.image.version="0.1.0" \
   org.opencontainers.image.licenses="MIT"
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
-# The data outlive the container; nothing else is written, so that its root may be read-only.
 RUN node --version && groupadd --gid 1000 node && useradd --uid 1000 --gid node node && install -d -o node -g node /data
+# The flag keeps a quiet node fast: docs/performance.md
+RUN printf '#!/bin/sh\nexec node --no-memory-reducer /folio/dist/bin/folio/main.js "$@"\n' > /usr/local/bin/folio && chmod +x /usr/local/bin/folio
 WORKDIR /folio
-ENV NODE_ENV=production HOST=0.0.0.0 DATA_DIR=/data
+# FOLIO_CONTAINER: settings may start with FOLIO_, and commands call the container's own node.
+ENV NODE_ENV=production HOST=0.0.0.0 DATA_DIR=/data FOLIO_CONTAINER=true
 # By its number: Kubernetes cannot tell whether a name is root's (runAsNonRoot).
 USER 1000
-VOLUME /data
+# Nothing else is written, so the root can be read-only.
+VOLUME /data /tmp
 EXPOSE 8080 9090 7070
 # A node that is told to stop hands leadership over and drains first.
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=30s --start-period=30s --retries=3 \
-  CMD ["node", "-e", "require(process.env.TLS_DIR ? 'https' : 'http').get({ port: process.env.PORT || 8080, path: '/livez', rejectUnauthorized: false }, (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"]
-# The flag keeps a quiet node fast: docs/performance.md
-ENTRYPOINT ["node", "--no-memory-reducer", "dist/bin/folio/main.js"]
+  CMD ["node", "-e", "require(process.env.TLS_DIR || process.env.FOLIO_TLS_DIR ? 'https' : 'http').get({ port: process.env.PORT || 8080, path: '/livez', rejectUnauthorized: false }, (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"]
+ENTRYPOINT ["folio"]
 CMD ["node"]
 # Last, so that a new version reuses all layers above.
 COPY --from=build /libraries node_modules

@@ -1,33 +1,30 @@
 # Three nodes:  docker compose up --build
-# Five nodes:   docker compose --env-file cluster/five.env --profile five up --build
-#               with a .env (keys!):  docker compose --env-file .env --env-file cluster/five.env --profile five up --build
-# One address:  docker compose --profile proxy up --build     REST at 127.0.0.1:8000, gRPC at 127.0.0.1:9000
-# Backups:      docker compose --profile backups up --build     with FOLIO_BACKUP_KEY in .env
-# Monitoring:   docker compose --profile monitoring up --build     then http://127.0.0.1:3000     (docs/monitoring.md)
-# Stores:       docker compose --env-file cluster/stores.env --profile stores up --build     (docs/reference/older-services.md#stores)
-#               with a .env (keys!):  docker compose --env-file .env --env-file cluster/stores.env --profile stores up --build
-# Learners:     docker compose up --build --scale learner=2     (docs/operations/containers.md#learners)
+# Five nodes:   docker compose --profile five up -d --wait
+# One address:  docker compose --profile proxy up --build        REST at 127.0.0.1:8000, gRPC at 127.0.0.1:9000
+# Monitoring:   docker compose --profile monitoring up --build   then http://127.0.0.1:3000
+# Learners:     docker compose up --build --scale learner=2
+# Stores:       docker compose --env-file .env --env-file cluster/stores.env --profile stores up --build
 #
-# Compose reads .env by itself only as long as no --env-file is given: with five.env alone its keys would be gone.
-# Growing from three to five, upgrades, backups: docs/operations/containers.md#containers
+# Put keys and settings into .env. Upgrades, backups and TLS: docs/operations/containers.md#compose
 #
-# A cluster is founded by the members that PEERS names at its very first start. REST is on 127.0.0.1:8080, 8081, ...,
-# gRPC on 127.0.0.1:9090, 9091, ...; learners take the next free ones of 8090 to 8099 and 9100 to 9109.
-# Without FOLIO_ADMIN_API_KEYS no caller can change definitions, reset counters or change the membership.
+# REST is on 127.0.0.1:8080, 8081, ..., gRPC on 127.0.0.1:9090, 9091, ...
 name: folio
 
 x-logging: &logging
   driver: json-file
   options: { max-size: 10m, max-file: "3" }
 
+x-env-file: &env-file
+  - { path: .env, required: false }
+
 x-node: &node
   image: folio:local
-  # folio-1 builds it for all: several services would build it at the same time, and take its name from each other.
+  # Only folio-1 builds it: concurrent builds would take the tag from each other.
   pull_policy: never
   init: true
   restart: unless-stopped
   logging: *logging
-  # Nothing is written but to volumes. /tmp is one, since `docker compose cp` takes no backup out of a tmpfs.
+  env_file: *env-file
   read_only: true
   configs:
     - source: sequences
@@ -39,187 +36,229 @@ x-node: &node
       - CMD
       - node
       - -e
-      - "require('http').get('http://127.0.0.1:8080/ready', (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"
+      - "require(process.env.TLS_DIR || process.env.FOLIO_TLS_DIR ? 'https' : 'http').get({ host: '127.0.0.1', port: 8080, path: '/ready', rejectUnauthorized: false }, (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"
     interval: 5s
-    # Where a machine is busy, Node alone takes seconds to start, and a node to be ready takes a minute.
+    # On a busy machine, Node takes seconds to start, and a node up to a minute to be ready.
     timeout: 30s
     start_period: 120s
     retries: 3
 
 x-settings: &settings
-  LOG_LEVEL: ${FOLIO_LOG_LEVEL:-info}
-  LOG_REQUESTS: ${FOLIO_LOG_REQUESTS:-false}
-  API_KEYS: ${FOLIO_API_KEYS:-}
-  ADMIN_API_KEYS: ${FOLIO_ADMIN_API_KEYS:-}
-  MONITORING_KEYS: ${FOLIO_MONITORING_KEYS:-}
-  TRUSTED_PROXIES: ${FOLIO_TRUSTED_PROXIES:-}
-  ORDERS_ENABLED: ${FOLIO_ORDERS_ENABLED:-false}
-  # The proxy checks /ready twice a second.
-  SHUTDOWN_DRAIN_MS: ${FOLIO_SHUTDOWN_DRAIN_MS:-1000}
-  HOLD_LEVEL: ${FOLIO_HOLD_LEVEL:-false}
-
-x-environment: &environment
-  <<: *settings
-  # Only here: stock and stores use the same port numbers for other things.
-  USERS_PORT: ${FOLIO_USERS_PORT:-}
-  ORDERS_PORT: ${FOLIO_ORDERS_PORT:-}
-  AUDIT_LOGS_PORT: ${FOLIO_AUDIT_LOGS_PORT:-}
+  # Fixed, because .env may also be used for a node outside of a container.
+  HOST: 0.0.0.0
+  PORT: "8080"
+  GRPC_PORT: "9090"
+  PEER_PORT: "7070"
+  DATA_DIR: /data
   SEQUENCES_FILE: /etc/folio/sequences.yaml
-  PEERS: ${FOLIO_PEERS:-1=folio-1:7070,2=folio-2:7070,3=folio-3:7070}
+  AUTO_REJOIN: ${AUTO_REJOIN:-true}
+  # The proxy checks /ready twice a second.
+  SHUTDOWN_DRAIN_MS: ${SHUTDOWN_DRAIN_MS:-1000}
+  # These can also come from the shell or an --env-file.
+  FOLIO_API_KEYS:
+  FOLIO_ADMIN_API_KEYS:
+  FOLIO_MONITORING_KEYS:
+  FOLIO_TRUSTED_PROXIES:
+  FOLIO_LOG_LEVEL:
+  FOLIO_LOG_REQUESTS:
+  FOLIO_SHUTDOWN_DRAIN_MS:
+  FOLIO_HOLD_LEVEL:
+  FOLIO_ORDERS_ENABLED:
+  FOLIO_USERS_PORT:
+  FOLIO_ORDERS_PORT:
+  FOLIO_AUDIT_LOGS_PORT:
 
-x-learning: &learning
+x-voter: &voter
+  <<: *settings
+  VOTER: "true"
+  LEAVE: "false"
+  # These nodes create the cluster. The others join it.
+  PEERS: ${FOLIO_PEERS:-1=folio-1:7070,2=folio-2:7070,3=folio-3:7070}
+  # If the first three lose their volumes, they find these and don't create a second cluster.
+  JOIN: folio-4:7070,folio-5:7070
+
+x-learner: &learner
   <<: *settings
   NODE_ID: auto
-  JOIN: ${FOLIO_JOIN:-folio-1:7070,folio-2:7070,folio-3:7070}
   VOTER: "false"
+  LEAVE: "false"
+  PEERS: ""
+  JOIN: ${FOLIO_JOIN:-folio-1:7070,folio-2:7070,folio-3:7070}
+  # Only voters open the ports of older services: stock and stores use the same numbers for other things.
+  USERS_PORT: ""
+  ORDERS_PORT: ""
+  AUDIT_LOGS_PORT: ""
+  INVENTORY_PORT: ""
+  INVENTORY_METRICS_PORT: ""
+  FOLIO_USERS_PORT: ""
+  FOLIO_ORDERS_PORT: ""
+  FOLIO_AUDIT_LOGS_PORT: ""
+  FOLIO_INVENTORY_PORT: ""
+  FOLIO_INVENTORY_METRICS_PORT: ""
 
-x-beside: &beside
+x-shop: &shop
   <<: *node
   profiles: [stores]
   depends_on: [folio-1, folio-2, folio-3]
 
 services:
+  # /tmp is a volume, because `docker compose cp` can't read a tmpfs. /tls is an empty one unless FOLIO_CERTS is set.
   folio-1:
     <<: *node
     build: .
     environment:
-      <<: *environment
+      <<: *voter
       NODE_ID: "1"
       ADVERTISE_ADDRESS: folio-1
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}0:8080", "127.0.0.1:9090:9090"]
-    volumes: ["folio-1:/data", /tmp]
+    volumes: ["folio-1:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-1:}/tls"]
 
   folio-2:
     <<: *node
     environment:
-      <<: *environment
+      <<: *voter
       NODE_ID: "2"
       ADVERTISE_ADDRESS: folio-2
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}1:8080", "127.0.0.1:9091:9090"]
-    volumes: ["folio-2:/data", /tmp]
+    volumes: ["folio-2:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-2:}/tls"]
 
   folio-3:
     <<: *node
     environment:
-      <<: *environment
+      <<: *voter
       NODE_ID: "3"
       ADVERTISE_ADDRESS: folio-3
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}2:8080", "127.0.0.1:9092:9090"]
-    volumes: ["folio-3:/data", /tmp]
+    volumes: ["folio-3:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-3:}/tls"]
 
   folio-4:
     <<: *node
     profiles: [five]
     environment:
-      <<: *environment
+      <<: *voter
       NODE_ID: "4"
       ADVERTISE_ADDRESS: folio-4
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}3:8080", "127.0.0.1:9093:9090"]
-    volumes: ["folio-4:/data", /tmp]
+    volumes: ["folio-4:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-4:}/tls"]
 
   folio-5:
     <<: *node
     profiles: [five]
     environment:
-      <<: *environment
+      <<: *voter
       NODE_ID: "5"
       ADVERTISE_ADDRESS: folio-5
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}4:8080", "127.0.0.1:9094:9090"]
-    volumes: ["folio-5:/data", /tmp]
+    volumes: ["folio-5:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-5:}/tls"]
 
-  # As many as --scale says, ten at most (the ports below), none without it: every `up` of all services says it. They hold
-  # all data, serve reads and forward draws; they never vote, so the quorum stays as small as it is.
+  # None without --scale, and at most ten (the ports below). They serve reads and forward draws, but never vote.
   learner:
     <<: *node
-    # Learners stop first: then there is a cluster that removes them.
+    # Learners stop first, while the cluster can still remove them.
     depends_on: [folio-1, folio-2, folio-3]
     deploy:
       replicas: 0
     environment:
-      <<: *settings
-      NODE_ID: auto
+      <<: *learner
       ADVERTISE_ADDRESS: auto
-      JOIN: ${FOLIO_JOIN:-folio-1:7070,folio-2:7070,folio-3:7070}
-      VOTER: "false"
       LEAVE: "true"
-    # Each container has the image's own anonymous volume for its data: they are copies, and never shared.
-    volumes: [/tmp]
+    # Each container keeps its data in its own anonymous volume.
+    volumes: [/tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls"]
     ports: ["127.0.0.1:8090-8099:8080", "127.0.0.1:9100-9109:9090"]
 
-  # Stock where callers of the old inventory system look for it: its centre, and four stores with their pages. The nodes above
-  # make way for them by cluster/stores.env.
+  # Stock and four stores, on the ports the old inventory system used. cluster/stores.env moves the nodes above to other ports.
   stock:
-    <<: *beside
+    <<: *shop
     environment:
-      <<: *learning
+      <<: *learner
       ADVERTISE_ADDRESS: stock
       INVENTORY_PORT: "8081"
       INVENTORY_METRICS_PORT: "9080"
     ports: ["127.0.0.1:8081:8081", "127.0.0.1:9080:9080"]
-    volumes: ["stock:/data", /tmp]
+    volumes: ["stock:/data", /tmp, *learner-certificate]
     networks: { default: { aliases: [inventory-management-system] } }
 
   store-s1:
-    <<: *beside
+    <<: *shop
     environment:
-      <<: *learning
+      <<: *learner
       ADVERTISE_ADDRESS: store-s1
       STORE_ID: s1
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8083:8083", "127.0.0.1:3010:3010"]
-    volumes: ["store-s1:/data", /tmp]
+    volumes: ["store-s1:/data", /tmp, *learner-certificate]
 
   store-s2:
-    <<: *beside
+    <<: *shop
     environment:
-      <<: *learning
+      <<: *learner
       ADVERTISE_ADDRESS: store-s2
       STORE_ID: s2
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8084:8083", "127.0.0.1:3011:3010"]
-    volumes: ["store-s2:/data", /tmp]
+    volumes: ["store-s2:/data", /tmp, *learner-certificate]
 
   store-s3:
-    <<: *beside
+    <<: *shop
     environment:
-      <<: *learning
+      <<: *learner
       ADVERTISE_ADDRESS: store-s3
       STORE_ID: s3
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8085:8083", "127.0.0.1:3012:3010"]
-    volumes: ["store-s3:/data", /tmp]
+    volumes: ["store-s3:/data", /tmp, *learner-certificate]
 
   store-s4:
-    <<: *beside
+    <<: *shop
     environment:
-      <<: *learning
+      <<: *learner
       ADVERTISE_ADDRESS: store-s4
       STORE_ID: s4
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8086:8083", "127.0.0.1:3013:3010"]
-    volumes: ["store-s4:/data", /tmp]
+    volumes: ["store-s4:/data", /tmp, *learner-certificate]
 
-  # One a day, of which the newest seven stay; docs/operations/containers.md#back-up-the-containers
+  # Keeps seven daily backups; docs/operations/containers.md#back-up-and-restore
   backup:
     image: folio:local
     pull_policy: never
     init: true
     profiles: [backups]
-    # The first one ends it where no node answers yet.
+    # It exits if its first backup fails, for example because no node is up yet.
     restart: unless-stopped
     logging: *logging
     read_only: true
     command: [backup, /data, --every, 24h, --keep, "7"]
     healthcheck: { disable: true }
+    env_file: *env-file
     environment:
-      FOLIO_SERVER: http://folio-1:8080,http://folio-2:8080,http://folio-3:8080
-      # An administrator's.
+      FOLIO_SERVER: folio-1:8080,folio-2:8080,folio-3:8080
+      # Default: the first of ADMIN_API_KEYS.
       FOLIO_API_KEY: ${FOLIO_BACKUP_KEY:-}
-    volumes: ["backups:/data", /tmp]
+    volumes: ["backups:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/ca.crt:}/tls/ca.crt"]
+
+  # For `cluster/compose.sh restore`, which stops the nodes first.
+  restore:
+    image: folio:local
+    pull_policy: never
+    profiles: [restore]
+    logging: *logging
+    network_mode: none
+    read_only: true
+    command: [restore, --help]
+    healthcheck: { disable: true }
+    volumes:
+      - backups:/backups:ro
+      - folio-1:/data
+      - folio-2:/nodes/2
+      - folio-3:/nodes/3
+      - folio-4:/nodes/4
+      - folio-5:/nodes/5
+      - /tmp
 
   # One address for all nodes; docs/operations/containers.md#one-address-for-all-nodes
   proxy:
@@ -278,12 +317,15 @@ services:
       - "alloy:/var/lib/alloy/data"
 
 configs:
-  # What a new cluster begins with; docs/configuration.md#sequences-from-the-start
+  # The sequences of a new cluster; docs/configuration.md#sequences-from-the-start
   sequences:
-    file: ${FOLIO_SEQUENCES_FILE:-./cluster/sequences.yaml}
+    file: ${FOLIO_SEQUENCES_FILE:-${SEQUENCES_FILE:-./cluster/sequences.yaml}}
 
 volumes:
+  # Compose never deletes an external volume, but doesn't create it either.
   backups:
+    name: ${COMPOSE_PROJECT_NAME}_backups
+    external: ${FOLIO_KEEP_BACKUPS:-false}
   folio-1:
   folio-2:
   folio-3:

@@ -15,7 +15,6 @@ import { join } from "./join.js";
 import { type EnduranceOptions, enduranceHelp, parseEnduranceOptions } from "./options.js";
 import { orders } from "./orders.js";
 import { hasOwnNetwork, runInOwnNetwork } from "./own-network.js";
-import { pods } from "./pods.js";
 import { restart } from "./restart.js";
 import { scale } from "./scale.js";
 import type { Findings, Scenario } from "./scenario.js";
@@ -26,7 +25,7 @@ import { portsFrom, runScenario } from "./workshop.js";
 
 const scenarios: readonly Scenario[] = [
   ...[draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials],
-  ...[scale, cutOff, pods],
+  ...[scale, cutOff],
 ];
 
 function write(text: string): void {

@@ -9,7 +9,7 @@ export function hasOwnNetwork(): boolean {
 }
 
 /** How a program is run in a network namespace of its own, where it may do what else only root may. */
-export const inOwnNetwork = { env: { [MARK]: "own" }, within: ["unshare", "--map-root-user", "--net"] } as const;
+const inOwnNetwork = { env: { [MARK]: "own" }, within: ["unshare", "--map-root-user", "--net"] } as const;
 
 /** Runs this very program once more, there. @returns the exit code */
 export function runInOwnNetwork(): Promise<number> {

@@ -17,6 +17,8 @@ if (parameters.length === 1 && parameters[0] === "--version") {
   // Print the version without loading any command.
   process.stdout.write(`${version}\n`);
 } else {
+  if (process.env["FOLIO_CONTAINER"] === "true")
+    (await import("./serve/container-env.js")).adaptToContainer(process.env);
   const { runFolio } = await import("./commands.js");
   const code = await runFolio(version, parameters);
   // A successful command may have set its own exit code.

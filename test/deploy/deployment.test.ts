@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import t from "tap";
-import { centrePorts, localPorts, storePorts } from "../../cluster/ports.js";
+import { inventoryPorts, localPorts, storePorts } from "../../cluster/ports.js";
 import { backupCommand } from "../../src/cli/backup/backup.js";
 import { readSequencesFile } from "../../src/node/bootstrap/sequences-file.js";
 import { loadConfig, variableNames } from "../../src/node/config/config.js";
@@ -63,7 +63,7 @@ for (const { title, nodes, size } of clusters) {
   });
 
   t.test(`${title}: every variable is one that a node reads`, (t) => {
-    const known: readonly string[] = [...variableNames, "NODE_ENV"];
+    const known: readonly string[] = [...variableNames, "NODE_ENV", "FOLIO_CONTAINER", "FOLIO_SERVER"];
     for (const [name, node] of nodes) {
       const unknown = Object.keys(environmentOf(node)).filter((variable) => !known.includes(variable));
       t.strictSame(unknown, [], name);
@@ -82,13 +82,13 @@ for (const { title, nodes, size } of clusters) {
 
   t.test(`${title}: each node has a volume of its own, time to stop, and a check of its readiness`, (t) => {
     for (const [name, node] of nodes) {
-      t.strictSame(node.volumes, [`${name}:/data`, "/tmp"]);
+      t.strictSame(node.volumes, [`${name}:/data`, "/tmp", "/tls"]);
       t.equal(node.read_only, true, "nothing else is written");
       t.ok(name in three.volumes, "the volume is declared");
       t.match(node.stop_grace_period, /^[1-9]\d+s$/);
       t.equal(node.restart, "unless-stopped");
       const port = loadConfig(environmentOf(node)).port;
-      t.match(node.healthcheck.test.join(" "), `http://127.0.0.1:${port}/ready'`);
+      t.match(node.healthcheck.test.join(" "), `port: ${port}, path: '/ready'`);
     }
     t.end();
   });
@@ -100,7 +100,7 @@ t.test("stores and their centre are published where callers of the old system lo
   const stock = all.filter(([, { profiles }]) => profiles !== undefined);
   const published = (nodes: readonly [string, ComposeNode][]) =>
     nodes.flatMap(([, { ports }]) => ports.map((port) => Number(port.split(":")[1])));
-  const { stock: centre, metrics } = centrePorts(0);
+  const { stock: centre, metrics } = inventoryPorts(0);
   const stores = [1, 2, 3, 4].flatMap((place) => Object.values(storePorts(place, 0)));
   t.strictSame(published(stock), [centre, metrics, ...stores]);
   t.equal(new Set(published(all)).size, published(all).length, "nobody has the port of another one");
@@ -116,7 +116,7 @@ t.test("stores and their centre are published where callers of the old system lo
       inside,
       name,
     );
-    t.strictSame(node.volumes, [`${name}:/data`, "/tmp"], "what a store sold outlives its container");
+    t.strictSame(node.volumes, [`${name}:/data`, "/tmp", "/tls"], "what a store sold outlives its container");
   }
   t.end();
 });
@@ -129,10 +129,10 @@ t.test("the backups of each day are a command that folio knows, of all founders,
   command.action(() => undefined);
   await command.parseAsync([folder, ...options], { from: "user" });
   t.match(command.opts(), { every: 24 * 3_600_000, keep: 7 });
-  t.strictSame(service?.volumes, [`backups:${folder}`, "/tmp"]);
+  t.strictSame(service?.volumes, [`backups:${folder}`, "/tmp", "/tls/ca.crt"]);
   t.equal(folder, imageEnvironment()["DATA_DIR"], "there the image's user may write");
   const { port } = loadConfig({});
-  const founders = startedBy(three, undefined).map(([founder]) => `http://${founder}:${port}`);
+  const founders = startedBy(three, undefined).map(([founder]) => `${founder}:${port}`);
   t.equal(service?.environment["FOLIO_SERVER"], founders.join(","));
   t.strictSame(service?.profiles, ["backups"]);
 });
@@ -177,9 +177,9 @@ t.test("--scale learner=N starts learners that ask any founder to let them in an
   );
   t.equal(config.advertiseAddress, "172.18.0.7", "the container's own address: its name means all of them");
   t.strictSame(learner.depends_on, founders, "they stop before those who remove them");
-  t.strictSame(learner.volumes, ["/tmp"], "a named volume would be shared by all of them");
+  t.strictSame(learner.volumes, ["/tmp", "/tls"], "a named volume would be shared by all of them");
   t.match(learner.stop_grace_period, /^[1-9]\d+s$/);
-  const known: readonly string[] = [...variableNames, "NODE_ENV"];
+  const known: readonly string[] = [...variableNames, "NODE_ENV", "FOLIO_CONTAINER", "FOLIO_SERVER"];
   t.strictSame(
     Object.keys(environmentOf(learner)).filter((variable) => !known.includes(variable)),
     [],
@@ -214,29 +214,16 @@ t.test("docs/operations/containers.md walks through scaling with the ports and v
   t.end();
 });
 
-t.test("what is documented for Compose names services that there are, and loses no .env", (t) => {
-  const guide = read("docs/operations/containers.md");
-  const commands = guide.split("\n").filter((line) => line.startsWith("docker compose "));
-  t.ok(commands.length > 15);
-  for (const command of commands) {
-    for (const [name] of command.matchAll(/\bfolio-\d\b(?!\.|:)/g)) t.ok(name in five.services, command);
-    if (command.includes("exec "))
-      t.match(
-        command,
-        instructions("ENTRYPOINT")
-          .join()
-          .replaceAll(/"--[a-z-]+", |[[\]",]/g, ""),
-        command,
-      );
-    if (command.includes("cluster/five.env")) t.match(command, "--env-file .env --env-file cluster/five.env", command);
+t.test("a copy of .env.example with all its settings suits every node", async (t) => {
+  const dotEnv = parseEnv(read(".env.example").replaceAll(/^#(?=[A-Z_]+=)/gm, "")) as NodeJS.ProcessEnv;
+  const nodes = Object.entries(compose({}).services).filter(([, { environment }]) => environment?.["NODE_ID"]);
+  t.equal(nodes.length, 11);
+  for (const [name, node] of nodes) {
+    const { nodeId, host, dataDir, peers, ...config } = loadConfig(environmentOf(node, dotEnv), container);
+    const own = loadConfig(environmentOf(node), container);
+    t.same([nodeId, host, dataDir, peers], [own.nodeId, own.host, own.dataDir, own.peers], name);
+    t.match(config, { timeZone: "Europe/Berlin", autoCreate: false, apiKeys: [{ name: "erp" }] }, name);
   }
-  // Compose reads .env by itself only as long as no other file is named.
-  for (const file of ["docker-compose.yml", "cluster/five.env"])
-    t.match(read(file), "--env-file .env --env-file cluster/five.env");
-  const [, first, last] = /:(\d+)-(\d+):/.exec(learner?.ports[0] ?? "") ?? [];
-  t.equal(Number(last) - Number(first) + 1, 10);
-  t.match(guide, "The Compose file supports up to ten");
-  t.end();
 });
 
 t.test("no key is built in: without one, administrators are refused; nothing is open that nobody asked for", (t) => {
@@ -257,7 +244,7 @@ t.test("what .env says of proxies, monitoring and orders reaches every node", (t
   const told = { TRUSTED_PROXIES: "172.16.0.0/12", MONITORING_KEYS: "watch-key", ORDERS_ENABLED: "true" };
   const file = compose(Object.fromEntries(Object.entries(told).map(([name, value]) => [`FOLIO_${name}`, value])));
   for (const [name, node] of [...startedBy(file, "five"), ["learner", file.services["learner"]] as const]) {
-    t.match(node?.environment, told, name);
+    t.match(node && environmentOf(node), told, name);
   }
   t.end();
 });
@@ -328,11 +315,12 @@ t.test("the image runs `folio node` without privileges, stops by SIGTERM and kee
   const images = instructions("FROM");
   t.strictSame(images, ["node:24-bookworm-slim AS build", "debian:bookworm-slim"], "npm and compilers stay behind");
   t.match(instructions("COPY").join("\n"), "--from=build /usr/local/bin/node /usr/local/bin/node");
-  t.strictSame(instructions("ENTRYPOINT"), [`["node", "--no-memory-reducer", "${bin.folio}"]`]);
+  t.strictSame(instructions("ENTRYPOINT"), ['["folio"]']);
+  t.match(instructions("RUN").join("\n"), `exec node --no-memory-reducer /folio/${bin.folio} "$@"`);
   t.strictSame(instructions("CMD"), ['["node"]']);
   t.strictSame(instructions("USER"), ["1000"], "Kubernetes verifies numbers alone");
   t.strictSame(instructions("STOPSIGNAL"), ["SIGTERM"]);
-  t.strictSame(instructions("VOLUME"), [imageEnvironment()["DATA_DIR"]]);
+  t.strictSame(instructions("VOLUME"), [`${imageEnvironment()["DATA_DIR"]} /tmp`]);
   t.match(instructions("HEALTHCHECK")[0], "/livez'");
   t.match(instructions("RUN").join("\n"), "npm ci --omit=dev --ignore-scripts && mv node_modules /libraries");
   t.ok(instructions("COPY").includes("--from=build /libraries node_modules"));
@@ -352,6 +340,11 @@ t.test("the Node of the image still gets security fixes: once this fails, take t
   const [, major = ""] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
   t.ok(Date.parse(FIXED_UNTIL[major] ?? "") > Date.now(), `Node ${major} has reached its end`);
   t.end();
+});
+
+t.test("chart and package have one version", async (t) => {
+  const { version } = JSON.parse(read("package.json")) as { readonly version: string };
+  t.match(read("cluster/kubernetes/chart/Chart.yaml"), `\nversion: ${version}\nappVersion: ${version}\n`);
 });
 
 t.test("docs/configuration.md says of every variable what it means, and of no other", (t) => {

@@ -38,9 +38,15 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "", line: /^[A-Z_]+=.* folio node$/, ...STEPS },
   {
     page: "docs/operations/containers.md",
-    line: /^(docker|chmod) /,
+    line: /^(docker |cluster\/compose.sh |echo FOLIO_)/,
     test: "test/deploy/containers/page.ts",
-    word: "commandBlocksOf(PAGE)",
+    word: "page.unused",
+  },
+  {
+    page: "docs/operations/containers.md",
+    line: /^(helm|kubectl|for node|folio certs) /,
+    test: "test/deploy/kubernetes/page.ts",
+    word: "page.unused",
   },
   {
     page: "docs/operations/containers.md",

@@ -1,27 +1,38 @@
-# The image, where your machines find it.
+# The image, as your machines pull it.
 image: folio:local
-# Ids of the nodes that vote, from 1 on: three or five.
-voters: [1, 2, 3]
-# Of each node.
+# How many nodes vote: 3 or 5 (1 and 7 work too). Unset: 3, or as many as the older value `voters` lists.
+replicas: null
+# For each node.
 storage: 10Gi
 memory: 2Gi
-# Variables of docs/configuration.md. Keys belong into the secret that has the release's name; API_KEYS must be there.
+# Variables of docs/configuration.md. Keys belong in the secret that has the release's name, which must have API_KEYS.
 # USERS_PORT, ORDERS_PORT, AUDIT_LOGS_PORT and INVENTORY_PORT also become ports of the service.
 settings:
   LOG_LEVEL: info
-  # Services route callers to a stopping pod for a moment longer.
+  # Services route clients to a stopping pod for a moment longer.
   SHUTDOWN_DRAIN_MS: 5000
-# true: nodes speak TLS with each other, with certificates in the secrets RELEASE-node-1, -2, -3 and -auto.
-# With TLS_DIR: /tls among the settings they show them to callers, too.
+# The sequences of a new cluster, as text: --set-file sequences=sequences.yaml
+sequences: ""
+# true: nodes use TLS with each other, with certificates in the secrets RELEASE-node-1, -2, ... and -auto.
+# With TLS_DIR: /tls in the settings, clients use TLS too.
 tls: false
-# At most so many nodes that do not vote, as the load asks for; 0: none.
+# The most learners that the autoscaler may start; 0: none.
 learners: 0
-# A backup at these times, by cron's rules; "": none. Needs an administrator's key as FOLIO_API_KEY in the secret RELEASE-backup.
+# The backups' volume, RELEASE-backups, survives upgrades and `helm uninstall`.
 backups:
+  # As in cron; "": no backups. They use the first of ADMIN_API_KEYS, or FOLIO_API_KEY in the secret RELEASE-backup.
   schedule: ""
   keep: 7
   storage: 20Gi
-# The ingress host name, with its certificate in the secret RELEASE-ingress; "": no ingress.
+# `helm install` restores from the backups' volume if safetyDistance is set. Upgrades ignore these values.
+restore:
+  # How many numbers each counter skips: more than any sequence has drawn since the backup.
+  safetyDistance: null
+  # A file in that volume; "": the newest.
+  file: ""
+  # false: the backup's API keys are revoked.
+  keepKeys: false
+# The ingress's host name, with its certificate in the secret RELEASE-ingress; "": no ingress.
 host: ""
-# true: for the Prometheus operator.
+# true: a ServiceMonitor for the Prometheus operator.
 monitoring: false

@@ -16,7 +16,7 @@ function docker(...parameters: readonly string[]) {
   return { ok: status === 0, text: stdout?.trim() ?? "" };
 }
 
-/** Why the page cannot be tried here; undefined: it can. Some of its commands delete volumes, so nobody else's may be there. */
+/** Why the page cannot be tried here; undefined: it can. Some of its commands delete volumes, so the engine must have no other Folio. */
 export async function whyNotHere(): Promise<string | undefined> {
   if (!docker("version", "--format", "{{.Server.Version}}").ok) return "no Docker engine answers here";
   if (!docker("compose", "version").ok) return "there is no Compose beside Docker here";
@@ -32,15 +32,14 @@ export async function whyNotHere(): Promise<string | undefined> {
   return undefined;
 }
 
-/** Volumes of the project's containers, also those without a name, which nobody knows once their containers are gone. */
-export function volumesInUse(): readonly string[] {
+const seenVolumes = new Set<string>();
+
+/** Notes the containers' volumes for the teardown: Compose forgets unnamed ones when it removes a container. */
+export function noteVolumes(): void {
   const ids = docker("ps", "--all", "--quiet", "--filter", LABEL).text.split("\n").filter(Boolean);
-  const names = "{{range .Mounts}}{{println .Name}}{{end}}";
-  return ids.length === 0
-    ? []
-    : docker("inspect", "--format", names, ...ids)
-        .text.split(/\s+/)
-        .filter(Boolean);
+  if (ids.length === 0) return;
+  const { text } = docker("inspect", "--format", "{{range .Mounts}}{{println .Name}}{{end}}", ...ids);
+  for (const name of text.split(/\s+/).filter(Boolean)) seenVolumes.add(name);
 }
 
 /** The ids of a service's running containers. */
@@ -55,24 +54,29 @@ export function imageOf(container: string): string {
   return docker("inspect", "--format", "{{.Image}}", container).text;
 }
 
-/** Those that are there. */
-export function removeVolumes(names: Iterable<string>): void {
-  const there = new Set(docker("volume", "ls", "--quiet").text.split("\n"));
-  const left = [...names].filter((name) => there.has(name));
-  if (left.length > 0) docker("volume", "rm", ...left);
-}
-
-/** What a reader has cloned, as far as Docker looks at it, with keys; whatever runs in it ends with the test. */
-export function clonedFolder(t: Test, adminKey: string): string {
+/** A clone, as far as Docker needs it, with `settings` added to .env.example. Its containers and volumes end with the test. */
+export function clonedFolder(t: Test, settings: string): string {
   const folder = mkdtempSync(join(tmpdir(), "folio-containers-"));
   const copied = readFileSync(join(root, ".dockerignore"), "utf8").match(/(?<=^!).+$/gm) ?? [];
   for (const name of [...copied, ".dockerignore", "Dockerfile", "docker-compose.yml"]) {
     cpSync(join(root, name), join(folder, name), { recursive: true });
   }
-  writeFileSync(join(folder, ".env"), `FOLIO_ADMIN_API_KEYS=${adminKey}\nFOLIO_BACKUP_KEY=${adminKey}\n`);
+  writeFileSync(join(folder, ".env"), readFileSync(join(root, ".env.example"), "utf8") + settings);
   t.teardown(() => {
-    const all = ["--profile", "*", "down", "--volumes", "--remove-orphans", "--timeout", "5"];
+    const all = ["--profile", "*", "down", "--volumes", "--remove-orphans", "--timeout", "1"];
     spawnSync("docker", ["compose", ...all], { cwd: folder, stdio: "ignore" });
+    docker("volume", "rm", "--force", `${PROJECT}_backups`, ...seenVolumes);
+    // The certificates belong to root.
+    docker(
+      "run",
+      "--rm",
+      "--user=0",
+      `--volume=${folder}:/clone`,
+      "--entrypoint=rm",
+      "folio:local",
+      "-rf",
+      "/clone/certs",
+    );
     rmSync(folder, { recursive: true, force: true });
   });
   return folder;

@@ -1,167 +1,190 @@
-import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, readFileSync } from "node:fs";
+import { appendFileSync, readdirSync } from "node:fs";
+import { get, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { localPorts } from "../../../cluster/ports.js";
-import { FolioClient } from "../../../src/client/index.js";
-import { serves, until } from "../../cluster/harness/wait.js";
-import { commandBlocksOf, root } from "../../docs/page.js";
-import { clonedFolder, imageOf, removeVolumes, runningOf, volumesInUse, whyNotHere } from "./engine.js";
+import { serves } from "../../cluster/harness/wait.js";
+import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
+import { clonedFolder, imageOf, noteVolumes, runningOf, whyNotHere } from "./engine.js";
 
-// The commands for containers of docs/operations/containers.md, typed into a real Docker engine as they stand there.
+// Types the Compose commands of docs/operations/containers.md into a real Docker engine.
 
-const PAGE = "docs/operations/containers.md";
-const ADMIN_KEY = "an-administrators-key";
-const FOUNDERS = [1, 2, 3];
-
-const blocks = commandBlocksOf(PAGE)
-  .map((block) => block.map(({ line }) => line).filter((line) => /^(FOLIO_API_KEY=KEY )?(docker|chmod) /.test(line)))
-  .filter((block) => block.length > 0);
-
-/** The block that holds this text. */
-function block(part: string): readonly string[] {
-  const found = blocks.filter((lines) => lines.join("\n").includes(part));
-  if (found.length !== 1) throw new Error(`${found.length} blocks of ${PAGE} have ${part}`);
-  return found[0] ?? [];
-}
-
-const LEARNERS = block("up --build --scale");
-/** In an order in which each finds three nodes that vote, and leaves them. */
-const BLOCKS = {
-  repair: block("repair --rejoin"),
-  backup: block("backup /tmp/folio.backup"),
-  upgrade: block("docker compose build"),
-  restore: block("restore /tmp/folio.backup"),
-  recover: block("recover --new-cluster"),
-};
-const GROWTH = block("members add 4");
+const page = new PageCommands("Compose");
+const THREE = [1, 2, 3];
+/** In both spellings. Timeouts are long, because tests share the machine. */
+const SETTINGS = `ADMIN_API_KEYS=operations: ${ADMIN_KEY}
+FOLIO_API_KEYS=${CLIENT_KEY}
+FOLIO_TIME_ZONE=Europe/Berlin
+AUTO_CREATE=false
+ELECTION_TIMEOUT_MS=2000
+HEARTBEAT_MS=200
+SHUTDOWN_DRAIN_MS=3000
+`;
+const TLS_SETTINGS = "FOLIO_CERTS=./certs\nPEER_TLS_DIR=/tls\nTLS_DIR=/tls\nTLS_OPTIONAL=true\n";
 
 const rest = (id: number) => `http://127.0.0.1:${localPorts(id).rest}`;
 
-/** What a reader does in this folder. */
-class Reader {
-  readonly #t: Test;
-  readonly #folder: string;
-  /** Whatever its containers ever had. */
-  readonly #volumes: Set<string>;
-  #drawn = 0;
+/** One attempt, on a new connection. @returns the counter, or what went wrong */
+async function draw(id: number, prefix = "SG", key = CLIENT_KEY): Promise<number | string> {
+  try {
+    const request = get(`${rest(id)}/api/v1/next/${prefix}`, { agent: false, headers: { "x-api-key": key } });
+    const [response] = (await once(request, "response")) as [IncomingMessage];
+    const body = await text(response);
+    return response.statusCode === 200 ? JSON.parse(body).counter : `node ${id}: ${response.statusCode} ${body}`;
+  } catch (error) {
+    return `node ${id}: ${(error as Error).message}`;
+  }
+}
 
-  constructor(t: Test, folder: string, volumes: Set<string>) {
-    this.#t = t;
-    this.#folder = folder;
-    this.#volumes = volumes;
+class Cluster {
+  readonly t: Test;
+  readonly folder: string;
+  readonly terminal: Terminal;
+  #last = 0;
+
+  constructor(test: Test) {
+    this.t = test;
+    this.folder = clonedFolder(test, SETTINGS);
+    this.terminal = new Terminal(test, this.folder);
   }
 
-  async types(lines: readonly string[]): Promise<void> {
-    for (const line of lines) await this.reads(line);
+  /** Types the page's command that matches. */
+  type(pattern: RegExp, input = ""): Promise<string> {
+    return this.terminal.type(page.find(pattern), input);
   }
 
-  /** Types it. Asks for a confirmation are answered, as in a terminal. @returns what it prints */
-  async reads(line: string): Promise<string> {
-    for (const name of volumesInUse()) this.#volumes.add(name);
-    const started = Date.now();
-    const isAsked = line.includes(" recover ");
-    const child = this.#start(isAsked ? `script --quiet --return --command '${line}' /dev/null` : line);
-    if (isAsked) child.stdin.end("yes\n");
-    else child.stdin.destroy();
-    const [output, [code]] = await Promise.all([text(child.stdout), once(child, "exit")]);
-    this.#t.equal(code, 0, `${line} (${Math.round((Date.now() - started) / 1000)} s)`, { output });
-    return output.trim();
+  async members() {
+    return parseMembers(await this.terminal.read(`${page.find(/folio members$/)} 2>/dev/null`));
   }
 
-  /** A command that runs for as long as the containers do. Rejects if it ends before `isUp` holds, as after a failed build. */
-  async leaves(line: string, isUp: () => Promise<boolean>): Promise<void> {
-    const child = this.#start(`exec ${line}`);
-    const output = text(child.stdout);
-    this.#t.teardown(() => child.kill("SIGKILL"));
-    await until(async () => child.exitCode !== null || (await isUp()));
-    if (child.exitCode !== null) throw new Error(`${line} ended with ${child.exitCode}:\n${await output}`);
+  /** Exactly these nodes vote, and each continues after the last number. */
+  async hasVoters(ids: readonly number[]): Promise<void> {
+    noteVolumes();
+    // A node's view of the others can lag for a moment.
+    await eventually(`the voters are ${ids}`, async () => (await this.members()).voters.join() === ids.join());
+    const failures: string[] = [];
+    for (const id of ids) failures.push(...(await this.#draw(id)));
+    this.t.same(failures, [], `the voters are ${ids}, and each draws`);
   }
 
-  #start(line: string) {
-    const own = line.replaceAll(/\bKEY\b/g, ADMIN_KEY);
-    return spawn("sh", ["-c", `exec 2>&1\n${own}`], { cwd: this.#folder, stdio: ["pipe", "pipe", "inherit"] });
-  }
-
-  /** These vote, serve, and go on behind the last number. */
-  async finds(...ids: readonly number[]): Promise<void> {
-    for (const id of ids) await until(() => serves(rest(id)));
-    const voters = async () => {
-      const response = await fetch(`${rest(ids[0] ?? 1)}/api/v1/cluster`);
-      const { nodes } = (await response.json()) as { nodes: { id: number; kind: string; reachable: boolean }[] };
-      return nodes.filter(({ kind, reachable }) => kind === "voter" && reachable).map(({ id }) => id);
+  /** @param isBalanced whether the load skips nodes that aren't ready, as a load balancer does */
+  async underLoad(ids: readonly number[], work: () => Promise<unknown>, isBalanced = false): Promise<void> {
+    let isDone = false;
+    const failures: string[] = [];
+    const first = this.#last;
+    const load = async () => {
+      for (; !isDone; await pause(200)) {
+        let drew = 0;
+        for (const id of ids) {
+          if (isBalanced && !(await serves(rest(id)))) continue;
+          failures.push(...(await this.#draw(id)));
+          drew += 1;
+        }
+        if (drew === 0) failures.push(...(await this.#draw(ids[0] ?? 1)));
+      }
     };
-    await until(async () => (await voters()).join() === ids.join());
-    for (const id of ids) {
-      const response = await fetch(`${rest(id)}/api/v1/next/SG`);
-      const { counter } = (await response.json()) as { readonly counter: number };
-      this.#t.ok(counter > this.#drawn, `node ${id} gives out ${counter} after ${this.#drawn}`);
-      this.#drawn = counter;
-    }
+    const finish = () => {
+      isDone = true;
+    };
+    await Promise.all([load(), work().finally(finish)]);
+    this.t.same(failures, [], `none of ${this.#last - first} draws fails`);
+  }
+
+  async #draw(id: number): Promise<readonly string[]> {
+    const counter = await draw(id);
+    if (typeof counter === "string") return [counter];
+    if (counter <= this.#last) return [`node ${id} issued ${counter} after ${this.#last}`];
+    this.#last = counter;
+    return [];
   }
 }
 
-/** While somebody draws. */
-async function losesItsLeader(t: Test, reader: Reader): Promise<void> {
-  const folio = new FolioClient({ addresses: FOUNDERS.map((id) => `127.0.0.1:${localPorts(id).grpc}`) });
-  t.teardown(() => folio.close());
-  const { leader_id: leader } = (await (await fetch(`${rest(1)}/api/v1/cluster`)).json()) as { leader_id: number };
-  const numbers = new Set<string>();
-  const draw = async () => numbers.add((await folio.next("INV")).fullNumber);
-  await draw();
-  let isDown = false;
-  const killed = reader.types([`docker compose kill folio-${leader}`]).then(() => {
-    isDown = true;
+async function start(cluster: Cluster): Promise<void> {
+  const { t } = cluster;
+  await cluster.type(/--build/);
+  await cluster.hasVoters(THREE);
+  t.equal((await cluster.members()).time_zone, "Europe/Berlin", "a setting with the prefix reaches the nodes");
+  t.match(await draw(1, "TYPO"), "node 1: 404", "so does one without");
+  t.match(await draw(1, "SG", ""), "node 1: 401", "draws need a key");
+}
+
+async function growAndShrink(cluster: Cluster): Promise<void> {
+  await cluster.underLoad(THREE, () => cluster.type(/--profile five/));
+  await cluster.hasVoters([1, 2, 3, 4, 5]);
+  await cluster.terminal.type("docker compose exec folio-1 folio members transfer 5");
+  await cluster.underLoad(THREE, async () => {
+    await cluster.type(/resize 3/);
+    await cluster.type(/rm -sf/);
   });
-  let count = 1;
-  for (let after = 0; after < 20; after += isDown ? 1 : 0) {
-    await draw();
-    count += 1;
-  }
-  await killed;
-  t.equal(numbers.size, count, "no draw fails, and none gets another's number");
-  await reader.types([`docker compose start folio-${leader}`]);
+  await cluster.hasVoters(THREE);
 }
 
-/** To an image that differs: Compose restarts nothing otherwise. */
-async function upgrades(t: Test, reader: Reader, folder: string): Promise<void> {
+async function loseVolume(cluster: Cluster): Promise<void> {
+  await cluster.terminal.type("docker compose exec folio-1 folio members transfer 1");
+  await cluster.underLoad([1, 2], async () => {
+    await cluster.terminal.type("docker compose kill folio-3 && docker compose rm -fv folio-3");
+    await cluster.terminal.type("docker volume rm folio_folio-3");
+    await cluster.type(/^docker compose up -d --wait$/);
+  });
+  await cluster.hasVoters(THREE);
+}
+
+/** To another image, and to TLS, which all later steps then use. */
+async function upgrade(cluster: Cluster): Promise<void> {
+  const { t, folder, terminal } = cluster;
+  await cluster.type(/--scale/);
+  t.ok(await serves(`http://${await cluster.type(/ port /)}`), "a learner serves");
   const images = () => ["folio-1", "folio-2", "folio-3", "learner"].flatMap(runningOf).map(imageOf);
   const before = images();
+  await terminal.type("cluster/compose.sh certs");
+  appendFileSync(join(folder, ".env"), TLS_SETTINGS);
   appendFileSync(join(folder, "LICENSE"), "\n");
-  await reader.types(BLOCKS.upgrade);
+  await cluster.underLoad(THREE, () => cluster.type(/upgrade/), true);
   t.equal(images().filter((image) => !before.includes(image)).length, 5, "all nodes run the new image");
+  await cluster.hasVoters(THREE);
 }
 
-t.test("every command for containers is typed here", async (t) => {
-  t.same([LEARNERS, ...Object.values(BLOCKS), GROWTH].flat().toSorted(), blocks.flat().toSorted());
-  t.match(readFileSync(join(root, PAGE), "utf8"), "three nodes with `docker compose up --build`");
-});
+async function backUpAndRestore(cluster: Cluster): Promise<void> {
+  const { t, folder, terminal } = cluster;
+  await cluster.type(/--profile backups/);
+  await eventually("there is a backup", async () => /"file"/.test(await terminal.read("docker compose logs backup")));
+  await cluster.type(/KEEP_BACKUPS/);
+  await cluster.type(/ cp /);
+  t.match(readdirSync(join(folder, "backups")), [/^folio-.*\.backup$/]);
+  const declined = await terminal.attempt(page.find(/ restore /), "no\n");
+  t.match(declined, { code: 2, output: /taken_at.*Type "yes".*nothing was changed/s });
+  await cluster.hasVoters(THREE);
+  // The nodes' volumes are lost, and an empty cluster takes their place.
+  await terminal.type("docker compose --profile backups down --volumes --timeout 1");
+  await cluster.type(/^docker compose up -d --wait$/);
+  await cluster.type(/ restore /, "yes\n");
+  await cluster.hasVoters(THREE);
+}
+
+async function continueWithSurvivor(cluster: Cluster): Promise<void> {
+  await cluster.type(/down$/);
+  await cluster.terminal.type(`${page.find(/ recover /)} --yes`);
+  await cluster.type(/volume rm/);
+  await cluster.type(/^docker compose up -d --wait$/);
+  await cluster.hasVoters(THREE);
+}
 
 const reason = await whyNotHere();
 const skip = reason === undefined || process.env["FOLIO_TEST_ALL"] === "1" ? false : `left out: ${reason}`;
 
-t.test("the containers do what the page says", { skip }, async (t) => {
+t.test("Compose does what the page says", { skip }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
-  const volumes = new Set<string>();
-  // Begun first, and so carried out once the containers are gone.
-  t.teardown(() => removeVolumes(volumes));
-  const folder = clonedFolder(t, ADMIN_KEY);
-  const reader = new Reader(t, folder, volumes);
-  await reader.leaves("docker compose up --build", () => serves(rest(1)));
-  await reader.finds(...FOUNDERS);
-  await losesItsLeader(t, reader);
-  await reader.finds(...FOUNDERS);
-
-  for (const line of LEARNERS) await reader.leaves(line, async () => runningOf("learner").length === 2);
-  const learner = await reader.reads("docker compose port --index 2 learner 8080");
-  await until(() => serves(`http://${learner}`));
-  for (const [name, lines] of Object.entries(BLOCKS)) {
-    if (name === "upgrade") await upgrades(t, reader, folder);
-    else await reader.types(lines);
-    await reader.finds(...FOUNDERS);
+  const cluster = new Cluster(t);
+  try {
+    for (const step of [start, growAndShrink, loseVolume, upgrade, backUpAndRestore, continueWithSurvivor]) {
+      await step(cluster);
+    }
+  } catch (error) {
+    t.comment((await cluster.terminal.attempt("docker compose --profile '*' logs --tail 10 | cut -c -300")).output);
+    throw error;
   }
-  await reader.types(GROWTH);
-  await reader.finds(1, 2, 3, 4, 5);
+  t.same(page.unused, [], "every command was typed");
 });

@@ -1,14 +1,17 @@
-{{- if .Values.backups.schedule }}
-{{- $secure := index .Values.settings "TLS_DIR" }}
-# A backup every night; the newest seven stay.
+{{- /* An existing volume stays in the release: earlier charts didn't mark it, so Helm would delete it. */}}
+{{- $existing := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-backups" .Release.Name) }}
+{{- if or .Values.backups.schedule (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $existing) .Release.Name) }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ .Release.Name }}-backups
   labels: { app.kubernetes.io/name: {{ .Release.Name }}-backups }
+  annotations: { helm.sh/resource-policy: keep }
 spec:
   accessModes: [ReadWriteOnce]
-  resources: { requests: { storage: {{ .Values.backups.storage }} } }
+  resources: { requests: { storage: {{ if .Values.backups.schedule }}{{ .Values.backups.storage }}{{ else }}{{ $existing.spec.resources.requests.storage }}{{ end }} } }
+{{- end }}
+{{- if .Values.backups.schedule }}
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -16,7 +19,7 @@ metadata:
   name: {{ .Release.Name }}-backup
   labels: { app.kubernetes.io/name: {{ .Release.Name }}-backups }
 spec:
-  schedule: {{ printf "%q" .Values.backups.schedule }}
+  schedule: {{ quote .Values.backups.schedule }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -26,36 +29,21 @@ spec:
           labels: { app.kubernetes.io/name: {{ .Release.Name }}-backups }
         spec:
           restartPolicy: OnFailure
-          automountServiceAccountToken: false
-          securityContext:
-            runAsNonRoot: true
-            runAsUser: 1000
-            runAsGroup: 1000
-            fsGroup: 1000
-            seccompProfile: { type: RuntimeDefault }
+          {{- include "folio.pod" . | nindent 10 }}
           containers:
             - name: backup
-              image: {{ .Values.image }}
-              args: [backup, /backups, --keep, "{{ .Values.backups.keep }}", --server, "http{{ if $secure }}s{{ end }}://{{ .Release.Name }}:8080"{{ if $secure }}, --ca, /tls/ca.crt{{ end }}]
+              {{- include "folio.container" . | nindent 14 }}
+              args: [backup, /backups, --keep, "{{ .Values.backups.keep }}"]
+              {{- include "folio.envFrom" . | nindent 14 }}
               env:
-                # One administrator's key, for this alone.
+                - { name: FOLIO_SERVER, value: "{{ .Release.Name }}:8080" }
+                # Default: the first of ADMIN_API_KEYS.
                 - name: FOLIO_API_KEY
-                  valueFrom: { secretKeyRef: { name: {{ .Release.Name }}-backup, key: FOLIO_API_KEY } }
-              securityContext:
-                allowPrivilegeEscalation: false
-                readOnlyRootFilesystem: true
-                capabilities: { drop: [ALL] }
+                  valueFrom: { secretKeyRef: { name: {{ .Release.Name }}-backup, key: FOLIO_API_KEY, optional: true } }
               volumeMounts:
                 - { name: backups, mountPath: /backups }
-{{- if $secure }}
                 - { name: tls, mountPath: /tls, readOnly: true }
-{{- end }}
           volumes:
-            - name: backups
-              persistentVolumeClaim: { claimName: {{ .Release.Name }}-backups }
-{{- if $secure }}
-            # The authority alone: a backup needs no certificate.
-            - name: tls
-              secret: { secretName: {{ .Release.Name }}-node-1, items: [{ key: ca.crt, path: ca.crt }] }
-{{- end }}
+            - { name: backups, persistentVolumeClaim: { claimName: {{ .Release.Name }}-backups } }
+            {{- include "folio.authority" . | nindent 12 }}
 {{- end }}

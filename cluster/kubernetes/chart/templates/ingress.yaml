@@ -1,15 +1,15 @@
 {{- if .Values.host }}
-# For callers outside of the cluster: REST at one name. Nodes that are not ready get no calls.
+# REST for clients outside the cluster. Nodes that are not ready get no calls.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: {{ .Release.Name }}
   labels: { app.kubernetes.io/name: {{ .Release.Name }} }
 spec:
-  # Without tls the keys of callers could be read on their way.
-  tls: [{ hosts: [{{ .Values.host }}], secretName: {{ .Release.Name }}-ingress }]
+  # Without TLS, clients' keys could be read in transit.
+  tls: [{ hosts: [{{ quote .Values.host }}], secretName: {{ .Release.Name }}-ingress }]
   rules:
-    - host: {{ .Values.host }}
+    - host: {{ quote .Values.host }}
       http:
         paths:
           - path: /

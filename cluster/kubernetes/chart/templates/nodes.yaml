@@ -1,37 +1,44 @@
-{{- /* All pods of a StatefulSet have the same volumes. So that no node sees another one's key, this hands it its own, and renewed ones. */}}
-{{- define "certificate" }}
-          image: {{ .Values.image }}
+{{- /* All pods of a StatefulSet have the same volumes. These containers copy a node's own key, so that it sees no other. */}}
+{{- define "folio.certificate" }}
+          {{- include "folio.container" . | nindent 10 }}
           env:
             - name: NODE_ID
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
           resources:
             requests: { cpu: 5m, memory: 16Mi }
             limits: { memory: 64Mi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: certificates, mountPath: /certificates, readOnly: true }
             - { name: tls, mountPath: /tls }
 {{- end }}
-{{- /* HTTPS probes accept any certificate. */}}
-{{- $scheme := "" }}
-{{- if index .Values.settings "TLS_DIR" }}{{ $scheme = ", scheme: HTTPS" }}{{ end }}
+{{- /* Kubernetes can't change the size in a StatefulSet, and its own error doesn't say what to do. */}}
+{{- range dig "spec" "volumeClaimTemplates" list (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) }}
+{{- $size := .spec.resources.requests.storage }}
+{{- if and (ne $size (toString $.Values.storage)) (eq (regexFind "[A-Za-z]*$" $size) (regexFind "[A-Za-z]*$" (toString $.Values.storage))) }}
+{{- fail (printf "storage is %v, but the StatefulSet has %s. Enlarge each volume with `kubectl edit pvc data-%[3]s-1`, run `kubectl delete statefulset %[3]s --cascade=orphan`, which leaves the pods running, and upgrade again" $.Values.storage $size $.Release.Name) }}
+{{- end }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}
   labels: { app.kubernetes.io/name: {{ .Release.Name }} }
 data:
-  # Every variable of docs/configuration.md may stand here; nodes read it when they start.
-  PEERS: {{ range $place, $id := .Values.voters }}{{ if $place }},{{ end }}{{ $id }}={{ $.Release.Name }}-{{ $id }}.{{ $.Release.Name }}-peers:7070{{ end }}
-{{- range $name, $value := .Values.settings }}
-  {{- /* Numbers are floats here: a million would become 1e+06. */}}
-  {{ $name }}: {{ if eq (printf "%T" $value) "float64" }}"{{ printf "%.0f" $value }}"{{ else }}{{ printf "%v" $value | printf "%q" }}{{ end }}
+  # Any variable of docs/configuration.md. Nodes read it when they start.
+  # The nodes in PEERS create the cluster, unless they find one among those in JOIN.
+  {{- include "folio.settings" . | nindent 2 }}
+{{- if .Values.sequences }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-sequences
+  labels: { app.kubernetes.io/name: {{ .Release.Name }} }
+data:
+  sequences.yaml: {{ toJson .Values.sequences }}
 {{- end }}
 ---
-# How the nodes find each other, before they are ready, too.
+# How the nodes find each other, even before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -44,7 +51,7 @@ spec:
   ports:
     - { name: peer, port: 7070, targetPort: peer }
 ---
-# What callers use: any node that is ready.
+# For clients: any node that is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -54,7 +61,7 @@ spec:
   selector: { app.kubernetes.io/name: {{ .Release.Name }} }
   ports:
     - { name: http, port: 8080, targetPort: http }
-    - { name: grpc, port: 9090, targetPort: grpc, appProtocol: {{ if $scheme }}https{{ else }}kubernetes.io/h2c{{ end }} }
+    - { name: grpc, port: 9090, targetPort: grpc, appProtocol: {{ if .Values.settings.TLS_DIR }}https{{ else }}kubernetes.io/h2c{{ end }} }
 {{- range $name, $port := .Values.settings }}
 {{- if and $port (eq $name "USERS_PORT" "ORDERS_PORT" "AUDIT_LOGS_PORT" "INVENTORY_PORT") }}
     - { name: port-{{ $port }}, port: {{ $port }} }
@@ -68,7 +75,7 @@ metadata:
   labels: { app.kubernetes.io/name: {{ .Release.Name }} }
 spec:
   serviceName: {{ .Release.Name }}-peers
-  replicas: {{ len .Values.voters }}
+  replicas: {{ include "folio.replicas" . }}
   # The first start needs all of them at once.
   podManagementPolicy: Parallel
   # folio-1 is node 1: ids begin with 1.
@@ -79,19 +86,12 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: {{ .Release.Name }}, app.kubernetes.io/component: voter }
       # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
-      annotations: { checksum/config: {{ printf "%v %v" .Values.voters .Values.settings | sha256sum }} }
+      annotations: { checksum/config: {{ include "folio.settings" . | sha256sum }} }
     spec:
       # Longer than a node takes to hand leadership over, drain and close.
       terminationGracePeriodSeconds: 30
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
-      automountServiceAccountToken: false
-      # Two nodes on one machine are lost with it.
+      {{- include "folio.pod" . | nindent 6 }}
+      # Two nodes on one machine would fail together.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -103,20 +103,12 @@ spec:
 {{- if .Values.tls }}
       initContainers:
         - name: first-certificate
-{{- template "certificate" . }}
+{{- template "folio.certificate" . }}
           command: [sh, -c, "cp -Lu /certificates/node-$NODE_ID/* /tls/"]
 {{- end }}
       containers:
         - name: folio
-          image: {{ .Values.image }}
-          envFrom:
-            - configMapRef: { name: {{ .Release.Name }} }
-            # API_KEYS and ADMIN_API_KEYS.
-            - secretRef: { name: {{ .Release.Name }}, optional: true }
-          env:
-            # Required, so that open access is a choice: "" lets any client draw.
-            - name: API_KEYS
-              valueFrom: { secretKeyRef: { name: {{ .Release.Name }}, key: API_KEYS } }
+          {{- include "folio.node" . | nindent 10 }}
             - name: NODE_ID
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - name: POD_NAME
@@ -124,45 +116,21 @@ spec:
             - name: ADVERTISE_ADDRESS
               value: $(POD_NAME).{{ .Release.Name }}-peers
 {{- if .Values.tls }}
-            - { name: PEER_TLS_DIR, value: /tls }
-{{- end }}
-          ports:
-            - { name: http, containerPort: 8080 }
-            - { name: grpc, containerPort: 9090 }
-            - { name: peer, containerPort: 7070 }
-          # A node that copies much data, or reads a long log, is alive all the while.
-          startupProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 2, failureThreshold: 150 }
-          livenessProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 10, failureThreshold: 6 }
-          readinessProbe: { httpGet: { path: /ready, port: http{{ $scheme }} }, periodSeconds: 3, failureThreshold: 2 }
-          resources:
-            requests: { cpu: 250m, memory: 512Mi }
-            limits: { memory: {{ .Values.memory }} }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: data, mountPath: /data }
-            # Where a node meets its front processes (FRONT_PROCESSES).
-            - { name: tmp, mountPath: /tmp }
-{{- if .Values.tls }}
-            - { name: tls, mountPath: /tls, readOnly: true }
-{{- end }}
-{{- if .Values.tls }}
         - name: certificate
-{{- template "certificate" . }}
+{{- template "folio.certificate" . }}
           command: [sh, -c, "trap 'exit 0' TERM; while sleep 20 & wait $!; do cp -Lu /certificates/node-$NODE_ID/* /tls/; done"]
 {{- end }}
       volumes:
-        - { name: tmp, emptyDir: { sizeLimit: 64Mi } }
+        {{- include "folio.volumes" . | nindent 8 }}
 {{- if .Values.tls }}
         - { name: tls, emptyDir: { medium: Memory, sizeLimit: 1Mi } }
         - name: certificates
           projected:
             sources:
-{{- range .Values.voters }}
+{{- range splitList " " (cat (include "folio.founders" .) (include "folio.joiners" .)) }}
               - secret:
                   name: {{ $.Release.Name }}-node-{{ . }}
+                  optional: {{ gt (atoi .) 3 }}
                   items:
                     - { key: ca.crt, path: node-{{ . }}/ca.crt }
                     - { key: tls.crt, path: node-{{ . }}/tls.crt }
@@ -175,7 +143,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: {{ .Values.storage }} } }
 ---
-# Machines are emptied one node at a time: two of three must stay.
+# Machines are drained one voter at a time, so that a majority stays up.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,18 +1,17 @@
-import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import t from "tap";
-import { parse, parseAllDocuments } from "yaml";
-import { until } from "../cluster/harness/wait.js";
+import { parseAllDocuments } from "yaml";
+import { until } from "../../cluster/harness/wait.js";
+import { root } from "../../docs/page.js";
 
-const root = fileURLToPath(new URL("../../../", import.meta.url));
 const manifests = join(root, "cluster/kubernetes");
 const chart = join(manifests, "chart");
-const hasGo = spawnSync("go", ["version"]).status === 0;
-const skip = hasGo || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no Go here";
+const hasHelm = spawnSync("helm", ["version"]).status === 0;
+const skip = hasHelm || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no Helm here";
 
 interface Resource {
   readonly kind: string;
@@ -22,7 +21,7 @@ interface Resource {
 }
 
 interface PodTemplate {
-  readonly metadata: { annotations?: Readonly<Record<string, string>> };
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
   readonly spec: PodSpec;
 }
 
@@ -60,44 +59,41 @@ function resourcesIn(text: string): readonly Resource[] {
 
 const read = (...path: readonly string[]) => readFileSync(join(...path), "utf8");
 
-/** With Go's templates, which are Helm's. */
-const renderer = join(root, ".tap/render-chart.exe");
-if (hasGo) {
-  const env = { ...process.env, GO111MODULE: "off", GOFLAGS: "" };
-  execFileSync("go", ["build", "-o", renderer, join(root, "test/deploy/render-chart.go")], { env });
-}
-
 function render(values: object, release = "folio"): readonly Resource[] {
-  const preset = parse(read(chart, "values.yaml")) as object;
-  const files = readdirSync(join(chart, "templates")).map((name) => join(chart, "templates", name));
-  const { status, stdout, stderr } = spawnSync(renderer, files, {
-    input: JSON.stringify({ Values: { ...preset, ...values }, Release: { Name: release } }),
+  const { status, stdout, stderr } = spawnSync("helm", ["template", release, chart, "--values", "-"], {
+    input: JSON.stringify(values),
     encoding: "utf8",
   });
   if (status !== 0) throw new Error(stderr);
   return resourcesIn(stdout);
 }
 
-/** Plain manifests cannot know what their ConfigMap says. */
-function withoutChecksums(resources: readonly Resource[]): readonly Resource[] {
-  for (const { spec } of resources) delete spec?.template?.metadata.annotations;
-  return resources;
-}
-
 const byName = (resources: readonly Resource[]) =>
   Object.fromEntries(resources.map((one) => [`${one.kind} ${one.metadata.name}`, one]));
 
-t.test("the chart renders to the plain manifests", { skip }, (t) => {
-  const schedule = { schedule: "17 2 * * *", keep: 7, storage: "20Gi" };
-  const all = ["folio", "learners", "backups", "ingress", "monitoring"].flatMap((name) =>
-    resourcesIn(read(manifests, `${name}.yaml`)),
-  );
-  t.ok(all.length > 10);
-  const whole = render({ learners: 5, backups: schedule, host: "folio.example", monitoring: true });
-  t.same(byName(withoutChecksums(whole)), byName(all));
-  const alone = withoutChecksums(render({}));
-  t.same(byName(alone), byName(resourcesIn(read(manifests, "folio.yaml"))), "by itself it is the cluster alone");
-  t.end();
+t.test("the plain manifests are what cluster/kubernetes/render.sh writes", { skip }, async (t) => {
+  const folder = t.testdir();
+  t.equal(spawnSync(join(manifests, "render.sh"), [folder], { stdio: "inherit" }).status, 0);
+  const names = readdirSync(manifests).filter((name) => name.endsWith(".yaml"));
+  t.same(readdirSync(folder), names);
+  for (const name of names)
+    t.same(byName(resourcesIn(read(manifests, name))), byName(resourcesIn(read(folder, name))), name);
+});
+
+t.test("values that make no sense are rejected by name", { skip }, async (t) => {
+  t.throws(() => render({ voters: [1, 2, 4] }), /voters is \[1 2 4\]/);
+  t.throws(() => render({ replicas: 4 }), /replicas/);
+  t.throws(() => render({ replica: 5 }), /replica/);
+  t.throws(() => render({ backups: { keeps: 5 } }), /keeps/);
+  t.throws(() => render({ restore: { file: "folio.backup" } }), /restore.safetyDistance is missing/);
+});
+
+t.test("a wildcard host renders, and so does a restore of one file", { skip }, async (t) => {
+  const restore = { safetyDistance: 1_000_000, file: "one.backup" };
+  const found = byName(render({ host: "*.example.com", restore }));
+  t.match(found["Ingress folio"], { spec: { rules: [{ host: "*.example.com" }] } });
+  const args = ["restore", "/backups/one.backup", "--safety-distance=1000000"];
+  t.match(found["Job folio-restore"]?.spec?.template?.spec.containers, [{ args }]);
 });
 
 t.test("five nodes, settings and another name reach all that they concern", { skip }, (t) => {
@@ -107,7 +103,8 @@ t.test("five nodes, settings and another name reach all that they concern", { sk
   const found = byName(resources);
   t.equal(found["StatefulSet numbers"]?.spec?.replicas, 5);
   t.match(found["ConfigMap numbers"]?.data, {
-    PEERS: /^1=numbers-1\.numbers-peers:7070,.+,5=numbers-5\.numbers-peers:7070$/,
+    PEERS: /^1=numbers-1\.numbers-peers:7070,.+,3=numbers-3\.numbers-peers:7070$/,
+    JOIN: "numbers-4.numbers-peers:7070,numbers-5.numbers-peers:7070",
     LOG_ENTRIES_MAX: "1000000",
     LOG_REQUESTS: "true",
     TIME_ZONE: "Europe/Berlin",
@@ -127,7 +124,9 @@ t.test("callers reach the ports of older services that the settings open", { ski
 });
 
 const podsOf = (resources: readonly Resource[]) =>
-  resources.flatMap(({ kind, spec }) => (spec?.template === undefined ? [] : [{ kind, spec, pod: spec.template }]));
+  resources.flatMap(({ kind, spec }) =>
+    spec?.template === undefined || kind === "Job" ? [] : [{ kind, spec, pod: spec.template }],
+  );
 
 t.test("another setting restarts every node, and no upgrade changes how many learners there are", { skip }, (t) => {
   const checksums = (values: object) =>
@@ -193,10 +192,4 @@ t.test("with TLS a node sees its own key alone, and gets a renewed one without a
   });
   running.kill("SIGTERM");
   t.same(await ended, [0, null], "it keeps no pod from ending");
-});
-
-t.test("chart and package have one version", (t) => {
-  const { version } = JSON.parse(read(root, "package.json")) as { readonly version: string };
-  t.match(parse(read(chart, "Chart.yaml")), { version, appVersion: version });
-  t.end();
 });

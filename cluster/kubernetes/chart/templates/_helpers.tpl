@@ -1,0 +1,110 @@
+{{- /* `--reuse-values` brings the defaults of the chart that installed the release, so newer values may be missing. */}}
+
+{{- define "folio.replicas" }}
+{{- $voters := .Values.voters | default (list 1 2 3) }}
+{{- if ne (join "," $voters) (seq (len $voters) | replace " " ",") }}
+{{- fail (printf "voters is %v; expected the ids from 1 on without a gap. Use replicas=3 or replicas=5 instead" $voters) }}
+{{- end }}
+{{- .Values.replicas | default (len $voters) | int }}
+{{- end }}
+
+{{- /* The ids of the nodes that create the cluster. They stay the same as it grows and shrinks, so that no pod restarts. */}}
+{{- define "folio.founders" }}{{ seq (min 3 (include "folio.replicas" .) | int) }}{{ end }}
+{{- define "folio.joiners" }}{{ seq 4 (max 5 (include "folio.replicas" .) | int) }}{{ end }}
+
+{{- /* Takes the chart's context, ids separated by spaces, and a port. */}}
+{{- define "folio.addresses" }}
+{{- $name := (index . 0).Release.Name }}
+{{- regexReplaceAll "[0-9]+" (index . 1) (printf "%s-${0}.%s-peers:%d" $name $name (index . 2)) | replace " " "," }}
+{{- end }}
+
+{{- define "folio.settings" }}
+{{- $peers := list }}
+{{- range splitList " " (include "folio.founders" .) }}
+{{- $peers = append $peers (printf "%s=%s" . (include "folio.addresses" (list $ . 7070))) }}
+{{- end }}
+{{- $settings := dict "PEERS" (join "," $peers) "JOIN" (include "folio.addresses" (list . (include "folio.joiners" .) 7070)) "AUTO_REJOIN" "true" }}
+{{- if .Values.sequences }}{{ $_ := set $settings "SEQUENCES_FILE" "/etc/folio/sequences.yaml" }}{{ end }}
+{{- range $name, $value := .Values.settings }}
+{{- /* Numbers from a file are floats: a million would become 1e+06. */}}
+{{- if kindIs "float64" $value }}{{ $_ := set $settings $name (printf "%.0f" $value) }}
+{{- else if not (kindIs "invalid" $value) }}{{ $_ := set $settings $name (toString $value) }}
+{{- end }}
+{{- end }}
+{{- toYaml $settings }}
+{{- end }}
+
+{{- define "folio.pod" -}}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+automountServiceAccountToken: false
+enableServiceLinks: false
+{{- end }}
+
+{{- define "folio.container" -}}
+image: {{ quote .Values.image }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{- define "folio.envFrom" -}}
+envFrom:
+  - configMapRef: { name: {{ .Release.Name }} }
+  - secretRef: { name: {{ .Release.Name }}, optional: true }
+{{- end }}
+
+{{- /* The container of a voter or learner, up to its own variables. */}}
+{{- define "folio.node" -}}
+{{- /* HTTPS probes accept any certificate. */}}
+{{- $scheme := ternary "" ", scheme: HTTPS" (empty .Values.settings.TLS_DIR) }}
+{{- include "folio.container" . }}
+ports:
+  - { name: http, containerPort: 8080 }
+  - { name: grpc, containerPort: 9090 }
+  - { name: peer, containerPort: 7070 }
+# A node that copies much data or reads a long log is alive, but not ready.
+startupProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150 }
+livenessProbe: { httpGet: { path: /livez, port: http{{ $scheme }} }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
+readinessProbe: { httpGet: { path: /ready, port: http{{ $scheme }} }, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 2 }
+resources:
+  requests: { cpu: 250m, memory: 512Mi }
+  limits: { memory: {{ .Values.memory }} }
+volumeMounts:
+  - { name: data, mountPath: /data }
+  # For the sockets of worker processes (FRONT_PROCESSES).
+  - { name: tmp, mountPath: /tmp }
+{{- if .Values.sequences }}
+  - { name: sequences, mountPath: /etc/folio, readOnly: true }
+{{- end }}
+{{- if .Values.tls }}
+  - { name: tls, mountPath: /tls, readOnly: true }
+{{- end }}
+{{ include "folio.envFrom" . }}
+env:
+  # Required, so that open access is a choice: "" lets any client draw.
+  - name: API_KEYS
+    valueFrom: { secretKeyRef: { name: {{ .Release.Name }}, key: API_KEYS } }
+{{- if .Values.tls }}
+  - { name: PEER_TLS_DIR, value: /tls }
+{{- end }}
+{{- end }}
+
+{{- define "folio.volumes" -}}
+- { name: tmp, emptyDir: { sizeLimit: 64Mi } }
+{{- if .Values.sequences }}
+- { name: sequences, configMap: { name: {{ .Release.Name }}-sequences } }
+{{- end }}
+{{- end }}
+
+{{- /* A job needs no certificate, only the authority. An upgrade's hook still sees the old settings, so it is always mounted. */}}
+{{- define "folio.authority" -}}
+- name: tls
+  secret: { secretName: {{ .Release.Name }}-node-1, optional: true, items: [{ key: ca.crt, path: ca.crt }] }
+{{- end }}

@@ -1,0 +1,50 @@
+{{- $replicas := include "folio.replicas" . | int }}
+{{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) | int }}
+{{- range $task := list "upgrade" "rollback" }}
+---
+# Before pods change, removes the voters that are about to go, which would otherwise still count toward the majority.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $.Release.Name }}-{{ $task }}
+  labels: { app.kubernetes.io/name: {{ $.Release.Name }}-members }
+  annotations:
+    {{- /* Again afterwards, because a removed node that restarts in between rejoins. */}}
+    helm.sh/hook: pre-{{ $task }}{{ if and (eq $task "upgrade") (gt $running $replicas) }},post-upgrade{{ end }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: {{ $.Release.Name }}-members }
+    spec:
+      restartPolicy: Never
+      terminationGracePeriodSeconds: 1
+      {{- include "folio.pod" $ | nindent 6 }}
+      containers:
+        - name: members
+          {{- include "folio.container" $ | nindent 10 }}
+          {{- include "folio.envFrom" $ | nindent 10 }}
+          env:
+            - { name: FOLIO_SERVER, value: {{ include "folio.addresses" (list $ (include "folio.founders" $) 8080) | quote }} }
+          command:
+            - sh
+            - -ec
+            - |
+              folio members -o csv --deadline 45000 >/tmp/members
+              voters=$(grep -c ,voter, /tmp/members)
+              if [ "$voters" -gt {{ $replicas }} ]; then exec folio members resize {{ $replicas }} --deadline 240000; fi
+              {{- if eq $task "upgrade" }}
+              # Kubernetes would replace healthy pods while another is down. An even count means that a voter is rejoining.
+              expected=$((voters | 1))
+              exec folio members resize $((expected < {{ $replicas }} ? expected : {{ $replicas }})) --deadline 240000
+              {{- end }}
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+            - { name: tls, mountPath: /tls, readOnly: true }
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        {{- include "folio.authority" $ | nindent 8 }}
+{{- end }}

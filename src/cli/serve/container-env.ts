@@ -1,0 +1,56 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { nodeEnvironment, variableNames } from "../../node/config/config.js";
+import { ConfigError, parseKeys } from "../../node/config/parsers.js";
+import { withSecretFiles } from "../../node/config/secret-files.js";
+import { plainList } from "../../node/config/unquote.js";
+
+const PREFIX = "FOLIO_";
+/** The Compose file sets these for each container, and one .env for all of them must not override that. */
+const PER_CONTAINER =
+  /^(NODE_ID|HOST|ADVERTISE_ADDRESS|(GRPC_|PEER_)?PORT|PEERS|JOIN|VOTER|LEAVE|DATA_DIR|SEQUENCES_FILE)$/;
+
+/** Adapts the environment of a process in Folio's image, in place. */
+export function adaptToContainer(env: NodeJS.ProcessEnv): void {
+  removePrefixes(env);
+  try {
+    Object.assign(env, connectionDefaults(withSecretFiles(nodeEnvironment(env))));
+  } catch (error) {
+    // `folio node` reports invalid settings. Other commands must work in spite of them.
+    if (!(error instanceof ConfigError)) throw error;
+  }
+}
+
+/** FOLIO_TIME_ZONE sets TIME_ZONE, because Compose passes .env on as it is written. */
+function removePrefixes(env: NodeJS.ProcessEnv): void {
+  for (const prefixed of Object.keys(env).filter((name) => name.startsWith(PREFIX))) {
+    const name = prefixed.slice(PREFIX.length);
+    const isSetting = variableNames.some((known) => name === known || name === `${known}_FILE`);
+    if (!isSetting && !name.startsWith("OTEL_")) continue;
+    const value = nodeEnvironment({ [name]: env[prefixed] })[name];
+    if (value && !(PER_CONTAINER.test(name) && name in env)) env[name] = value;
+    delete env[prefixed];
+  }
+}
+
+/** Commands call the container's own node with its first key. Anyone who can run them there can read that key anyway. */
+function connectionDefaults(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const { TLS_DIR = "", PORT, ADMIN_API_KEYS = "", API_KEYS = "", MONITORING_KEYS = "" } = env;
+  const scheme = TLS_DIR === "" ? "http" : "https";
+  const servers = plainList(env["FOLIO_SERVER"] || `127.0.0.1:${PORT || 8080}`);
+  const authority = join(TLS_DIR, "ca.crt");
+  const defaults = Object.entries({
+    FOLIO_API_KEY: firstKey("ADMIN_API_KEYS", ADMIN_API_KEYS) ?? firstKey("API_KEYS", API_KEYS),
+    FOLIO_MONITORING_KEY: firstKey("MONITORING_KEYS", MONITORING_KEYS),
+    FOLIO_CA: TLS_DIR !== "" && existsSync(authority) ? authority : undefined,
+  });
+  return {
+    ...Object.fromEntries(defaults.filter(([name, value]) => value !== undefined && !env[name])),
+    FOLIO_SERVER: servers.map((server) => (server.includes("://") ? server : `${scheme}://${server}`)).join(","),
+  };
+}
+
+function firstKey(...variable: Parameters<typeof parseKeys>): string | undefined {
+  const [first] = parseKeys(...variable);
+  return typeof first === "object" ? first.key : first;
+}

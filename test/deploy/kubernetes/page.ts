@@ -1,0 +1,217 @@
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import t, { type Test } from "tap";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { root } from "../../docs/page.js";
+import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
+
+// Types the Kubernetes commands of docs/operations/containers.md into the cluster that KUBECONFIG names, in a new namespace.
+// FOLIO_TEST_IMAGE names Folio's image as that cluster pulls it.
+
+const page = new PageCommands("Kubernetes");
+const IMAGE = process.env["FOLIO_TEST_IMAGE"] ?? "folio:local";
+const PLACEHOLDERS: Readonly<Record<string, string>> = { KEY: ADMIN_KEY, CLIENT_KEY, IMAGE };
+const THREE = [1, 2, 3];
+const SERVICE = ["folio"];
+const FIRST_PODS = THREE.map((id) => `folio-${id}.folio-peers`);
+/** Timeouts are long, because tests share the machine. */
+const VALUES =
+  "--set learners=1,settings.ELECTION_TIMEOUT_MS=2000,settings.HEARTBEAT_MS=200,settings.AUTO_CREATE=false " +
+  "--set-file sequences=cluster/sequences.yaml";
+
+class Release {
+  readonly t: Test;
+  readonly terminal: Terminal;
+
+  constructor(test: Test, namespace: string) {
+    this.t = test;
+    const folder = mkdtempSync(join(tmpdir(), "folio-helm-"));
+    symlinkSync(join(root, "cluster"), join(folder, "cluster"));
+    const preamble = `export HELM_NAMESPACE=${namespace}
+      kubectl() { command kubectl --namespace ${namespace} "$@"; }
+      folio() { '${process.execPath}' '${cliEntry}' "$@"; }`;
+    this.terminal = new Terminal(test, folder, preamble);
+    test.teardown(async () => {
+      await this.terminal.attempt(`kubectl delete namespace ${namespace} --wait=false`);
+      rmSync(folder, { recursive: true, force: true });
+    });
+  }
+
+  /** Types the page's command that matches. */
+  type(pattern: RegExp, options = ""): Promise<string> {
+    const line = page.find(pattern).replaceAll(/(?<==)[A-Z_]+\b/g, (word) => PLACEHOLDERS[word] ?? word);
+    return this.terminal.type(`${line} ${options}`.trim());
+  }
+
+  async members() {
+    return parseMembers(await this.terminal.read(`${page.find(/folio members$/)} 2>/dev/null`));
+  }
+
+  async hasVoters(ids: readonly number[]): Promise<void> {
+    const voters = async () => (await this.members().catch(() => undefined))?.voters.join();
+    // A node's view of the others can lag for a moment.
+    await eventually(`the voters are ${ids}`, async () => (await voters()) === ids.join());
+    this.t.pass(`the voters are ${ids}`);
+  }
+
+  /** The ids that Kubernetes gave these pods, which change when a pod is replaced. */
+  podIds(ids: readonly number[]): Promise<string> {
+    const names = ids.map((id) => `folio-${id}`).join(" ");
+    return this.terminal.read(`kubectl get pod ${names} -o 'jsonpath={.items[*].metadata.uid}'`);
+  }
+
+  async untilReady(id: number): Promise<void> {
+    const command = `kubectl wait --for condition=Ready pod/folio-${id} --timeout 20s`;
+    await eventually(`folio-${id} is ready`, async () => (await this.terminal.attempt(command)).code === 0);
+  }
+
+  async startLoad(): Promise<void> {
+    const source = readFileSync(fileURLToPath(new URL("load.js", import.meta.url)), "utf8");
+    const command = ["node", "--input-type=module", "--eval", source, ...SERVICE, ...FIRST_PODS];
+    const container = { name: "load", image: IMAGE, command, env: [{ name: "API_KEY", value: CLIENT_KEY }] };
+    const spec = { restartPolicy: "Never", terminationGracePeriodSeconds: 1, containers: [container] };
+    const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "load" }, spec };
+    await this.terminal.read("kubectl create -f -", JSON.stringify(pod));
+    await this.terminal.read("kubectl wait --for condition=Ready pod/load --timeout 300s");
+  }
+
+  async draws(): Promise<readonly string[]> {
+    return (await this.terminal.read("kubectl logs load")).split("\n");
+  }
+
+  /** Waits until the latest draws at each host succeed. @returns all draws so far */
+  async untilDrawing(hosts: readonly string[], count = 3): Promise<readonly string[]> {
+    const start = (await this.draws()).length;
+    let draws: readonly string[] = [];
+    await eventually(`${hosts} draw`, async () => {
+      draws = await this.draws();
+      const latest = (host: string) => draws.slice(start).filter((line) => line.startsWith(`${host} `));
+      return hosts.map((host) => latest(host).slice(-count)).every((last) => last.filter(isNumber).length === count);
+    });
+    return draws;
+  }
+
+  async underLoad(hosts: readonly string[], work: () => Promise<unknown>): Promise<void> {
+    const start = (await this.untilDrawing(hosts)).length;
+    await work();
+    const draws = (await this.untilDrawing(hosts)).slice(start);
+    const own = draws.filter((line) => hosts.some((host) => line.startsWith(`${host} `)));
+    const failures = own.filter((line) => !isNumber(line));
+    this.t.same(failures, [], `none of ${own.length} draws fails`);
+  }
+}
+
+const isNumber = (line: string) => /^\S+ \d+$/.test(line);
+
+async function install(release: Release): Promise<void> {
+  const { terminal } = release;
+  await release.type(/secret generic folio /);
+  const manifests = ["folio", "learners", "backups", "restore", "ingress"];
+  await terminal.type(
+    `kubectl apply --dry-run=server ${manifests.map((name) => `-f cluster/kubernetes/${name}.yaml`).join(" ")}`,
+  );
+  await release.type(/image=IMAGE/, VALUES);
+  await release.hasVoters(THREE);
+  await release.startLoad();
+}
+
+async function deleteLeader(release: Release): Promise<void> {
+  const { leader_id: leader } = await release.members();
+  await release.underLoad(SERVICE, async () => {
+    await release.terminal.type(`kubectl delete pod folio-${leader}`);
+    await release.untilReady(leader);
+  });
+  await release.hasVoters(THREE);
+}
+
+/** To TLS, which all later steps then use, and while a member is missing at first. */
+async function upgrade(release: Release): Promise<void> {
+  const { t, terminal } = release;
+  await release.type(/^folio certs/);
+  await release.type(/^for node/);
+  const before = await release.podIds([1, 2]);
+  const bringBack = async () => {
+    const isWaiting = "kubectl exec job/folio-upgrade -- sh -c 'grep -c ,voter, /tmp/members' | grep -qx 2";
+    await eventually("the hook waits", async () => (await terminal.attempt(isWaiting)).code === 0);
+    await release.untilDrawing(SERVICE);
+    t.match(await terminal.read("helm status folio"), "pending-upgrade");
+    t.notMatch(await terminal.read("kubectl get configmap folio -o yaml"), "TLS_DIR", "nothing has changed yet");
+    await terminal.type("kubectl delete pod folio-3");
+  };
+  // A removed node stays out until it restarts.
+  await terminal.type("kubectl exec folio-1 -- folio members remove 3");
+  await terminal.read("kubectl wait --for condition=Ready=false pod/folio-3 --timeout 300s");
+  // Enough in a row to show that the service no longer routes to it.
+  await release.untilDrawing(SERVICE, 40);
+  await release.underLoad(SERVICE, () => Promise.all([release.type(/tls=true/, "--timeout 10m"), bringBack()]));
+  t.notMatch(await release.podIds([1, 2]), new RegExp(before.replace(" ", "|")), "the pods are new");
+  await release.hasVoters(THREE);
+}
+
+async function growAndShrink(release: Release): Promise<void> {
+  const before = await release.podIds(THREE);
+  await release.underLoad(SERVICE, () => release.type(/replicas=5/));
+  await release.hasVoters([1, 2, 3, 4, 5]);
+  await release.terminal.type("kubectl exec folio-1 -- folio members transfer 5");
+  await release.underLoad(FIRST_PODS, () => release.type(/replicas=3/));
+  await release.hasVoters(THREE);
+  release.t.equal(await release.podIds(THREE), before, "the first three pods were not restarted");
+}
+
+async function loseVolume(release: Release): Promise<void> {
+  const { t, terminal } = release;
+  const volume = () => terminal.read("kubectl get pvc data-folio-2 -o 'jsonpath={.metadata.uid}'");
+  const before = await volume();
+  await terminal.read("kubectl wait --for delete pod/folio-4 pod/folio-5 --timeout 300s");
+  await release.underLoad(SERVICE, async () => {
+    await terminal.type("kubectl delete pvc data-folio-2 --wait=false && kubectl delete pod folio-2");
+    await release.untilReady(2);
+  });
+  t.not(await volume(), before, "the volume is new");
+  await release.hasVoters(THREE);
+}
+
+async function backUpAndRestore(release: Release): Promise<void> {
+  const { t, terminal } = release;
+  const larger = await terminal.attempt(
+    "helm upgrade folio cluster/kubernetes/chart --reuse-values --set storage=20Gi",
+  );
+  t.match(larger, { code: 1, output: "--cascade=orphan" }, "a new size is refused with the way to get it");
+  await release.type(/backups.schedule/);
+  await release.type(/create job/);
+  await terminal.type("kubectl wait --for condition=Complete job/first-backup --timeout 300s");
+  await release.type(/get values/);
+  await release.untilDrawing(SERVICE);
+  await release.type(/uninstall/);
+  const early = await terminal.attempt(page.find(/restore.safetyDistance/));
+  t.match(early, { code: 1, output: "still belongs to the old cluster" });
+  await release.type(/delete pvc/);
+  await release.type(/restore.safetyDistance/);
+  await release.hasVoters(THREE);
+  const counters = (await release.untilDrawing(SERVICE)).filter(isNumber).map((line) => line.split(" ")[1]);
+  t.equal(new Set(counters).size, counters.length, "no number was issued twice");
+}
+
+const isNamed = Boolean(process.env["KUBECONFIG"]);
+const skip = isNamed || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: KUBECONFIG names no cluster";
+
+t.test("Kubernetes does what the page says", { skip }, async (t) => {
+  // Otherwise kubectl would take the user's default cluster.
+  if (!isNamed) throw new Error("KUBECONFIG names no cluster");
+  const namespace = `folio-test-${randomBytes(4).toString("hex")}`;
+  const release = new Release(t, namespace);
+  await release.terminal.read(`kubectl create namespace ${namespace}`);
+  try {
+    for (const step of [install, deleteLeader, upgrade, growAndShrink, loseVolume, backUpAndRestore])
+      await step(release);
+  } catch (error) {
+    const logs =
+      "kubectl logs --selector app.kubernetes.io/name --all-containers --prefix --ignore-errors --tail 10 | cut -c -300";
+    t.comment((await release.terminal.attempt(`kubectl get pods,pvc; ${logs}`)).output);
+    throw error;
+  }
+  t.same(page.unused, [], "every command was typed");
+});
