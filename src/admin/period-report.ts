@@ -1,10 +1,11 @@
 import type { PeriodReport } from "../api/periods/report-schema.js";
 
-/** The wording of a period's report, shared by the command line and the console. */
+/** Lays out a period's report for a bookkeeper, and assembles the auditor's file. The command line and the console share it. */
 
-export type SignedReport = PeriodReport;
+export type { PeriodReport };
 
 type Row = readonly string[];
+type Author = Pick<PeriodReport["changes"][number], "generated_by" | "principal">;
 
 export interface ReportSection {
   readonly heading: string;
@@ -21,7 +22,7 @@ export interface ReportDocument {
   readonly sections: readonly ReportSection[];
 }
 
-/** Without an extension. */
+/** The name of the saved files, without an extension. */
 export function reportName({ prefix, period }: Pick<PeriodReport, "prefix" | "period">): string {
   return `${prefix}-${period}`;
 }
@@ -32,8 +33,52 @@ export function periodName(period: string): string {
   return new Date(period).toLocaleDateString("en-GB", { month: "long", year: "numeric", timeZone: "UTC" });
 }
 
+/** What to know before closing the period. */
+export function closingWarnings(report: PeriodReport, isHard: boolean): readonly string[] {
+  const { is_over: isOver, reserved, previous_open_month: openMonth } = report;
+  const early = isHard
+    ? "The period isn't over. The days up to and including today are closed permanently, so no more documents can be dated today. Later days can be reopened."
+    : "The period isn't over. Only administrators can draw numbers for its remaining days.";
+  return [
+    ...(isOver ? [] : [early]),
+    ...(reserved === 0
+      ? []
+      : [
+          `${reserved === 1 ? "1 number is" : `${reserved} numbers are`} still reserved, and can be confirmed or released after the close.`,
+        ]),
+    ...(openMonth === null ? [] : [`${periodName(openMonth)} is still open.`]),
+  ];
+}
+
+/** The query of GET /export/:prefix that includes the records of a report. */
+export function recordsQuery(report: PeriodReport): Readonly<Record<string, string>> {
+  return report.first_record === 0 ? {} : { from: report.first_record_time };
+}
+
+/**
+ * Writes the auditor's file in parts: the report as JSON, with the records that prove it, one per line.
+ * @param lines the export for `recordsQuery`
+ */
+export async function* auditorFile(
+  report: PeriodReport,
+  lines: AsyncIterable<string> | Iterable<string>,
+): AsyncGenerator<string> {
+  yield `${JSON.stringify(report, undefined, 2).slice(0, -"\n}".length)},\n  "records": [`;
+  let last: number | undefined;
+  for await (const line of lines) {
+    const record = Number.parseInt(line.slice('{"record":'.length), 10);
+    if (record > report.record) break;
+    if (!(record >= report.first_record)) continue;
+    yield `${last === undefined ? "" : ","}\n    ${line}`;
+    last = record;
+  }
+  if (report.first_record <= report.record && last !== report.record)
+    throw new Error("the export ended early: save the file again");
+  yield "\n  ]\n}\n";
+}
+
 /** @param name of the saved files, without an extension */
-export function reportDocument(report: SignedReport, name = reportName(report)): ReportDocument {
+export function reportDocument(report: PeriodReport, name = reportName(report)): ReportDocument {
   const { prefix, description, time_zone: timeZone, first_day: firstDay, last_day: lastDay, closed } = report;
   // Swedish writes dates and times as ISO 8601 does.
   const clock = new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeStyle: "short", timeZone });
@@ -42,91 +87,106 @@ export function reportDocument(report: SignedReport, name = reportName(report)):
     table(
       heading,
       ["When", "What", "By", "Reason"],
-      listed.map((one) => [at(one.time), one.description, authorOf(one), one.reason]),
+      listed.map((one) => [at(one.time), one.description, authorText(one), one.reason]),
     );
   const gaps = report.gaps.map((gap) => [
-    rangeOf(gap),
+    rangeText(gap),
     gap.state,
     at(gap.time),
-    authorOf(gap),
+    authorText(gap),
     gap.document_ref,
     gap.reason,
   ]);
-  const reserved = report.open.map((one) => [rangeOf(one), at(one.expires_at), authorOf(one)]);
-  const open = table("Still open", ["Number", "Reserved until", "By"], reserved);
-  const others = report.other_periods.map((one) => [rangeOf(one), one.dated]);
-  const closedBy = closed === null ? [] : [`Closed on ${at(closed.time)} by ${authorOf(closed)}: ${closed.reason}`];
+  const reserved = report.open.map((one) => [rangeText(one), at(one.expires_at), authorText(one)]);
+  const open = table("Still reserved", ["Number", "Reserved until", "By"], reserved);
+  const closedBy = closed === null ? [] : [`Closed on ${at(closed.time)} by ${authorText(closed)}: ${closed.reason}`];
   return {
     title: `${description === "" ? prefix : `${description} (${prefix})`}, ${periodName(report.period)}`,
-    subtitle: `Documents dated ${firstDay} to ${lastDay}. As of record ${report.record}, ${at(report.time)} (${timeZone}).`,
+    subtitle: `Documents dated ${firstDay} to ${lastDay}. As of ${at(report.time)} (${timeZone}).`,
     sections: [
-      numbersOf(report),
+      numbersSection(report),
       table("Gaps", ["Number", "State", "When", "By", "Document", "Reason"], gaps),
-      table("In this range, but dated in another period", ["Number", "Dated"], others),
+      table("Numbers in between that don't belong to this period", ["Number", "Why"], rowsBetween(report)),
       report.is_over ? open : { ...open, notes: [`The period isn't over: its last day is ${lastDay}.`] },
-      changes("Resets, settings and explanations recorded during the period", report.changes),
-      { heading: "Closing", rows: [], notes: [...closedBy, MODES[report.mode] ?? report.mode] },
+      changes("Counter changes, settings, corrections and explanations", report.changes),
+      { heading: "Closing", rows: [], notes: [...closedBy, ...closingNotes(report)] },
       ...(closed === null ? [] : [changes("Changes since it was closed", report.after_close)]),
-      proofOf(report, name),
+      auditorSection(report, name),
     ],
   };
 }
 
-const MODES: Readonly<Record<string, string>> = {
-  open: "The period is open.",
-  soft: "Only administrators can add numbers.",
-  hard: "No numbers can be added, and it can't be reopened.",
-};
+function closingNotes({ mode, hard_until: until }: PeriodReport): readonly string[] {
+  if (mode === "hard")
+    return ["The period is closed permanently. To correct a document, issue a credit note in an open period."];
+  const rest = mode === "soft" ? "Only administrators can add numbers." : "The period is open.";
+  return until === null ? [rest] : [rest, `Some or all days up to ${until} are closed permanently.`];
+}
 
 function table(heading: string, columns: Row, rows: readonly Row[]): ReportSection {
   return { heading, columns, rows, notes: rows.length === 0 ? ["None."] : [] };
 }
 
-function numbersOf(report: PeriodReport): ReportSection {
+function numbersSection(report: PeriodReport): ReportSection {
   const { series, omitted } = report;
   const heading = "Numbers";
   const notes = omitted === 0 ? [] : [`${omitted} entries don't fit in this report. Use a shorter period to see all.`];
   const [only] = series;
   if (only === undefined) return { heading, rows: [], notes: ["No document of this period has a number."] };
   if (series.length > 1) {
-    const rows = series.map((one) => [one.first_full_number, one.last_full_number, ...countsOf(one)]);
+    const rows = series.map((one) => [one.first_full_number, one.last_full_number, ...countCells(one)]);
     const columns = ["First number", "Last number", "Count", "Of these"];
-    return { heading, columns, rows: [...rows, ["Total", "", ...countsOf(report)]], notes };
+    return { heading, columns, rows: [...rows, ["Total", "", ...countCells(report)]], notes };
   }
   const { previous_full_number: previous, next_full_number: next } = only;
   const rows = [
     ["First number", only.first_full_number, previous === null ? "" : `follows ${previous}`],
     ["Last number", only.last_full_number, next === null ? "" : `followed by ${next}`],
-    ["Count", ...countsOf(only)],
+    ["Count", ...countCells(report)],
   ];
   return { heading, rows, notes };
 }
 
-function countsOf(counts: PeriodReport | PeriodReport["series"][number]): Row {
+export function countCells(counts: PeriodReport | PeriodReport["series"][number]): Row {
   const unused = (["void", "released", "reserved"] as const).filter((state) => counts[state] > 0);
   const parts = [`${counts.in_use} in use`, ...unused.map((state) => `${counts[state]} ${state}`)].join(", ");
   return [String(counts.total), counts.skipped === 0 ? parts : `${parts}; ${counts.skipped} more skipped`];
 }
 
-function proofOf({ prefix, record, checkpoints: [checkpoint] }: SignedReport, name: string): ReportSection {
-  if (checkpoint === undefined)
-    return { heading: "Proof", rows: [], notes: ["The sequence has no signed record yet."] };
-  const rows = [
-    ["Record", String(record)],
-    ["Link", checkpoint.link],
-    ["Key", checkpoint.public_key],
-    ["To check", `folio export ${prefix} | folio verify - --checkpoint ${name}.json`],
-  ];
-  return { heading: "Proof", rows, notes: [] };
+function rowsBetween({ other_periods: others, jumps }: PeriodReport): readonly Row[] {
+  const why = ({ state, count, first_date: first, last_date: last }: (typeof others)[number]) => {
+    if (state === "skipped") return `skipped; listed in the report for ${periodName(first.slice(0, "2026-11".length))}`;
+    return count === 1 ? `its document is dated ${first}` : `the first document is dated ${first}, the last ${last}`;
+  };
+  return [...others.map((one) => [rangeText(one), why(one)]), ...jumps.map((one) => [rangeText(one), one.reason])];
 }
 
-function rangeOf(
+/** The fingerprint ties the printed page to the file. */
+function auditorSection({ checkpoints: [checkpoint] }: PeriodReport, name: string): ReportSection {
+  const heading = "For the auditor";
+  if (checkpoint === undefined) return { heading, rows: [], notes: ["Nothing of this sequence has been signed yet."] };
+  const rows = [
+    ["File", `${name}.json`],
+    ["Check it with", `folio verify ${name}.json`],
+    ["Fingerprint", fingerprint(checkpoint.link)],
+  ];
+  return { heading, rows, notes: ["The check computes the figures again, and shows the same fingerprint."] };
+}
+
+/** Shortens a checkpoint's hash to 128 bits, in groups that are easy to compare. */
+export function fingerprint(link: string): string {
+  return link.slice(0, 32).replace(/.{4}(?!$)/g, "$& ");
+}
+
+function rangeText(
   range: Pick<PeriodReport["gaps"][number], "first_full_number" | "last_full_number" | "count">,
 ): string {
   const { first_full_number: first, last_full_number: last, count } = range;
   return count === 1 ? first : `${first} to ${last} (${count})`;
 }
 
-function authorOf(cause: { readonly generated_by: string; readonly principal: string }): string {
-  return cause.generated_by || cause.principal;
+/** Any caller can state any name, so the API key is shown beside it, as a login. */
+function authorText({ generated_by: name, principal }: Author): string {
+  const login = principal === "anonymous" || principal === "" ? "no login" : `login ${principal.replace(/^key:/, "")}`;
+  return `${name || "no name"} (${login})`;
 }

@@ -1,7 +1,6 @@
-import { readFile } from "node:fs/promises";
 import t from "tap";
-import { readCheckpoints } from "../../src/admin/verify/checkpoint.js";
 import { keyedEdge } from "../api/harness/rest-with-keys.js";
+import { folio } from "../cli/harness/command-line.js";
 import { draw, voided } from "../sequence/world.js";
 import { noBrowser, openBrowser } from "./browser.js";
 import { requireAccessible } from "./keyboard.js";
@@ -63,8 +62,12 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     await page.getByText(/^Closed on .* by maria/).waitFor();
     t.match(world.refused(draw("RE", { documentDate: "2026-10-31" })), { code: "CONFLICT" });
     await requireAccessible(t, page, "a report");
-    const [saved] = await Promise.all([page.waitForEvent("download"), press("Save the checkpoint")]);
-    t.has(readCheckpoints(await readFile(await saved.path(), "utf8"), undefined), [{ prefix: "RE", record: 7 }]);
+    const [saved] = await Promise.all([page.waitForEvent("download"), press("Save for the auditor")]);
+    t.match(JSON.parse((await folio(["verify", await saved.path(), "-o", "json"])).stdout), {
+      valid: true,
+      checked_reports: 1,
+      proven_to_record: 7,
+    });
     await page.emulateMedia({ media: "print" });
     // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered gets printed
     t.match(await page.locator("body").innerText(), /^RE, October 2026.*<b>wrong<\/b> address.*Date, signature$/s);

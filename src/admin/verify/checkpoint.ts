@@ -1,5 +1,5 @@
 import { createPublicKey, verify } from "node:crypto";
-import { type Checkpoint, checkpointText } from "../../sequence/checkpoint-text.js";
+import { type Checkpoint, checkpointText, sealText } from "../../sequence/checkpoint-text.js";
 
 export interface SignedCheckpoint extends Checkpoint {
   readonly publicKey: string;
@@ -26,6 +26,11 @@ export function readCheckpoints(text: string, trustedKey: string | undefined): r
   } catch {
     throw new CheckpointFault("it is no JSON: expected an answer of GET /checkpoints");
   }
+  return parseCheckpoints(body, trustedKey);
+}
+
+/** Like `readCheckpoints`, for JSON that has been parsed. @throws CheckpointFault */
+export function parseCheckpoints(body: unknown, trustedKey: string | undefined): readonly SignedCheckpoint[] {
   const { checkpoints: listed, journal, earlier } = Object(body) as Readonly<Record<string, unknown>>;
   const found: readonly unknown[] = Array.isArray(listed) ? [...listed, journal ?? []].flat() : [body];
   const verified = [earlier ?? []].flat().map((one) => checked(Object(one), trustedKey));
@@ -54,19 +59,32 @@ function checked(fields: Readonly<Record<string, unknown>>, trustedKey: string |
   if (trustedKey !== undefined && checkpoint.publicKey !== trustedKey) {
     throw new CheckpointFault(`${which} was signed with another key, ${checkpoint.publicKey}`);
   }
-  if (!isSigned(checkpoint, text("signature"))) {
+  if (!isSigned(checkpointText(checkpoint), checkpoint.publicKey, text("signature"))) {
     throw new CheckpointFault(`${which} is not what was signed: the signature does not fit`);
   }
   return checkpoint;
 }
 
-function isSigned(checkpoint: SignedCheckpoint, signature: string): boolean {
+/** Whether a report is exactly what the signer of its checkpoint sealed. Its records are proved by the checkpoint instead. */
+export function isSealed(
+  { seal, records: _, ...report }: Readonly<Record<string, unknown>>,
+  { publicKey }: SignedCheckpoint,
+): boolean {
+  return isSigned(sealText(report), publicKey, String(seal));
+}
+
+function isSigned(text: string, publicKey: string, signature: string): boolean {
   try {
-    const key = createPublicKey({ key: Buffer.from(checkpoint.publicKey, "base64"), format: "der", type: "spki" });
-    const isRight = key.asymmetricKeyType === "ed25519";
-    return isRight && verify(null, Buffer.from(checkpointText(checkpoint)), key, Buffer.from(signature, "base64"));
+    const key = createPublicKey({ key: Buffer.from(publicKey, "base64"), format: "der", type: "spki" });
+    const bytes = Buffer.from(signature, "base64");
+    // The decoder ignores stray characters, which would let an edit of the signature pass.
+    return (
+      key.asymmetricKeyType === "ed25519" &&
+      bytes.toString("base64") === signature &&
+      verify(null, Buffer.from(text), key, bytes)
+    );
   } catch {
-    // No key at all.
+    // The key is malformed.
     return false;
   }
 }

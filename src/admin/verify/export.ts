@@ -1,9 +1,10 @@
 import { EarlierRecords, type Links, nextLink, withoutLinks } from "../../sequence/machine/audit/hash-link.js";
+import type { ExportedRecord } from "../../sequence/report/records.js";
 import type { SignedCheckpoint } from "./checkpoint.js";
-import { type Account, type ExportedRecord, NumberAccounts } from "./completeness.js";
+import { type Account, NumberAccounts } from "./completeness.js";
 
 export interface Fault {
-  readonly kind: "altered" | "missing" | "inserted" | "moved" | "checkpoint";
+  readonly kind: "altered" | "missing" | "inserted" | "moved" | "checkpoint" | "figure";
   /** Of the file; undefined where it concerns none. */
   readonly line: number | undefined;
   readonly detail: string;
@@ -66,28 +67,30 @@ export class ExportCheck {
     this.#isPart = isPart;
   }
 
-  read(line: string): void {
+  /** @returns the line's record; undefined if it is none of this sequence */
+  read(line: string): ExportedRecord | undefined {
     this.#line++;
     const { record: text, links } = withoutLinks(line);
     const record = parsed(text);
     const number = record?.["record"];
     if (record === undefined || typeof number !== "number" || typeof record["prefix"] !== "string") {
       this.#fault("altered", this.#line, "this is no record");
-      return;
+      return undefined;
     }
     this.#prefix ||= record["prefix"];
     if (record["prefix"] !== this.#prefix) {
       this.#fault("inserted", this.#line, `this is a record of ${record["prefix"]}, not of ${this.#prefix}`);
-      return;
+      return undefined;
     }
     if (number === 0) {
       this.#readEarlier(record, text);
-      return;
+      return record;
     }
     if (this.#next === undefined && this.#entry.length === 0) this.#followEarlier(record);
     this.#accounts.read(record);
     this.#entry.push({ line: this.#line, record: number, text });
     if (links !== undefined) this.#endEntry(links);
+    return record;
   }
 
   end(): ExportReport {

@@ -1,14 +1,18 @@
 import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import {
+  auditorFile,
+  closingWarnings,
+  type PeriodReport,
   periodName,
   type ReportSection,
+  recordsQuery,
   reportDocument,
   reportName,
-  type SignedReport,
 } from "../../admin/period-report.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { BackupTarget } from "../base/atomic-file.js";
@@ -28,8 +32,9 @@ interface CloseOptions extends ConnectionOptions {
   readonly yes?: true;
 }
 
-/** The node reads every record of the sequence. */
+/** The first report on records from before level 7 reads all of them. */
 const REPORT_DEADLINE_MS = 600_000;
+const CHUNK_LENGTH = 65_536;
 
 function aboutPeriod(name: string, description: string): Command {
   return new Command(name)
@@ -50,11 +55,14 @@ export function reportCommand(): Command {
 
 /** `folio close PREFIX PERIOD` */
 export function closeCommand(): Command {
-  const command = aboutPeriod("close", "review a month, close it, and save its report and checkpoint (administrators)")
+  const command = aboutPeriod(
+    "close",
+    "review a month, close it, and save its report and a file for the auditor (operators)",
+  )
     .option("--reason <text>", "why, for the audit trail", "period-end closing")
     .option("--generated-by <text>", "your name, for the report and the audit trail")
-    .option("--hard", "close it permanently, for administrators too")
-    .option("--folder <folder>", "where to save the report and the checkpoint", ".")
+    .option("--hard", "close it permanently, up to today: nothing can change its numbers")
+    .option("--folder <folder>", "where to save the report and the auditor's file", ".")
     .option("-y, --yes", "don't ask");
   return talksToServer(command, [
     "FOLIO_API_KEY=admin-demo folio close INV 2026-11",
@@ -63,13 +71,13 @@ export function closeCommand(): Command {
 }
 
 async function close(prefix: string, period: string, options: CloseOptions): Promise<void> {
-  const reviewed = options.yes ? undefined : await review(prefix, period, options);
+  const reviewed = await review(prefix, period, options);
   const path = unusedPath(join(options.folder, reportName({ prefix, period })));
   // Both are opened first: a folder that can't be written must not leave a closed month without its report.
   const document = await BackupTarget.open(`${path}.txt`, false);
-  let checkpoint: BackupTarget | undefined;
+  let file: BackupTarget | undefined;
   try {
-    checkpoint = await BackupTarget.open(`${path}.json`, false);
+    file = await BackupTarget.open(`${path}.json`, false);
     await connect(options).call({
       method: "POST",
       path: `/periods/${segment(prefix)}/close`,
@@ -79,41 +87,71 @@ async function close(prefix: string, period: string, options: CloseOptions): Pro
     process.stderr.write(`${periodName(period)} of ${prefix} is closed.\n`);
     const report = await readReport(prefix, period, options);
     await document.file.writeFile(`${reportText(report, basename(path))}\nDate, signature  ${"_".repeat(40)}\n`);
-    await checkpoint.file.writeFile(`${JSON.stringify(report, undefined, 2)}\n`);
-    await checkpoint.keep();
+    await saveAuditorFile(file, report, options);
+    await file.keep();
     await document.keep();
-    const hasChanged = reviewed !== undefined && figuresOf(reviewed) !== figuresOf(report);
+    const hasChanged = !options.yes && figuresOf(reviewed) !== figuresOf(report);
     if (hasChanged) process.stderr.write("The numbers changed while you were reading. This is the final report:\n");
-    if (reviewed === undefined || hasChanged || options.output !== "table")
-      writeReport(report, options, basename(path));
-    process.stderr.write(`Saved the report as ${path}.txt and its checkpoint as ${path}.json. Keep both.\n`);
+    if (options.yes || hasChanged || options.output !== "table") writeReport(report, options, basename(path));
+    process.stderr.write(`Saved the report as ${path}.txt, and the file for the auditor as ${path}.json.\n`);
   } catch (error) {
-    await Promise.all([document.discard(), checkpoint?.discard()]);
+    await Promise.all([document.discard(), file?.discard()]);
     throw asCommandFailure(error);
   }
 }
 
-/** Shows the report and asks. @throws CommandFailure unless the answer is yes */
-async function review(prefix: string, period: string, options: CloseOptions): Promise<SignedReport> {
-  if (!isInteractive()) {
+/** Shows the warnings. Without --yes, it also shows the report and asks. @throws CommandFailure unless the answer is yes */
+async function review(prefix: string, period: string, options: CloseOptions): Promise<PeriodReport> {
+  if (!options.yes && !isInteractive()) {
     const message = `nothing was closed: without a terminal, review it with folio report ${prefix} ${period}, then add --yes`;
     throw new CommandFailure(exitCode.usage, message);
   }
   const report = await readReport(prefix, period, options);
-  process.stdout.write(`${reportText(report)}\n`);
-  if (!report.is_over) process.stderr.write("The period isn't over. Draws for its remaining days will be refused.\n");
+  if (!options.yes) process.stdout.write(`${reportText(report)}\n`);
+  for (const warning of closingWarnings(report, options.hard === true)) process.stderr.write(`${warning}\n`);
   const how = options.hard ? " permanently? You can't undo this." : "?";
-  await requireYes(`Close ${periodName(period)} of ${prefix}${how}`, "nothing was closed");
+  if (!options.yes) await requireYes(`Close ${periodName(period)} of ${prefix}${how}`, "nothing was closed");
   return report;
 }
 
-async function readReport(prefix: string, period: string, options: ConnectionOptions): Promise<SignedReport> {
-  const path = `/periods/${segment(prefix)}/report`;
-  const client = connect(options, REPORT_DEADLINE_MS);
-  return (await client.call({ method: "GET", path, query: { period }, repeatability: "read" })) as SignedReport;
+async function saveAuditorFile(
+  { file }: BackupTarget,
+  report: PeriodReport,
+  options: ConnectionOptions,
+): Promise<void> {
+  const { chunks } = await connect(options).download(`/export/${segment(report.prefix)}`, recordsQuery(report));
+  await writeFile(file, inChunks(auditorFile(report, splitLines(chunks))));
 }
 
-function figuresOf({ total, gaps, open }: SignedReport): string {
+async function* splitLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  const decoder = new TextDecoder();
+  let rest = "";
+  for await (const chunk of chunks) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+    rest = lines.pop() ?? "";
+    yield* lines;
+  }
+}
+
+/** One write for each record would be slow. */
+async function* inChunks(parts: AsyncIterable<string>): AsyncGenerator<string> {
+  let chunk = "";
+  for await (const part of parts) {
+    chunk += part;
+    if (chunk.length < CHUNK_LENGTH) continue;
+    yield chunk;
+    chunk = "";
+  }
+  yield chunk;
+}
+
+async function readReport(prefix: string, period: string, options: ConnectionOptions): Promise<PeriodReport> {
+  const path = `/periods/${segment(prefix)}/report`;
+  const client = connect(options, REPORT_DEADLINE_MS);
+  return (await client.call({ method: "GET", path, query: { period }, repeatability: "read" })) as PeriodReport;
+}
+
+function figuresOf({ total, gaps, open }: PeriodReport): string {
   return JSON.stringify([total, gaps, open]);
 }
 
@@ -130,13 +168,13 @@ const GAP_NAMES = [
   ...["document_ref", "generated_by", "principal", "record"],
 ];
 
-function writeReport(report: SignedReport, { output }: ConnectionOptions, name?: string): void {
+function writeReport(report: PeriodReport, { output }: ConnectionOptions, name?: string): void {
   writeListing(output, report, { list: "gaps", columns: [], names: GAP_NAMES }, () => {
     process.stdout.write(reportText(report, name));
   });
 }
 
-function reportText(report: SignedReport, name?: string): string {
+function reportText(report: PeriodReport, name?: string): string {
   const { title, subtitle, sections } = reportDocument(report, name);
   return `${[shown(title), subtitle, ...sections.flatMap(sectionLines)].join("\n")}\n`;
 }

@@ -46,8 +46,8 @@ const CLOSINGS: Listing = {
 
 function closeCommand(): Command {
   const command = aboutPeriod("close")
-    .description("allow only administrators to draw numbers for the period (administrators)")
-    .option("--hard", "close it permanently, for administrators too");
+    .description("allow only administrators to draw numbers for the period (operators)")
+    .option("--hard", "close it permanently, up to and including today; later days can be reopened");
   return talksToServer(command, [
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026-11 --reason 'month-end closing'",
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026 --hard --reason 'audited'",
@@ -57,7 +57,7 @@ function closeCommand(): Command {
 }
 
 function openCommand(): Command {
-  const command = aboutPeriod("open").description("allow draws for the period again (administrators)");
+  const command = aboutPeriod("open").description("allow draws for the period again (operators)");
   return talksToServer(command, [
     "FOLIO_API_KEY=admin-demo folio periods open INV 2026-11 --reason 'a late invoice'",
   ]).action((prefix: string, period: string, options: CloseOptions) => change(prefix, period, "open", options));

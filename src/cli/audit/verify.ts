@@ -4,13 +4,17 @@ import { createInterface } from "node:readline";
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
+import { countCells, fingerprint, type PeriodReport, periodName } from "../../admin/period-report.js";
+import { verifyAuditorFile } from "../../admin/verify/auditor-file.js";
 import { JournalCheck } from "../../admin/verify/backup.js";
 import { CheckpointFault, readCheckpoints, type SignedCheckpoint } from "../../admin/verify/checkpoint.js";
-import { ExportCheck, type ExportReport } from "../../admin/verify/export.js";
+import { ExportCheck, type ExportReport, type Fault } from "../../admin/verify/export.js";
+import { isReport, ReportCheck, type SavedReport } from "../../admin/verify/report.js";
+import { expandZone } from "../../api/sequences/zone-transitions.js";
 import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/storage/snapshot/file.js";
 import { aboutFile, asCommandFailure } from "../base/file-errors.js";
 import { choosesOutput, type OutputFormat, writeJson, writeLine } from "../output/output.js";
-import { writeRows } from "../output/tables.js";
+import { shown, writeRows } from "../output/tables.js";
 
 interface VerifyOptions {
   readonly checkpoint: readonly string[];
@@ -22,36 +26,143 @@ interface VerifyOptions {
 /** `folio verify FILE` */
 export function verifyCommand(): Command {
   const command = new Command("verify")
-    .description("check that an export is unchanged and every number accounted for; needs no running node")
-    .argument("<file>", "what `folio export` wrote (NDJSON), or a backup; - for an export on standard input")
-    .option("--checkpoint <file>", "the saved output of `folio checkpoints`; may be repeated", added, [])
+    .description("check that a closed period's file or an export is unchanged and complete; needs no running node")
+    .argument(
+      "<file>",
+      "what `folio close` or `folio export` (NDJSON) saved, or a backup; - for an export on standard input",
+    )
+    .option("--checkpoint <file>", "the saved output of `folio checkpoints`, or a report; may be repeated", added, [])
     .option("--part", "the export was made with --from or --period: it need not begin with the first record")
     .option("--key <public-key>", "only accept checkpoints signed with this key");
   return choosesOutput(command)
     .addHelpText(
       "after",
-      `\nExamples:\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json\n${exitCodeHelp}`,
+      `\nExamples:\n  $ folio verify INV-2026-11.json\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json\n${exitCodeHelp}`,
     )
-    .action(async (path: string, options: VerifyOptions) => {
-      const checkpoints: SignedCheckpoint[] = [];
-      for (const file of options.checkpoint) checkpoints.push(...(await checkpointsIn(file, options.key)));
-      if (await isBackup(path)) return verifyBackup(path, checkpoints, options.output);
-      const report = await check(path, new ExportCheck(checkpoints, options.part === true));
-      if (report.prefix === "") {
-        const hint = "Only NDJSON exports can be verified, not CSV or xlsx: folio export PREFIX FILE.ndjson";
-        throw new CommandFailure(exitCode.usage, `${path} has no records of an export. ${hint}`);
-      }
-      if (checkpoints.length > 0 && !checkpoints.some(({ prefix }) => prefix === report.prefix)) {
-        throw new CommandFailure(exitCode.usage, `none of the checkpoints is of ${report.prefix}`);
-      }
-      const isSound = report.faults.length === 0 && report.accounts.every(({ missing }) => missing.length === 0);
-      if (options.output === "json") writeJson(jsonOf(report, isSound));
-      else writeReport(report);
-      if (!isSound) process.exitCode = exitCode.conflict;
-    });
+    .action(verify);
 }
 
-/** The records of all sequences, also of before each had a chain of its own: administrators have them in backups. */
+async function verify(path: string, options: VerifyOptions): Promise<void> {
+  const saved: SavedCheckpoints[] = [];
+  for (const file of options.checkpoint) saved.push(await checkpointsIn(file, options.key));
+  const checkpoints = saved.flatMap((one) => one.checkpoints);
+  const start = await readStart(path);
+  if (start.startsWith(SNAPSHOT_TITLE)) return verifyBackup(path, checkpoints, options.output);
+  const file = EXPORT_START.test(start) || !start.trimStart().startsWith("{") ? undefined : await readReport(path);
+  const { report, checked, notes } = file
+    ? verifyFile(path, file, checkpoints, options)
+    : await verifyExport(path, saved, options);
+  if (checkpoints.length > 0 && !checkpoints.some(({ prefix }) => prefix === report.prefix)) {
+    throw new CommandFailure(exitCode.usage, `none of the checkpoints is of ${report.prefix}`);
+  }
+  const isSound = report.faults.length === 0 && report.accounts.every(({ missing }) => missing.length === 0);
+  if (!isSound) process.exitCode = exitCode.conflict;
+  if (options.output === "json") return writeJson({ ...jsonOf(report, isSound), checked_reports: checked });
+  writeReport(report);
+  for (const note of isSound ? notes : []) writeLine(shown(note));
+}
+
+interface SavedCheckpoints {
+  readonly checkpoints: readonly SignedCheckpoint[];
+  /** The report that they came with. */
+  readonly report: SavedReport | undefined;
+}
+
+interface Verdict {
+  readonly report: ExportReport;
+  /** How many reports had their figures computed again. */
+  readonly checked: number;
+  /** Shown if nothing is wrong. */
+  readonly notes: readonly string[];
+}
+
+const EXPORT_START = /^\{"record":\d+,"message_id"/;
+
+function verifyFile(
+  path: string,
+  { text, body }: { text: string; body: SavedReport },
+  others: readonly SignedCheckpoint[],
+  options: VerifyOptions,
+): Verdict {
+  if (!("records" in body)) {
+    const way = `folio export ${body["prefix"]} | folio verify - --checkpoint ${path}`;
+    throw new CommandFailure(
+      exitCode.usage,
+      `${path} is a report without its records. Check it with an export: ${way}`,
+    );
+  }
+  const report = verifyAuditorFile(text, body, { others, trustedKey: options.key });
+  return { report, checked: 1, notes: report.faults.length > 0 ? [] : confirmation(body) };
+}
+
+async function verifyExport(
+  path: string,
+  saved: readonly SavedCheckpoints[],
+  { part }: VerifyOptions,
+): Promise<Verdict> {
+  const chain = new ExportCheck(
+    saved.flatMap((one) => one.checkpoints),
+    part === true,
+  );
+  const zone = (name: string) => expandZone(name).zoneTransitions;
+  const reports = saved.flatMap(({ report, checkpoints: [own] }) =>
+    report && own ? [{ report, own, check: new ReportCheck(report, own, zone) }] : [],
+  );
+  try {
+    const input = path === "-" ? process.stdin : createReadStream(path);
+    for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
+      const record = chain.read(line);
+      if (record !== undefined) for (const { check } of reports) check.read(record);
+    }
+  } catch (error) {
+    throw asCommandFailure(aboutFile(path, error));
+  }
+  const found = chain.end();
+  if (found.prefix === "") {
+    const hint = "Only NDJSON exports can be verified, not CSV or xlsx: folio export PREFIX FILE.ndjson";
+    throw new CommandFailure(exitCode.usage, `${path} has no records of an export. ${hint}`);
+  }
+  const relevant = reports.filter(({ own }) => own.prefix === found.prefix);
+  const covered = relevant.filter(({ check }) => !part || !((found.first ?? 1) > Math.max(1, check.firstRecord)));
+  const faults = relevant
+    .flatMap((one) => one.check.end(covered.includes(one)))
+    .map((detail): Fault => ({ kind: "figure", line: undefined, detail }));
+  const notes = (faults.length > 0 ? [] : relevant).flatMap((one) =>
+    covered.includes(one)
+      ? confirmation(one.report)
+      : ["The report's figures were not checked: that needs a complete export."],
+  );
+  return { report: { ...found, faults: [...found.faults, ...faults] }, checked: covered.length, notes };
+}
+
+/** Repeats the figures of a report that passed, to compare with the printed page. */
+function confirmation(saved: SavedReport): readonly string[] {
+  const report = saved as PeriodReport;
+  const [checkpoint] = report.checkpoints;
+  return [
+    `The figures for ${periodName(report.period)} match the records. Count: ${countCells(report).join(" (")}).`,
+    `Fingerprint: ${fingerprint(checkpoint?.link ?? "")}`,
+    `Signed with the key ${checkpoint?.public_key}`,
+  ];
+}
+
+/** undefined if the file is no report. */
+async function readReport(path: string): Promise<{ text: string; body: SavedReport } | undefined> {
+  const text = await readFile(path, "utf8").catch((error: unknown) => {
+    const way = `is too large to read at once. Verify an export, with the report as its --checkpoint`;
+    const isTooLarge = error instanceof RangeError || Object(error).code === "ERR_STRING_TOO_LONG";
+    throw isTooLarge ? new CommandFailure(exitCode.usage, `${path} ${way}`) : asCommandFailure(aboutFile(path, error));
+  });
+  try {
+    const body: unknown = JSON.parse(text);
+    return isReport(body) ? { text, body } : undefined;
+  } catch {
+    if (!text.includes('"checkpoints"')) return undefined;
+    throw new CommandFailure(exitCode.conflict, `${path} is no longer valid JSON: it was edited or cut off`);
+  }
+}
+
+/** A backup holds the records of all sequences, including those from before each had its own chain. */
 async function verifyBackup(path: string, checkpoints: readonly SignedCheckpoint[], output: OutputFormat) {
   const found = new JournalCheck(checkpoints);
   try {
@@ -88,13 +199,13 @@ function writeVerdict(found: {
   else writeLine(`The checkpoint proves those up to ${provenTo}. A rewrite of the later ones would go unnoticed.`);
 }
 
-async function isBackup(path: string): Promise<boolean> {
-  if (path === "-") return false;
+/** The first bytes of a file, which show its kind. */
+async function readStart(path: string): Promise<string> {
+  if (path === "-") return "";
   try {
-    const begin = createReadStream(path, { end: SNAPSHOT_TITLE.length - 1, encoding: "latin1" });
     let text = "";
-    for await (const piece of begin) text += piece;
-    return text === SNAPSHOT_TITLE;
+    for await (const piece of createReadStream(path, { end: 200, encoding: "latin1" })) text += piece;
+    return text;
   } catch (error) {
     throw asCommandFailure(aboutFile(path, error));
   }
@@ -104,23 +215,16 @@ function added(file: string, before: readonly string[]): readonly string[] {
   return [...before, file];
 }
 
-async function checkpointsIn(path: string, key: string | undefined): Promise<readonly SignedCheckpoint[]> {
+async function checkpointsIn(path: string, key: string | undefined): Promise<SavedCheckpoints> {
   try {
-    return readCheckpoints(await readFile(path, "utf8"), key);
+    const text = await readFile(path, "utf8");
+    const checkpoints = readCheckpoints(text, key);
+    const body: unknown = JSON.parse(text);
+    return { checkpoints, report: isReport(body) ? body : undefined };
   } catch (error) {
     if (error instanceof CheckpointFault) throw new CommandFailure(exitCode.usage, `${path}: ${error.message}`);
     throw asCommandFailure(aboutFile(path, error));
   }
-}
-
-async function check(path: string, found: ExportCheck): Promise<ExportReport> {
-  try {
-    const input = path === "-" ? process.stdin : createReadStream(path);
-    for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) found.read(line);
-  } catch (error) {
-    throw asCommandFailure(aboutFile(path, error));
-  }
-  return found.end();
 }
 
 function jsonOf({ accounts, faults, ...report }: ExportReport, isSound: boolean): object {

@@ -16,6 +16,8 @@ export interface TrailRecord {
   readonly site?: string;
   readonly partition?: string;
   readonly document_ref?: string;
+  readonly document_date?: string;
+  readonly old_document_date?: string;
   readonly reason?: string;
   readonly action?: string;
   readonly name?: string;
@@ -67,6 +69,8 @@ export function happened(record: TrailRecord): string {
       return settingsChanged(record);
     case "periodClosed":
       return `${from === to ? from : `${from} to ${to}`} ${CLOSED[mode] ?? mode}`;
+    case "dateCorrected":
+      return `redated from ${record.old_document_date} to ${record.document_date}`;
     case "keyChanged":
       return `key of ${name} ${KEY_ACTIONS[action] ?? action}`;
     case "memberChanged":

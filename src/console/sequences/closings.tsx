@@ -12,13 +12,13 @@ interface Closing {
 
 const MODES = [
   ["soft", "Only administrators draw numbers for it"],
-  ["hard", "No more numbers can be drawn for it, ever"],
-  ["open", "Open it again"],
+  ["hard", "Nothing can change its numbers, permanently"],
+  ["open", "Reopen it"],
 ] as const;
 
 const MONTHS_SHOWN = 12;
 
-/** Which days are closed, and closing another period. */
+/** Lists a sequence's closed days, with forms to review, close and reopen a period. */
 export function Closings({ prefix }: { readonly prefix: string }) {
   const { connection, tell } = useShared();
   const path = `api/v1/periods/${encodeURIComponent(prefix)}`;
@@ -70,6 +70,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
         >
           <Field label="Period" name="period" required list="periods" placeholder="2026-11, 2026-Q4 or 2026" />
           <ChoiceField label="From now on" name="mode" choices={MODES} />
+          <p class="aside">A permanent close covers the days up to and including today. Later days can be reopened.</p>
           <ReasonField example="month-end closing" />
         </DialogButton>
       </div>
@@ -77,7 +78,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
   );
 }
 
-/** Months that are over, newest first, and the year before. */
+/** Suggests the past months, newest first, and the previous year. */
 function periodsBefore(now: Date): readonly string[] {
   const months = Array.from({ length: MONTHS_SHOWN }, (_, place) => {
     const month = new Date(Date.UTC(now.getFullYear(), now.getMonth() - 1 - place, 1));

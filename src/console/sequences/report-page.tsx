@@ -5,16 +5,16 @@ import { ChoiceField, Field } from "../components/field.js";
 import { linkTo } from "../router.js";
 import { saveAs } from "../save-as.js";
 import { useLoaded, useShared } from "../state.js";
-import { loadReport, type Report } from "./report.js";
+import { loadAuditorFile, loadReport, type Report } from "./report.js";
 
 const MODES = [
   ["soft", "Only administrators can add numbers, or reopen it"],
-  ["hard", "No more numbers, permanently"],
+  ["hard", "Nothing can change its numbers, permanently"],
 ] as const;
 
 /** The report of a month or another period: to review, close and print. */
 export function ReportPage({ prefix, period }: { readonly prefix: string; readonly period: string }) {
-  const { connection } = useShared();
+  const { connection, tell } = useShared();
   const load = (signal: AbortSignal) => loadReport(connection, prefix, period, signal);
   // Unlike a reload, this hides the old report, so it can't be printed as the final one.
   const [closes, setCloses] = useState(0);
@@ -28,22 +28,26 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
     return (
       <>
         {back}
-        {error === undefined ? <p role="status">Reading the records …</p> : <Failure error={error} onRetry={reload} />}
+        {error === undefined ? <p role="status">Preparing the report …</p> : <Failure error={error} onRetry={reload} />}
       </>
     );
   }
-  const { answer, document } = report;
-  const save = () => saveAs(new Blob([JSON.stringify(answer, undefined, 2)]), `${report.fileName}.json`);
+  const { figures, document } = report;
+  const save = () =>
+    loadAuditorFile(connection, report).then(
+      (file) => saveAs(file, report.fileName),
+      (failure: Error) => tell(failure.message, "bad"),
+    );
   return (
     <>
       <div class="buttons no-print">
         {back}
-        {answer.mode !== "hard" && <Close report={report} onClosed={() => setCloses(closes + 1)} />}
-        <button type="button" class={answer.mode === "open" ? "" : "primary"} onClick={() => print()}>
+        {figures.mode !== "hard" && <Close report={report} onClosed={() => setCloses(closes + 1)} />}
+        <button type="button" class={figures.mode === "open" ? "" : "primary"} onClick={() => print()}>
           Print
         </button>
-        <button type="button" onClick={save}>
-          Save the checkpoint
+        <button type="button" onClick={() => void save()}>
+          Save for the auditor
         </button>
       </div>
       <article class="card report">
@@ -59,19 +63,20 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
 }
 
 function Close({
-  report: { answer, periodName },
+  report: { figures, periodName, warnings },
   onClosed,
 }: {
   readonly report: Report;
   readonly onClosed: () => void;
 }) {
   const { connection, tell } = useShared();
-  const { prefix, period } = answer;
-  const isOpen = answer.mode === "open";
+  const { prefix, period } = figures;
+  const isOpen = figures.mode === "open";
+  const [mode, setMode] = useState(isOpen ? "soft" : "hard");
   const close = async (fields: Readonly<Record<string, string>>): Promise<void> => {
     const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
     await connection.post(`api/v1/periods/${encodeURIComponent(prefix)}/close`, { body: { period, ...given } });
-    tell(`${periodName} is closed. Print the report and save its checkpoint.`);
+    tell(`${periodName} is closed. Print the report, and save it for the auditor.`);
     onClosed();
   };
   return (
@@ -80,11 +85,21 @@ function Close({
       class={isOpen ? "primary" : ""}
       title={`Close ${periodName} of ${prefix}`}
       action="Close it"
-      isDangerous={!isOpen}
+      isDangerous={mode === "hard"}
       save={close}
     >
-      {!answer.is_over && <p class="failure">The period isn't over. Draws for its remaining days will be refused.</p>}
-      <ChoiceField label="From now on" name="mode" choices={isOpen ? MODES : MODES.slice(1)} />
+      <ChoiceField
+        label="From now on"
+        name="mode"
+        choices={isOpen ? MODES : MODES.slice(1)}
+        chosen={mode}
+        onChoice={setMode}
+      />
+      {warnings(mode === "hard").map((warning) => (
+        <p key={warning} class="failure">
+          {warning}
+        </p>
+      ))}
       <Field label="Reason" name="reason" required maxLength={200} defaultValue="period-end closing" />
       <Field label="Your name" name="generated_by" maxLength={200} placeholder="optional" />
     </DialogButton>

@@ -26,7 +26,9 @@ t.test("a bookkeeper reviews November, closes it, and keeps a report that proves
   t.match(world.refused(draw("INV")), { detail: /is closed/ });
   const saved = (name: string) => readFileSync(join(folder, name), "utf8");
   const first = saved("INV-2026-11.txt");
-  t.match(first, /As of record 4,.*by maria: period-end closing.*since it was closed\n {2}None.*signature/s);
+  t.match(first, /As of .*by maria \(login [^)]+\): period-end closing.*since it was closed\n {2}None.*signature/s);
+
+  t.notMatch(first, /\b(key|record|link|anonymous)/i, "a bookkeeper needs none of these words");
 
   world.apply(voided("INV", 3, { period: "2026" }));
   const exported = join(folder, "INV.ndjson");
@@ -39,5 +41,5 @@ t.test("a bookkeeper reviews November, closes it, and keeps a report that proves
   world.time = Date.UTC(2026, 11, 2);
   t.match(JSON.parse((await script([...close, "--hard", "--yes"])).stdout), { mode: "hard" });
   t.equal(saved("INV-2026-11.txt"), first, "the first report stays");
-  t.match(saved("INV-2026-11_2.txt"), /can't be reopened.*--checkpoint INV-2026-11_2.json/s);
+  t.match(saved("INV-2026-11_2.txt"), /closed permanently.*folio verify INV-2026-11_2.json/s);
 });

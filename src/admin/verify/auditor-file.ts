@@ -1,0 +1,59 @@
+import { CheckpointFault, parseCheckpoints, type SignedCheckpoint } from "./checkpoint.js";
+import { ExportCheck, type ExportReport, type Fault } from "./export.js";
+import { ReportCheck, type SavedReport } from "./report.js";
+
+const STRINGS = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
+
+/**
+ * Verifies the file that `folio close` saves: its signatures, the chain of its records, and every figure.
+ *
+ * @param text the file as it was read
+ * @param others checkpoints that the auditor got elsewhere
+ */
+export function verifyAuditorFile(
+  text: string,
+  file: SavedReport,
+  { others, trustedKey }: { readonly others: readonly SignedCheckpoint[]; readonly trustedKey: string | undefined },
+): ExportReport {
+  const faults: Fault[] = [];
+  const add = (kind: Fault["kind"], detail: string) => faults.push({ kind, line: undefined, detail });
+  // JSON.parse keeps the last of two fields with one name, but a person reads the first.
+  if (countStrings(text) !== countStrings(JSON.stringify(file))) add("inserted", "a field appears twice");
+  let own: SignedCheckpoint | undefined;
+  try {
+    [own] = parseCheckpoints(file, trustedKey);
+  } catch (error) {
+    if (!(error instanceof CheckpointFault)) throw error;
+    add("checkpoint", error.message);
+  }
+  const records: readonly unknown[] = Array.isArray(file["records"]) ? file["records"] : [];
+  const figures = new ReportCheck(file, own, () => []);
+  const chain = new ExportCheck(
+    [...(own === undefined || records.length === 0 ? [] : [own]), ...others],
+    figures.firstRecord > 1,
+  );
+  for (const record of records) {
+    chain.read(JSON.stringify(record));
+    figures.read(Object(record));
+  }
+  const found = chain.end();
+  const { first_record: first, record: last, prefix } = file;
+  const expected = Number(first) > Number(last) ? "none" : `${first} to ${last}`;
+  const present = records.length === 0 ? "none" : `${Object(records[0]).record} to ${Object(records.at(-1)).record}`;
+  if (present !== expected || !Array.isArray(file["records"]))
+    add("missing", `the report needs the records ${expected}, but the file has ${present}`);
+  if (records.length > 0 && found.prefix !== prefix)
+    add("altered", `the records are of ${found.prefix}, not of ${prefix}`);
+  if (figures.firstRecord === 0 && !found.isBeginningProven)
+    add("altered", "the checkpoint doesn't prove the records from before the chain");
+  for (const detail of figures.end()) add("figure", detail);
+  // The lines of the records aren't lines of the file.
+  const inChain = found.faults.map((fault) => ({ ...fault, line: undefined }));
+  return { ...found, prefix: String(prefix), faults: [...faults, ...inChain] };
+}
+
+function countStrings(json: string): number {
+  let count = 0;
+  for (const _ of json.matchAll(STRINGS)) count++;
+  return count;
+}

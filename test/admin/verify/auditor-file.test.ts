@@ -1,0 +1,141 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { verifyAuditorFile } from "../../../src/admin/verify/auditor-file.js";
+import { readCheckpoints } from "../../../src/admin/verify/checkpoint.js";
+import { ReportCheck } from "../../../src/admin/verify/report.js";
+import { person } from "../../cli/harness/terminal-user.js";
+import { batch, DAY_MS, draw, NOBODY, release, reserve, voided } from "../../sequence/world.js";
+
+type Path = readonly string[];
+
+/** Every copy of a JSON value in which one value is changed, removed or added. */
+function* edits(value: unknown, path: Path = []): Generator<{ path: string; edited: unknown }> {
+  const edit = (edited: unknown, how: string) => ({ path: `${path.join(".")} ${how}`, edited });
+  if (typeof value === "number") yield* [edit(value + 1, "raised"), edit(String(value), "as text")];
+  else if (typeof value === "string") yield* [edit(`${value} `, "longer"), edit(null, "null")];
+  else if (typeof value === "boolean" || value === null) yield edit(!value, "negated");
+  else if (Array.isArray(value)) {
+    yield edit([...value, value.at(-1) ?? {}], "extended");
+    for (const [place, item] of value.entries()) {
+      yield edit(value.toSpliced(place, 1), `without ${place}`);
+      for (const one of edits(item, [...path, String(place)])) yield { ...one, edited: value.with(place, one.edited) };
+    }
+  } else {
+    yield edit({ ...Object(value), note: "approved" }, "extended");
+    for (const [name, field] of Object.entries(Object(value))) {
+      const { [name]: _, ...rest } = Object(value);
+      yield edit(rest, `without ${name}`);
+      for (const one of edits(field, [...path, name]))
+        yield { ...one, edited: { ...Object(value), [name]: one.edited } };
+    }
+  }
+}
+
+t.test("the file that `folio close` saves", async (t) => {
+  const { world, script, types } = await person(t);
+  const folder = t.testdir();
+  const path = (name: string) => join(folder, name);
+  const inYear = { period: "2026" };
+  world.entry([batch("INV", 2, { documentDate: "2026-10-30" }), draw("SECRET")]);
+  world.time = Date.UTC(2026, 10, 30, 23, 30);
+  world.entry([
+    draw("INV", { documentRef: "order-3" }),
+    draw("SECRET"),
+    draw("INV", { documentRef: "Bücher" }),
+    reserve("INV", 1000),
+  ]);
+  world.reset("INV", 8);
+  world.configured("INV", { timeZone: "Europe/Berlin", zoneTransitions: [{ from: 0, offsetSeconds: 3600 }] });
+  world.entry([draw("INV"), batch("INV", 2, { documentDate: "2026-11-30" })]);
+  world.time += DAY_MS;
+  world.entry([
+    voided("INV", 4, { ...inYear, date: "2026-11-30" }),
+    release({ prefix: "INV", counter: 10, ...inYear }),
+  ]);
+  world.apply({ kind: "explain", prefix: "INV", documentRef: "order-3", reason: "printed twice", provenance: NOBODY });
+  const closed = await script(["close", "INV", "2026-11", "--hard", "--yes", "--folder", folder]);
+  t.match(closed, { code: 0, stderr: /^October 2026 is still open/ });
+  const text = readFileSync(path("INV-2026-11.json"), "utf8");
+  const file = JSON.parse(text);
+  const verifyEdited = (edited: string, ...before: string[]) => {
+    writeFileSync(path("edited.json"), edited);
+    return types(["verify", ...before, path("edited.json")]);
+  };
+
+  await t.test("verifies by itself, and holds no other sequence", async (t) => {
+    t.has(file, { total: 5, void: 1, released: 2, skipped: 3 });
+    t.match(await verifyEdited(text), {
+      code: 0,
+      stdout: /The figures for November 2026 match the records. Count: 5 /,
+    });
+    t.notMatch(text, "SECRET");
+    t.match(await verifyEdited(text, "--key", "other"), { code: 4, stdout: /another key/ });
+  });
+
+  await t.test("fails on any edit", async (t) => {
+    const all = [...edits(file)];
+    const options = { others: [], trustedKey: undefined };
+    const missed = all.filter(
+      ({ edited }) => verifyAuditorFile(JSON.stringify(edited), Object(edited), options).faults.length === 0,
+    );
+    t.ok(all.length > 500, `${all.length} edits`);
+    t.same(
+      missed.map(({ path }) => path),
+      [],
+    );
+    t.match(await verifyEdited(JSON.stringify({ ...file, total: 2, gaps: [] })), {
+      code: 4,
+      stdout: /total is 2, but the records give 5.*gaps has 0 entries/s,
+    });
+    t.match(await verifyEdited(text.replace('"total"', '"total": 2, "total"')), { code: 4, stdout: /appears twice/ });
+    t.match(await verifyEdited(text.slice(0, -9)), { code: 4, stderr: /cut off/ });
+  });
+
+  await t.test("is also checked as the checkpoint of an export", async (t) => {
+    await script(["export", "INV", path("INV.ndjson")]);
+    t.match(await verifyEdited(text, path("INV.ndjson"), "--checkpoint"), { code: 0, stdout: /match the records/ });
+    t.match(await verifyEdited(JSON.stringify({ ...file, void: 0 }), path("INV.ndjson"), "--checkpoint"), {
+      code: 4,
+      stdout: /void is 0/,
+    });
+  });
+
+  await t.test("starts with the first record that affects its period", async (t) => {
+    await script(["close", "INV", "2026-12", "--yes", "--folder", folder]);
+    const verified = JSON.parse((await script(["verify", path("INV-2026-12.json")])).stdout);
+    t.has(verified, { valid: true, first_record: 7, checked_reports: 1 });
+  });
+
+  await t.test("verifies for a month without any record", async (t) => {
+    await script(["close", "INV", "2026-03", "--yes", "--folder", folder]);
+    t.match(await types(["verify", path("INV-2026-03.json")]), { code: 0, stdout: /Count: 0 / });
+  });
+});
+
+t.test("a report that was saved before reports had seals", async (t) => {
+  const { types } = await person(t);
+  const [saved, exported] = ["INV-2020-11.json", "INV.ndjson"].map((name) => join("test/admin/verify/unsealed", name));
+  const text = readFileSync(String(saved), "utf8");
+  t.match(await types(`verify ${exported} --checkpoint ${saved}`), { code: 0, stdout: /match the records/ });
+  t.match(await types(`verify ${saved}`), { code: 2, stderr: /without its records.*folio export INV/ });
+
+  const records = readFileSync(String(exported), "utf8")
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  const [checkpoint] = readCheckpoints(text, undefined);
+  const figures = [...edits(JSON.parse(text))].filter(({ path }) =>
+    /^(?!checkpoints|earlier|omitted).* (raised|without \d+)$/.test(path),
+  );
+  const missed = figures.filter(({ edited }) => {
+    const check = new ReportCheck(Object(edited), checkpoint, () => [{ from: 0, offsetSeconds: 3600 }]);
+    for (const record of records) check.read(record);
+    return check.end().length === 0;
+  });
+  t.ok(figures.length > 40, `${figures.length} edits`);
+  t.same(
+    missed.map(({ path }) => path),
+    [],
+  );
+});
