@@ -54,7 +54,7 @@ function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): rea
       ? [
           "draws",
           `${anyone} can draw numbers and read everything without a key`,
-          "set API_KEYS, or run folio keys make",
+          "set API_KEYS, or run folio keys create",
         ]
       : undefined,
     isAdminKnown ? ["administration", knownKey, "set ADMIN_API_KEYS to a key of your own"] : undefined,

@@ -8,7 +8,12 @@ export function refuseUnknown(group: Command): void {
   const [name] = group.args;
   const names = group.commands.map((command) => command.name());
   if (name === undefined || name.startsWith("-") || names.includes(name)) return;
-  const sentence = `error: there is no command '${group.name()} ${name}'; there are ${names.join(", ")}`;
+  const shown = group
+    .createHelp()
+    .visibleCommands(group)
+    .map((command) => command.name())
+    .filter((other) => other !== "help");
+  const sentence = `error: there is no command '${group.name()} ${name}'; there are ${shown.join(", ")}`;
   group.error(sentence, { code: "commander.unknownCommand" });
 }
 

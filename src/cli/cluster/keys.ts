@@ -26,24 +26,26 @@ const columns: readonly Column[] = [
 ];
 
 const roles = ROLES.map((role) => `  ${role.padEnd(15)}${ROLE_MEANINGS[role]}`).join("\n");
-const ROLES_HELP = `\nRoles, each of which may do what those above it may:\n${roles}`;
+const ROLES_HELP = `\nRoles (each includes the ones above it):\n${roles}`;
 
-/** `folio keys [list|make|rotate|change|end]` */
+/** `folio keys [list|create|rotate|change|revoke]`. The former names `make` and `end` still work. */
 export function keysCommand(): Command {
   return new Command("keys")
     .description("manage API keys and what they may do (administrators)")
     .addCommand(listCommand(), { isDefault: true })
-    .addCommand(makeCommand())
+    .addCommand(createCommand("create"))
     .addCommand(rotateCommand())
     .addCommand(changeCommand())
-    .addCommand(endCommand())
+    .addCommand(revokeCommand("revoke"))
+    .addCommand(createCommand("make"), { hidden: true })
+    .addCommand(revokeCommand("end"), { hidden: true })
     .hook("preSubcommand", refuseUnknown)
     .addHelpText("after", `${ROLES_HELP}\n${exitCodeHelp}`);
 }
 
 function listCommand(): Command {
   const command = new Command("list").description(
-    "show who has keys; those in API_KEYS and ADMIN_API_KEYS are not among them",
+    "list the clients that have keys, except those in API_KEYS and ADMIN_API_KEYS",
   );
   return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys list"]).action(
     async (options: ConnectionOptions) => {
@@ -70,13 +72,13 @@ function allows(command: Command): Command {
     .option("-y, --yes", "don't ask before keys become mandatory");
 }
 
-function makeCommand(): Command {
+function createCommand(commandName: string): Command {
   const command = allows(
-    new Command("make")
+    new Command(commandName)
       .description("create a client's first key and show it once")
-      .argument("<name>", "what the audit trail calls the caller"),
+      .argument("<name>", "the client's name in the audit trail"),
   );
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys make erp --role drawer --prefixes INV,CN"])
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys create erp --role drawer --prefixes INV,CN"])
     .addHelpText("after", ROLES_HELP)
     .action(
       async (
@@ -108,7 +110,7 @@ function changeCommand(): Command {
     new Command("change")
       .description("give a caller another name, role or other sequences; its keys stay valid")
       .argument("<name>", "the caller")
-      .option("--name <name>", "what it is called from now on: it stays the same caller"),
+      .option("--name <name>", "the client's new name; it keeps its keys and history"),
   );
   return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys change erp --name erp-emea"]).action(
     async (name: string, given: ConnectionOptions & Allowed & { readonly name?: string }) => {
@@ -120,11 +122,11 @@ function changeCommand(): Command {
   );
 }
 
-function endCommand(): Command {
-  const command = new Command("end")
+function revokeCommand(commandName: string): Command {
+  const command = new Command(commandName)
     .description("revoke all keys of a client immediately")
     .argument("<name>", "the caller");
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys end erp"]).action(
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys revoke erp"]).action(
     async (name: string, options: ConnectionOptions) => {
       writeHolder(options, await change(options, { method: "DELETE", path: pathOf(name) }), "has no key any more");
     },
@@ -162,7 +164,7 @@ function change(options: ConnectionOptions, call: Pick<RestCall, "method" | "pat
   return connect(options).call({ ...call, repeatability: "once" });
 }
 
-/** The key alone, so that a script can take it; what else there is to say goes beside it. */
+/** Prints only the key to stdout, so that a script can capture it. */
 function writeKey(options: ConnectionOptions, body: unknown): void {
   if (options.output === "table") {
     process.stderr.write(`The key of ${property(body, "name")} (${property(body, "role")}), shown only once:\n`);

@@ -15,7 +15,7 @@ t.test("folio keys makes a key that a script can take, and changes its caller", 
     };
   };
   const to = `--server ${url} --api-key admin-key -o table`;
-  const made = await folio(`keys make erp --prefixes INV,CN --sites HQ --calls-per-minute 600 ${to}`);
+  const made = await folio(`keys create erp --prefixes INV,CN --sites HQ --calls-per-minute 600 ${to}`);
   t.match(made, { code: 0, stdout: /^folio_[\w-]{32}\n$/, stderr: /shown only once/ });
   t.match(backend.commands[0], {
     action: "make",
@@ -38,4 +38,14 @@ t.test("folio reads the key from standard input, so that no list of processes sh
   const keys = `keys list --server ${url} --api-key - -o json`;
   t.match(await folioProcess(keys, {}, `exec < '${file}'`), { code: 0, stdout: /"callers":\s*\[\]/ });
   t.match(await folioProcess(keys, {}, "exec < /dev/null"), { code: 2, stderr: /reads the key from standard input/ });
+});
+
+t.test("create and revoke are the names in the help, and make and end do the same", async (t) => {
+  const { stdout: help } = await folio("keys --help");
+  t.match(help, /^ +create .*^ +revoke /ms);
+  t.notMatch(help, /^ +(make|end) /m);
+  const { backend, url } = await restNode(t);
+  for (const command of ["create", "make", "revoke", "end"])
+    await folio(`keys ${command} erp --server ${url} --api-key admin-key`);
+  t.match(backend.commands, [{ action: "make" }, { action: "make" }, { action: "end" }, { action: "end" }]);
 });
