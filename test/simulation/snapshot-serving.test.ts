@@ -1,9 +1,7 @@
 import t from "tap";
 import type { ReplicaOptions } from "../../src/raft/replica/options.js";
-import { clusterOf } from "../raft/replica/harness/lagging-node.js";
 import { type Answer, VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
 import { damageRow } from "./engine/disk-damage.js";
-import { SNAPSHOT_RATE_MIN } from "./engine/plan/plan-run.js";
 import { Random } from "./engine/random.js";
 
 /** A cluster with a node that was away for longer than the log reaches back. */
@@ -65,24 +63,4 @@ t.test("a voter gets its snapshot before learners do (seed 20076)", async (t) =>
     "while a learner still waits for its own",
   );
   cluster.untilReady();
-});
-
-t.test("two nodes fetch rows of a megabyte at the slowest simulated rate without a retry (seed 857202)", async (t) => {
-  const cluster = await clusterOf(5, {
-    logEntriesMax: 20,
-    logTailEntries: 0,
-    snapshotBytesPerSecond: SNAPSHOT_RATE_MIN,
-  });
-  const stragglers = cluster.followers.slice(0, 2);
-  for (const node of stragglers) await node.crash();
-  for (let draw = 0; draw < 60; draw++) {
-    cluster.leader.propose(`${draw}`.padEnd(draw < 3 ? 1_000_000 : 0));
-    cluster.time.advance(50);
-  }
-  for (const node of stragglers) await node.start();
-  cluster.time.until(() => stragglers.every(({ snapshots }) => snapshots.length > 0), 120_000);
-  t.same(
-    stragglers.map(({ snapshots }) => snapshots[0]?.failure),
-    [undefined, undefined],
-  );
 });

@@ -30,6 +30,8 @@ export interface ReplicaOptions {
   readonly autoRejoin?: boolean;
   /** The host asks for this node's promotion, and the node isn't ready before that. */
   readonly awaitsVote?: boolean;
+  /** How long a store must be silent before another takes its id; absent: LIMITS. Simulated runs are too short for that. */
+  readonly replaceAfterSilenceMs?: number;
   /** As leader, removes learners with an id of at least `leastId` after this much silence; absent: never. */
   readonly learnerExpiry?: { readonly leastId: NodeId; readonly silenceMs: number };
   readonly electionTimeoutMs: number;

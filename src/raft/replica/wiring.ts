@@ -97,9 +97,8 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const { level } = kept;
   const isEnding = () => !life.isServing;
   const membership = new Membership(options, ports, { peers, appliedIndex, level, isEnding, opened, failed });
-  const { electionTimeoutMs, learnerExpiry } = options;
   const begun = ports.memberChangeBegun;
-  const changes = new MemberChanges({ membership, peers, clock, electionTimeoutMs, learnerExpiry, level, begun, wake });
+  const changes = new MemberChanges({ ...options, membership, peers, clock, level, begun, wake });
   const { proposals, reads, sessions, dispatch, own } = assembleDesk(options, ports, { ...hooks, level });
   const { electionTimer, skew, housekeeping } = assembleTimes(options, ports, hooks);
   const silence = () => {
@@ -171,6 +170,7 @@ function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
   const install = new SnapshotInstall({ ...shared, replicated, entries, adopted: stateReplaced, wake });
   const fetching = new SnapshotFetching({
     ...shared,
+    storeId: log.storeId,
     transport,
     electionTimeoutMs: options.electionTimeoutMs,
     heartbeatMs: options.heartbeatMs,

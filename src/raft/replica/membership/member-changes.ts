@@ -40,12 +40,11 @@ type Addition = Extract<ChangeMembersRequest, { readonly kind: "add" }>;
 type Removal = Extract<ChangeMembersRequest, { readonly kind: "remove" }>;
 type Outcome = Pick<ChangeMembersReply, "outcome"> & { readonly reason?: string };
 
-interface MemberChangesOptions {
+interface MemberChangesOptions
+  extends Pick<ReplicaOptions, "electionTimeoutMs" | "learnerExpiry" | "replaceAfterSilenceMs"> {
   readonly membership: Membership;
   readonly peers: PeerStatuses;
   readonly clock: Clock;
-  readonly electionTimeoutMs: number;
-  readonly learnerExpiry: ReplicaOptions["learnerExpiry"];
   readonly level: ClusterLevel;
   /** Called once for each change. */
   readonly begun: ((change: BegunMemberChange) => void) | undefined;
@@ -142,7 +141,8 @@ export class MemberChanges {
 
   /** Removes the store that holds the newcomer's id. The request stays pending, and adds the newcomer in a later turn. */
   #replace(core: RaftCore, pending: Pending, holder: Member, now: number): Outcome | undefined {
-    if (this.#options.membership.silence.durationMs(holder) < LIMITS.replaceAfterSilenceMs) {
+    const { membership, replaceAfterSilenceMs = LIMITS.replaceAfterSilenceMs } = this.#options;
+    if (membership.silence.durationMs(holder) < replaceAfterSilenceMs) {
       return { outcome: "refused", reason: notSilentReason(holder) };
     }
     const answer = this.#removeSilent(core, holder, "replace", now);

@@ -78,11 +78,12 @@ export class SnapshotFetching {
     builder: StateBuilder,
     { from, least }: { readonly from: NodeId; readonly least: LogIndex },
   ): void {
-    const { transport, clock, clusterId, life, level } = this.#options;
+    const { transport, clock, clusterId, life, level, storeId } = this.#options;
     this.#state = "underway";
     const transfer: SnapshotTransfer = new SnapshotTransfer({
       from,
       least,
+      self: { nodeId: core.id, storeId },
       builder,
       clock,
       clusterId: clusterId(),
@@ -172,6 +173,7 @@ export class SnapshotFetching {
 }
 
 export interface SnapshotFetchingOptions {
+  readonly storeId: string;
   readonly transport: Transport;
   readonly state: StateStore;
   readonly life: Lifecycle;

@@ -11,6 +11,7 @@ import type { ClusterLevel } from "../membership/cluster-level.js";
 import { levelSentence } from "../membership/level-message.js";
 import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
+import { PIECES_LEVEL } from "./pieces.js";
 import { CheckpointSource } from "./source.js";
 
 /**
@@ -111,6 +112,7 @@ export class SnapshotServing {
     const source = new CheckpointSource({
       header: { clusterId, position, currentTerm, configuration, time: clock.wall(), nodeId, version, level },
       view: state.openView(),
+      splitsChunks: peer !== undefined && (this.#options.level.reportedBy(peer) ?? level) >= PIECES_LEVEL,
       rateLimiter,
       clock,
       over: (ended, failure) => this.#ended(ended, failure),

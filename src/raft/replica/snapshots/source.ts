@@ -6,20 +6,32 @@ import type { SnapshotSource } from "../../transport/transport.js";
 import type { ByteRateLimiter } from "../byte-rate-limiter.js";
 import { LIMITS } from "../options.js";
 import type { Clock } from "../ports.js";
+import { splitChunk } from "./pieces.js";
 
 type Answer = (failure: Error | undefined, chunk: Uint8Array | undefined) => void;
+
+interface CheckpointSourceOptions {
+  readonly header: SnapshotHeader;
+  readonly view: StateView;
+  /** The receiver takes large chunks in pieces (pieces.ts). */
+  readonly splitsChunks: boolean;
+  readonly rateLimiter: ByteRateLimiter;
+  readonly clock: Clock;
+  /** Called once; without a failure when all of it was taken. */
+  readonly over: (source: CheckpointSource, failure: string | undefined) => void;
+  /** This node's own state is damaged. */
+  readonly unreadable: (failure: StorageFailure) => void;
+}
 
 /** A checkpoint's rows as a snapshot: chunk by chunk, as fast as they are taken and no faster than the limit. */
 export class CheckpointSource implements SnapshotSource {
   readonly header: SnapshotHeader;
   readonly startedAt: number;
-  readonly #view: StateView;
-  readonly #rateLimiter: ByteRateLimiter;
-  readonly #clock: Clock;
-  readonly #over: (source: CheckpointSource, failure: string | undefined) => void;
-  readonly #unreadable: (failure: StorageFailure) => void;
+  readonly #options: CheckpointSourceOptions;
   readonly #encoder = new SnapshotEncoder();
   #stage: "header" | "rows" | "ended" = "header";
+  /** The unsent pieces of the current chunk. */
+  #pieces: Uint8Array[] = [];
   #bytes = 0;
   /** The pending request for a chunk. */
   #asking: Answer | undefined;
@@ -27,22 +39,9 @@ export class CheckpointSource implements SnapshotSource {
   #handedOutAt: number;
   #isOver = false;
 
-  constructor(options: {
-    readonly header: SnapshotHeader;
-    readonly view: StateView;
-    readonly rateLimiter: ByteRateLimiter;
-    readonly clock: Clock;
-    /** Called once; without a failure when all of it was taken. */
-    readonly over: (source: CheckpointSource, failure: string | undefined) => void;
-    /** This node's own state is damaged. */
-    readonly unreadable: (failure: StorageFailure) => void;
-  }) {
+  constructor(options: CheckpointSourceOptions) {
+    this.#options = options;
     this.header = options.header;
-    this.#view = options.view;
-    this.#rateLimiter = options.rateLimiter;
-    this.#clock = options.clock;
-    this.#over = options.over;
-    this.#unreadable = options.unreadable;
     this.startedAt = options.clock.monotonic();
     this.#handedOutAt = this.startedAt;
   }
@@ -58,17 +57,18 @@ export class CheckpointSource implements SnapshotSource {
       return;
     }
     this.#asking = done;
+    if (this.#sendPiece()) return;
     switch (this.#stage) {
       case "header":
         this.#stage = "rows";
         this.#handOut(this.#encoder.header(this.header));
         return;
       case "rows":
-        this.#view.next(LIMITS.snapshotChunkBytes, (failure, rows) => {
+        this.#options.view.next(LIMITS.snapshotChunkBytes, (failure, rows) => {
           if (this.#isOver) return;
           if (failure !== undefined) {
             this.end(failure.message);
-            this.#unreadable(failure);
+            this.#options.unreadable(failure);
           } else if (rows.length > 0) this.#handOut(this.#encoder.rows(rows));
           else {
             this.#stage = "ended";
@@ -84,17 +84,26 @@ export class CheckpointSource implements SnapshotSource {
   }
 
   #handOut(chunk: Uint8Array): void {
-    this.#rateLimiter.spend(chunk.length, () => {
+    this.#pieces = this.#options.splitsChunks ? splitChunk(chunk) : [chunk];
+    this.#sendPiece();
+  }
+
+  /** @returns false if no piece is left */
+  #sendPiece(): boolean {
+    const piece = this.#pieces.shift();
+    if (piece === undefined) return false;
+    this.#options.rateLimiter.spend(piece.length, () => {
       if (this.#isOver) return;
-      this.#bytes += chunk.length;
-      this.#answer(undefined, chunk);
+      this.#bytes += piece.length;
+      this.#answer(undefined, piece);
     });
+    return true;
   }
 
   #answer(failure: Error | undefined, chunk: Uint8Array | undefined): void {
     const asking = this.#asking;
     this.#asking = undefined;
-    this.#handedOutAt = this.#clock.monotonic();
+    this.#handedOutAt = this.#options.clock.monotonic();
     asking?.(failure, chunk);
   }
 
@@ -117,7 +126,7 @@ export class CheckpointSource implements SnapshotSource {
   #finish(failure: string | undefined): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#view.close();
-    this.#over(this, failure);
+    this.#options.view.close();
+    this.#options.over(this, failure);
   }
 }

@@ -5,9 +5,11 @@ import type { SnapshotHeader } from "../../storage/snapshot/header.js";
 import { SnapshotDecoder, type SnapshotPart } from "../../storage/snapshot/stream.js";
 import type { StateBuilder, StateRow } from "../../storage/state-store.js";
 import type { SnapshotFetch, SnapshotSink, Transport } from "../../transport/transport.js";
+import { isDisplaced } from "../membership/identities.js";
 import { levelSentence } from "../membership/level-message.js";
 import { LIMITS } from "../options.js";
 import type { Clock } from "../ports.js";
+import { ChunkJoiner } from "./pieces.js";
 
 /** A state that stands beside the one in force: whole and durable. */
 export interface BuiltSnapshot {
@@ -15,18 +17,30 @@ export interface BuiltSnapshot {
   readonly builder: StateBuilder;
 }
 
+interface SnapshotTransferOptions {
+  readonly from: NodeId;
+  readonly least: LogIndex;
+  readonly self: { readonly nodeId: NodeId; readonly storeId: string };
+  readonly builder: StateBuilder;
+  /** The cluster it must come from; "": that of this node's leader. */
+  readonly clusterId: string;
+  /** The newest level that this node knows (raft/state-machine/feature-levels.ts). */
+  readonly newestLevel: number;
+  /** Whether this node knows as much already. */
+  readonly isOvertaken: (index: LogIndex) => boolean;
+  readonly clock: Clock;
+  readonly built: (snapshot: BuiltSnapshot) => void;
+  /** In a sentence; the builder is the caller's to clear away. */
+  readonly failed: (reason: string) => void;
+}
+
 /** One snapshot on its way from a peer into a state that is built aside. Ends once, as `built` or as `failed`. */
 export class SnapshotTransfer implements SnapshotSink {
   readonly from: NodeId;
   readonly builder: StateBuilder;
   readonly startedAt: number;
-  readonly #least: LogIndex;
-  readonly #clusterId: string;
-  readonly #newestLevel: number;
-  readonly #isOvertaken: (index: LogIndex) => boolean;
-  readonly #clock: Clock;
-  readonly #built: (snapshot: BuiltSnapshot) => void;
-  readonly #failed: (reason: string) => void;
+  readonly #options: SnapshotTransferOptions;
+  readonly #joiner = new ChunkJoiner();
   readonly #decoder = new SnapshotDecoder();
   #fetch: SnapshotFetch | undefined;
   #header: SnapshotHeader | undefined;
@@ -36,30 +50,10 @@ export class SnapshotTransfer implements SnapshotSink {
   #awaitedSince: number | undefined;
   #isOver = false;
 
-  constructor(options: {
-    readonly from: NodeId;
-    readonly least: LogIndex;
-    readonly builder: StateBuilder;
-    /** The cluster it must come from; "": that of this node's leader. */
-    readonly clusterId: string;
-    /** The newest level that this node knows (raft/state-machine/feature-levels.ts). */
-    readonly newestLevel: number;
-    /** Whether this node knows as much already. */
-    readonly isOvertaken: (index: LogIndex) => boolean;
-    readonly clock: Clock;
-    readonly built: (snapshot: BuiltSnapshot) => void;
-    /** In a sentence; the builder is the caller's to clear away. */
-    readonly failed: (reason: string) => void;
-  }) {
+  constructor(options: SnapshotTransferOptions) {
+    this.#options = options;
     this.from = options.from;
     this.builder = options.builder;
-    this.#least = options.least;
-    this.#clusterId = options.clusterId;
-    this.#newestLevel = options.newestLevel;
-    this.#isOvertaken = options.isOvertaken;
-    this.#clock = options.clock;
-    this.#built = options.built;
-    this.#failed = options.failed;
     this.startedAt = options.clock.monotonic();
   }
 
@@ -78,8 +72,8 @@ export class SnapshotTransfer implements SnapshotSink {
   }
 
   start(transport: Pick<Transport, "fetchSnapshot">): void {
-    this.#awaitedSince = this.#clock.monotonic();
-    this.#fetch = transport.fetchSnapshot(this.from, this.#least, this);
+    this.#awaitedSince = this.#options.clock.monotonic();
+    this.#fetch = transport.fetchSnapshot(this.from, this.#options.least, this);
   }
 
   chunk(bytes: Uint8Array, taken: () => void): void {
@@ -91,14 +85,15 @@ export class SnapshotTransfer implements SnapshotSink {
     if (part.kind === "rows") {
       this.#share = shareRead(part.rows.at(-1)?.key ?? "", this.index);
       this.#add(part.rows, taken);
-    } else if (part.kind === "end") this.#awaitNext(taken);
-    else this.#begin(part.header, taken);
+    } else if (part.kind === "header") this.#begin(part.header, taken);
+    else this.#awaitNext(taken);
   }
 
   /** Damaged on its way or at its source: either way nothing of it is used. */
-  #decoded(bytes: Uint8Array): SnapshotPart | undefined {
+  #decoded(bytes: Uint8Array): SnapshotPart | { readonly kind: "piece" } | undefined {
     try {
-      return this.#decoder.take(bytes);
+      const chunk = this.#joiner.take(bytes);
+      return chunk === undefined ? { kind: "piece" } : this.#decoder.take(chunk);
     } catch (error) {
       if (!(error instanceof SnapshotDamaged)) throw error;
       this.#fail(error.message);
@@ -109,13 +104,16 @@ export class SnapshotTransfer implements SnapshotSink {
   #begin(header: SnapshotHeader, taken: () => void): void {
     const { clusterId, position, level } = header;
     this.#header = header;
-    if (this.#clusterId !== "" && clusterId !== this.#clusterId) {
-      this.#fail(`it is of cluster ${clusterId}, and this node belongs to ${this.#clusterId}`);
-    } else if (level > this.#newestLevel) {
-      this.#fail(levelSentence("this node", this.#newestLevel, level));
-    } else if (position.index < this.#least) {
-      this.#fail(`it ends at entry ${position.index}, and ${this.#least} is needed`);
-    } else if (this.#isOvertaken(position.index)) {
+    if (this.#options.clusterId !== "" && clusterId !== this.#options.clusterId) {
+      this.#fail(`it is of cluster ${clusterId}, and this node belongs to ${this.#options.clusterId}`);
+    } else if (level > this.#options.newestLevel) {
+      this.#fail(levelSentence("this node", this.#options.newestLevel, level));
+    } else if (position.index < this.#options.least) {
+      this.#fail(`it ends at entry ${position.index}, and ${this.#options.least} is needed`);
+    } else if (isDisplaced(header.configuration, this.#options.self)) {
+      // Installing it would silence this node for good, although a later entry may have added it again.
+      this.#fail(`at its entry ${position.index}, this node's id belongs to another store`);
+    } else if (this.#options.isOvertaken(position.index)) {
       this.#fail("this node caught up without it");
     } else this.#awaitNext(taken);
   }
@@ -129,7 +127,7 @@ export class SnapshotTransfer implements SnapshotSink {
   }
 
   #awaitNext(taken: () => void): void {
-    this.#awaitedSince = this.#clock.monotonic();
+    this.#awaitedSince = this.#options.clock.monotonic();
     taken();
   }
 
@@ -145,7 +143,7 @@ export class SnapshotTransfer implements SnapshotSink {
         if (unfinished !== undefined) this.#fail(unfinished.message);
         else {
           this.#isOver = true;
-          this.#built({ header, builder: this.builder });
+          this.#options.built({ header, builder: this.builder });
         }
       });
     }
@@ -168,6 +166,6 @@ export class SnapshotTransfer implements SnapshotSink {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#fetch?.cancel();
-    this.#failed(reason);
+    this.#options.failed(reason);
   }
 }

@@ -53,6 +53,7 @@ class Receiving {
     const clock = { monotonic: () => this.now, wall: () => 0 };
     this.transfer = new SnapshotTransfer({
       from: 2,
+      self: { nodeId: 3, storeId: "s3" },
       least: over.least ?? 90,
       builder: this.builder,
       clusterId: over.clusterId ?? "c1",

@@ -1,0 +1,90 @@
+import t from "tap";
+import { ChunkJoiner, splitChunk } from "../../../../src/raft/replica/snapshots/pieces.js";
+import { Random } from "../../../simulation/engine/random.js";
+import { aFollower, clusterOf, fetched } from "../harness/lagging-node.js";
+
+t.test("chunks of any size are joined to what was split", async (t) => {
+  const random = new Random(1, "pieces");
+  const joiner = new ChunkJoiner();
+  const sizes = [9, 65_536, 65_537, 131_072, ...Array.from({ length: 30 }, () => random.integer(9, 400_000))];
+  const wrong = sizes.filter((size) => {
+    const chunk = Buffer.alloc(size, random.id());
+    const taken = splitChunk(chunk).map((piece) => joiner.take(piece));
+    return !chunk.equals(taken.pop() ?? Buffer.of()) || taken.some((early) => early !== undefined);
+  });
+  t.same(wrong, []);
+});
+
+t.test("pieces that break off or never end are damage", async (t) => {
+  const [first = Buffer.of()] = splitChunk(Buffer.alloc(100_000));
+  const broken = new ChunkJoiner();
+  broken.take(first);
+  t.throws(() => broken.take(Buffer.alloc(20, 1)), /missing its last piece/);
+  const endless = new ChunkJoiner();
+  t.throws(() => Array.from({ length: 300 }, () => endless.take(first)), /too large/);
+});
+
+t.test("two nodes that share a slow rate fetch rows of a megabyte without a retry", async (t) => {
+  const cluster = await clusterOf(5, { logEntriesMax: 20, logTailEntries: 0, snapshotBytesPerSecond: 40_000 });
+  const stragglers = cluster.followers.slice(0, 2);
+  for (const node of stragglers) await node.crash();
+  for (let draw = 0; draw < 60; draw++) {
+    cluster.leader.propose(`${draw}`.padEnd(draw < 2 ? 1_000_000 : 0));
+    cluster.time.advance(50);
+  }
+  for (const node of stragglers) await node.start();
+  cluster.time.until(() => stragglers.every(({ snapshots }) => snapshots.length > 0), 240_000);
+  t.same(
+    stragglers.map(({ snapshots }) => snapshots[0]?.failure),
+    [undefined, undefined],
+  );
+});
+
+t.test("a node of an earlier level gets whole chunks", async (t) => {
+  const cluster = await clusterOf(3, { logEntriesMax: 20, logTailEntries: 0, newestLevel: 6 });
+  const straggler = aFollower(cluster);
+  await straggler.crash();
+  for (let draw = 0; draw < 60; draw++) {
+    cluster.leader.propose(`${draw}`.padEnd(draw < 2 ? 1_000_000 : 0));
+    cluster.time.advance(50);
+  }
+  let steps = 0;
+  cluster.loses = () => {
+    steps++;
+    return false;
+  };
+  await straggler.start();
+  cluster.time.until(() => fetched(straggler) === 1);
+  t.ok(steps > 0 && steps < 30, `${steps} steps, where pieces would take more than 60`);
+});
+
+t.test("a node that was added again drops a snapshot in which its id belongs to another store", async (t) => {
+  const cluster = await clusterOf(3, { snapshotBytesPerSecond: 1_000_000 });
+  for (let line = 0; line < 4; line++) cluster.leader.propose(`${line}`.padEnd(500_000));
+  const node = aFollower(cluster);
+  const add = { kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address } as const;
+  const remove = { kind: "remove", nodeId: node.id } as const;
+  cluster.changed(remove);
+  cluster.time.advance(2000);
+
+  // The request for the snapshot is slow, and arrives while another store has the id.
+  let slowMs = 0;
+  cluster.networkMs = (from) => (from === node.id ? slowMs : 0) + 0.2;
+  cluster.filter = (_from, to, messages) => {
+    if (to === node.id && messages.some(({ type }) => type === "installSnapshot")) slowMs = 200;
+    return messages;
+  };
+  cluster.changed(add);
+  cluster.time.until(() => slowMs > 0);
+  cluster.time.advance(20);
+  cluster.networkMs = () => 0.2;
+  cluster.changed(remove);
+  cluster.changed({ ...add, storeId: "another" });
+  cluster.time.advance(400);
+  cluster.changed(remove);
+  cluster.changed(add);
+
+  cluster.time.until(() => node.isReady, 30_000);
+  t.match(node.snapshots[0]?.failure, /belongs to another store/);
+  t.equal(cluster.settledLines().length, 4);
+});
