@@ -1,5 +1,6 @@
 import type { Configuration, Member, NodeId } from "../../../src/raft/core/types.js";
 import type { ChangeMembersReply, ChangeMembersRequest } from "../../../src/raft/transport/transport.js";
+import { DurableLog } from "../checkers/durable-log.js";
 import { quorumOf, votersOf } from "../checkers/stores.js";
 import type { SimulatedNode } from "./simulated-node.js";
 import type { ClusterOperators, World, WorldNode } from "./world.js";
@@ -183,6 +184,59 @@ export class Operators implements ClusterOperators {
     this.#ask({ kind: "add", nodeId: id, storeId, address, level: node.newestLevel }, (reply) => {
       if (reply?.outcome === "done") this.#promote(node, over);
       else over();
+    });
+  }
+
+  loseVolume({ id }: WorldNode, downMs: number): void {
+    const { founders, trace } = this.#world;
+    const node = this.#world.node(id);
+    if (this.#minded.has(id)) return;
+    this.#minded.add(id);
+    trace?.note(node.name, "loses its volume");
+    node.switchOff();
+    node.becomeJoiner();
+    this.#world.later(downMs, () => {
+      node.prepare();
+      // A founder runs while it waits. With fewer than three, all might be empty and cut off, and create a second cluster.
+      if (id <= founders.length && founders.length >= 3) {
+        node.origin = { kind: "founder", autoRejoin: true };
+        node.status = "down";
+        this.#world.start(node);
+      }
+      this.#replace(node);
+    });
+  }
+
+  claimId({ id }: WorldNode): void {
+    const node = this.#world.node(id);
+    if (this.#minded.has(id) || !this.#world.isNamed(node, this.#world.committed.configuration)) return;
+    // The member may be removed at any time from now on, so the others must be able to do without it.
+    if (node.integrity !== "sound" || !this.#world.isSafeWithout(node)) return;
+    this.#minded.add(id);
+    this.#leaving.add(id);
+    const { address, newestLevel: level } = node;
+    const storeId = this.#world.faultRandom.id();
+    this.#world.stores.opened(storeId, new DurableLog());
+    this.#ask({ kind: "add", nodeId: id, storeId, address, level, replaces: true }, (reply) => {
+      if (reply?.outcome === "done") this.#replace(node);
+      else this.#minded.delete(id);
+    });
+  }
+
+  /** Asks as a node with AUTO_REJOIN does at its start. */
+  #replace(node: SimulatedNode): void {
+    const { id, storeId, address, newestLevel: level } = node;
+    const over = () => this.#minded.delete(id);
+    this.#ask({ kind: "add", nodeId: id, storeId, address, level, replaces: true }, (reply) => {
+      if (reply?.outcome !== "done") {
+        over();
+        return;
+      }
+      if (node.status === "off") {
+        node.letIn(reply.configuration?.members ?? []);
+        this.#world.start(node);
+      }
+      this.#promote(node, over);
     });
   }
 

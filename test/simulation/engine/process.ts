@@ -1,5 +1,6 @@
 import { mountMachines } from "../../../src/node/state-machines.js";
-import type { ReplicaObserver } from "../../../src/raft/replica/ports.js";
+import type { BegunMemberChange, ReplicaObserver } from "../../../src/raft/replica/ports.js";
+
 import { Replica } from "../../../src/raft/replica/replica.js";
 import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import type { LogStore } from "../../../src/raft/storage/log-store.js";
@@ -20,7 +21,7 @@ import type { World, WorldNode } from "./world.js";
 
 /** How a node comes to its place: as one of those who found the cluster, or let in by them. */
 export type Origin =
-  | { readonly kind: "founder" }
+  | { readonly kind: "founder"; readonly autoRejoin?: true }
   | { readonly kind: "joiner"; readonly contacts: readonly PeerAddress[] };
 
 /** The node that a process is started for: what outlives the process, and what it is watched by. */
@@ -143,6 +144,15 @@ function newReplica(
       heartbeatMs: plan.heartbeatMs,
       maxClockSkewMs: 2000,
       requestDeadlineMs: 10_000,
+      autoRejoin: origin.kind === "founder" && origin.autoRejoin === true,
+      replaceAfterSilenceMs: plan.silence.replaceAfterMs,
+      learnerExpiry: {
+        leastId: founders.length + 1,
+        // The final checks need a membership that holds still.
+        get silenceMs() {
+          return (world.isChaos ? plan.silence.learnerExpiryMs : undefined) ?? Number.POSITIVE_INFINITY;
+        },
+      },
       ...plan.log,
       ...(plan.applyPauses ? { applyMsPerTurnMax: 0 } : {}),
     },
@@ -157,6 +167,7 @@ function newReplica(
       timers: time,
       randomness: { uint32: () => nodeRandom.uint32(), id: () => nodeRandom.id() },
       observer: observerOf(world, node),
+      memberChangeBegun: (change) => watchMemberChange(world, node, change),
       fatal: (failure) => node.thrown(failure),
     },
   );
@@ -170,6 +181,15 @@ function sweepLater(world: World, node: ProcessOwner, machine: SequenceMachine):
     const again = () => sweepLater(world, node, machine);
     machine.sweep(sweep.rowsMax).then(again, again);
   });
+}
+
+/** The leader may only expire learners that joined later. */
+function watchMemberChange(world: World, { name, core }: ProcessOwner, { action, nodeId }: BegunMemberChange): void {
+  world.trace?.note(name, `begins to ${action} n${nodeId}`);
+  if (action !== "expire" || core === undefined) return;
+  const { members } = core.state.log.configurationAt(core.lastIndex - 1);
+  if (nodeId > world.founders.length && members.find(({ id }) => id === nodeId)?.kind === "learner") return;
+  world.report("only learners expire", `${name} removed n${nodeId} for its silence`);
 }
 
 function watchMessage(world: World, node: ProcessOwner, message: PeerMessage): void {

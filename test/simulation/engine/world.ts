@@ -93,6 +93,10 @@ export interface ClusterOperators {
   readmit(node: WorldNode): void;
   /** What a node's directory holds is of no use any more: it is removed, and comes back as a new member. */
   rejoin(node: WorldNode, settings: { readonly keepsId: boolean }): void;
+  /** Wipes a member's disks. After `downMs` it starts again and asks to replace its old store. */
+  loseVolume(node: WorldNode, downMs: number): void;
+  /** Asks to replace a member with a store that never starts. If that succeeds, the member later asks for its id back. */
+  claimId(node: WorldNode): void;
 }
 
 /** What nodes, faults and operations of one run see of it. */

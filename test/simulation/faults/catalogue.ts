@@ -1,4 +1,5 @@
 import { ALL_CLOCKS_LEAP } from "./all-clocks-leap.js";
+import { DUPLICATE_ID, LOST_VOLUME } from "./auto-rejoin.js";
 import { CLOCK_JUMP } from "./clock-jump.js";
 import { CRASH } from "./crash.js";
 import { CRASH_ALL } from "./crash-all.js";
@@ -44,6 +45,8 @@ export const FAULTS: readonly FaultKind[] = [
   SHRINK,
   REJOIN,
   READMIT,
+  LOST_VOLUME,
+  DUPLICATE_ID,
 ];
 
 export function faultNamed(name: string): FaultKind {

@@ -1,4 +1,5 @@
 import { DEFAULTS } from "../../../../src/raft/replica/options.js";
+import { PIECES_LEVEL } from "../../../../src/raft/replica/snapshots/pieces.js";
 import { FIRST_LEVEL, NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { ALL_CLOCKS_LEAP } from "../../faults/all-clocks-leap.js";
 import { FAULTS } from "../../faults/catalogue.js";
@@ -9,11 +10,10 @@ import { JUMPING, readablePrefix } from "../../operations/prefixes.js";
 import { Random } from "../random.js";
 import type { FaultStep, OperationStep, Plan } from "./plan.js";
 
-/**
- * Bytes per second. Lower than a node's configuration allows, so that faults hit the transfer of a small state. It must still
- * carry three rows of a mebibyte before a receiver gives up: one for each of two transfers, and one of an abandoned transfer.
- */
-export const SNAPSHOT_RATE_MIN = 220_000;
+/** Bytes per second. Lower than a node's configuration allows, so that faults hit the transfer of a small state. */
+const SNAPSHOT_RATE_MIN = 80_000;
+/** Nodes of earlier levels get whole chunks, and must get one of a mebibyte in time while two others share the rate. */
+const WHOLE_CHUNKS_RATE_MIN = 220_000;
 const CLIENTS = 6;
 const SIZES = [
   { nodes: 3, weight: 12 },
@@ -45,6 +45,7 @@ export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
   const epochMs = random.chance(0.6) ? ORDINARY_MS : random.pick(BOUNDARIES_MS) - random.integer(0, 14_000);
   const settings = planSettings(random);
   const faults = planFaults(random, { nodeCount, chaosMs, electionTimeoutMs });
+  const levels = planLevels(seed, nodeCount);
   const keysExpire =
     settings.idempotencyRetentionMs < RUN_MS_MAX || faults.some(({ kind }) => kind === ALL_CLOCKS_LEAP.name);
   return {
@@ -71,8 +72,9 @@ export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
       rate: isDrifting ? random.between(0.97, 1.03) : 1,
       offsetMs: Math.round(random.between(-800, 800)),
     })),
-    levels: planLevels(seed, nodeCount),
-    log: planLog(random),
+    levels,
+    log: planLog(random, levels),
+    silence: planSilence(new Random(seed, "silence")),
     applyPauses: new Random(seed, "pauses").chance(0.4),
     sweep: random.chance(0.6) ? { everyMs: random.between(50, 1000), rowsMax: random.integer(1, 40) } : undefined,
     autoCreate: settings.autoCreate,
@@ -139,14 +141,21 @@ function planLevels(seed: number, nodeCount: number): Plan["levels"] {
 }
 
 /** Mostly so little log that everybody who was away for a moment needs a snapshot. */
-function planLog(random: Random): Plan["log"] {
+/** Far shorter than in production, so that ordinary partitions and crashes outlast them. */
+function planSilence(random: Random): Plan["silence"] {
+  return {
+    replaceAfterMs: random.between(200, 2500),
+    learnerExpiryMs: random.chance(0.5) ? random.between(500, 3000) : undefined,
+  };
+}
+
+function planLog(random: Random, levels: Plan["levels"]): Plan["log"] {
+  const rateMin = levels.every((level) => level >= PIECES_LEVEL) ? SNAPSHOT_RATE_MIN : WHOLE_CHUNKS_RATE_MIN;
   return {
     logEntriesMax: random.chance(0.75) ? random.integer(8, 90) : DEFAULTS.logEntriesMax,
     logBytesMax: random.chance(0.2) ? random.integer(2000, 50_000) : DEFAULTS.logBytesMax,
     logTailEntries: random.chance(0.3) ? 0 : random.integer(1, 40),
-    snapshotBytesPerSecond: random.chance(0.5)
-      ? DEFAULTS.snapshotBytesPerSecond
-      : random.integer(SNAPSHOT_RATE_MIN, 600_000),
+    snapshotBytesPerSecond: random.chance(0.5) ? DEFAULTS.snapshotBytesPerSecond : random.integer(rateMin, 600_000),
     rowsDigestIntervalEntries: random.chance(0.5) ? random.integer(10, 100) : DEFAULTS.rowsDigestIntervalEntries,
   };
 }

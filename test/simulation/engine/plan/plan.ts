@@ -67,6 +67,8 @@ export interface Plan {
   /** Expired idempotency keys are deleted so often, so many rows at once; undefined: never. */
   readonly sweep: { readonly everyMs: number; readonly rowsMax: number } | undefined;
   /** Prefixes come to life with the first draw; otherwise they are configured first. */
+  /** How long a member must be silent before the leader replaces it, or expires a learner (undefined: never). */
+  readonly silence: { readonly replaceAfterMs: number; readonly learnerExpiryMs: number | undefined };
   readonly autoCreate: boolean;
   /** Keys may be forgotten within the run: a repeated call may then draw again. */
   readonly keysExpire: boolean;
