@@ -48,25 +48,28 @@ const VIEW_LAG_MS = 500;
 const VIEW_PAUSE_MS = 20;
 const CATCH_UP_MS = 2000;
 
+interface NodeAdministrationOptions {
+  readonly node: AdministeredNode;
+  readonly calls: PeerCalls;
+  /** The time limit for one change, on any node. Callers can set a shorter one. */
+  readonly deadlineMs: number;
+}
+
 /** Forwards an operator's requests to the leader, from any node. */
 export class NodeAdministration implements Administration {
-  readonly #node: AdministeredNode;
-  readonly #calls: PeerCalls;
-  readonly #deadlineMs: number;
+  readonly #options: NodeAdministrationOptions;
 
-  constructor(options: {
-    readonly node: AdministeredNode;
-    readonly calls: PeerCalls;
-    /** The time limit for one change, on any node. Callers can set a shorter one. */
-    readonly deadlineMs: number;
-  }) {
-    this.#node = options.node;
-    this.#calls = options.calls;
-    this.#deadlineMs = options.deadlineMs;
+  constructor(options: NodeAdministrationOptions) {
+    this.#options = options;
   }
 
-  async changeMembers(change: MembershipChange, deadlineMs = this.#deadlineMs, by?: Asker): Promise<MembershipOutcome> {
-    const endsAt = performance.now() + Math.min(deadlineMs, change.kind === "add" ? ADDING_MS_MAX : this.#deadlineMs);
+  async changeMembers(
+    change: MembershipChange,
+    deadlineMs = this.#options.deadlineMs,
+    by?: Asker,
+  ): Promise<MembershipOutcome> {
+    const endsAt =
+      performance.now() + Math.min(deadlineMs, change.kind === "add" ? ADDING_MS_MAX : this.#options.deadlineMs);
     if (change.kind !== "add") {
       // Before anything is asked: a removal that had to be repeated finds no member either, and was done all the same.
       const unknown = change.id === undefined ? undefined : await this.#whyAbsent(change.id, endsAt);
@@ -89,7 +92,7 @@ export class NodeAdministration implements Administration {
   async #whyAbsent(id: number, endsAt: number): Promise<MembershipOutcome | undefined> {
     const lookUntil = Math.min(endsAt, performance.now() + VIEW_LAG_MS);
     for (;;) {
-      const ids = this.#node.members().map((member) => member.id);
+      const ids = this.#options.node.members().map((member) => member.id);
       if (ids.length === 0 || ids.includes(id)) return undefined;
       if (performance.now() >= lookUntil) {
         return { kind: "absent", detail: `node ${id} is no member; members are ${ids.join(", ")}` };
@@ -102,7 +105,7 @@ export class NodeAdministration implements Administration {
   async #describe(id: number, address: string, endsAt: number): Promise<Description | { readonly detail: string }> {
     const found = await this.#whoListens(address, endsAt);
     if (found instanceof PeerCallFailure) return { detail: `${found.message}; ${LETTING_IN}` };
-    const own = this.#node.clusterId();
+    const own = this.#options.node.clusterId();
     if (found.nodeId !== id) return { detail: `at ${address} node ${found.nodeId} answers, not node ${id}` };
     if (found.clusterId !== "" && found.clusterId !== own) {
       return { detail: `node ${id} at ${address} belongs to another cluster, ${found.clusterId}` };
@@ -122,7 +125,10 @@ export class NodeAdministration implements Administration {
   async #whoListens(address: string, endsAt: number): Promise<Description | PeerCallFailure> {
     for (;;) {
       try {
-        return await this.#calls.describe(address, Math.min(DESCRIBE_MS, Math.max(1, endsAt - performance.now())));
+        return await this.#options.calls.describe(
+          address,
+          Math.min(DESCRIBE_MS, Math.max(1, endsAt - performance.now())),
+        );
       } catch (error) {
         if (!(error instanceof PeerCallFailure)) throw error;
         if (error.kind === "refused" || performance.now() + DESCRIBE_PAUSE_MS >= endsAt) return error;
@@ -147,7 +153,7 @@ export class NodeAdministration implements Administration {
   }
 
   #answerOf(request: ChangeMembersRequest, endsAt: number): Promise<LeaderAnswer> {
-    const { address, members } = this.#node;
+    const { address, members } = this.#options.node;
     const others = members().map((member) => member.address);
     const addresses = [...new Set([address, ...others])];
     const deadlineMs = Math.max(1, endsAt - performance.now());
@@ -169,11 +175,11 @@ export class NodeAdministration implements Administration {
   }
 
   readonly #askNode: AskNode = (address, request, deadlineMs) => {
-    if (address !== this.#node.address) return this.#calls.changeMembers(address, request, deadlineMs);
+    if (address !== this.#options.node.address) return this.#options.calls.changeMembers(address, request, deadlineMs);
     return new Promise((resolve, reject) => {
       const late = new PeerCallFailure("unanswered", `this node did not bring it about within ${deadlineMs} ms`);
       const timer = setTimeout(() => reject(late), deadlineMs);
-      this.#node.changeMembers(request, (reply) => {
+      this.#options.node.changeMembers(request, (reply) => {
         clearTimeout(timer);
         resolve(reply);
       });
@@ -184,13 +190,13 @@ export class NodeAdministration implements Administration {
     let mayBeStale = consistency === "local";
     try {
       // A follower may lack numbers that callers already have.
-      if (consistency !== "local") await this.#node.caughtUp(CATCH_UP_MS);
+      if (consistency !== "local") await this.#options.node.caughtUp(CATCH_UP_MS);
     } catch (error) {
       // Without a majority, its own state is the best backup there is.
       if (consistency === "linearizable") throw error;
       mayBeStale = true;
     }
-    const answer = await new Promise<SnapshotAnswer>((resolve) => this.#node.openSnapshot(resolve));
+    const answer = await new Promise<SnapshotAnswer>((resolve) => this.#options.node.openSnapshot(resolve));
     if ("refusal" in answer) throw new OperatingFailure("NOT_EXECUTED", `No backup now: ${answer.refusal}.`, 1000);
     try {
       const chunks = chunksOf(answer.source);

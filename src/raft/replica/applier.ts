@@ -39,15 +39,21 @@ interface EntryUnderWay extends AppliedEntry {
   readonly steps: Generator<void, number, void>;
 }
 
+interface ApplierOptions {
+  readonly replicated: ReplicatedState;
+  readonly state: StateStore;
+  readonly clock: Clock;
+  readonly observer: Observer;
+  readonly applyObserver: ApplyObserver;
+  readonly failed: (failure: Error) => void;
+  /** There may be something to apply again. */
+  readonly resumed: () => void;
+  readonly msPerTurnMax?: number | undefined;
+}
+
 /** Applies what has committed and is durable, and writes checkpoints of the result. */
 export class Applier {
-  readonly #replicated: ReplicatedState;
-  readonly #state: StateStore;
-  readonly #clock: Clock;
-  readonly #observer: Observer;
-  readonly #applyObserver: ApplyObserver;
-  readonly #failed: (failure: Error) => void;
-  readonly #resumed: () => void;
+  readonly #options: ApplierOptions;
   readonly #msPerTurnMax: number;
   #underWay: EntryUnderWay | undefined;
   /** Set after an exception in the middle of an entry. Apply never resumes then. */
@@ -63,31 +69,15 @@ export class Applier {
   /** The state is about to be replaced: nothing is applied, and no checkpoint begins. */
   #isHeld = false;
 
-  constructor(options: {
-    readonly replicated: ReplicatedState;
-    readonly state: StateStore;
-    readonly clock: Clock;
-    readonly observer: Observer;
-    readonly applyObserver: ApplyObserver;
-    readonly failed: (failure: Error) => void;
-    /** There may be something to apply again. */
-    readonly resumed: () => void;
-    readonly msPerTurnMax?: number | undefined;
-  }) {
-    this.#replicated = options.replicated;
-    this.#state = options.state;
-    this.#clock = options.clock;
-    this.#observer = options.observer;
-    this.#applyObserver = options.applyObserver;
-    this.#failed = options.failed;
-    this.#resumed = options.resumed;
+  constructor(options: ApplierOptions) {
+    this.#options = options;
     this.#msPerTurnMax = options.msPerTurnMax ?? LIMITS.applyMsPerTurnMax;
     this.#checkpointAt = options.clock.monotonic();
     this.#checkpointed = this.#whatIsApplied();
   }
 
   get appliedIndex(): LogIndex {
-    return this.#replicated.applied.index;
+    return this.#options.replicated.applied.index;
   }
 
   get checkpointed(): Checkpointed {
@@ -96,11 +86,11 @@ export class Applier {
 
   /** As the newest applied configuration names it; "" before. */
   get clusterId(): string {
-    return this.#replicated.configuration?.clusterId ?? "";
+    return this.#options.replicated.configuration?.clusterId ?? "";
   }
 
   #whatIsApplied(): Checkpointed {
-    const { applied: position, configuration, level } = this.#replicated;
+    const { applied: position, configuration, level } = this.#options.replicated;
     return { position, configuration, level };
   }
 
@@ -109,7 +99,7 @@ export class Applier {
    * never passes the node's own log. Returns whether more is left for the next turn.
    */
   applyUpTo(index: LogIndex, entries: EntryCache, own: OwnOutcomes): boolean {
-    const until = this.#clock.monotonic() + this.#msPerTurnMax;
+    const until = this.#options.clock.monotonic() + this.#msPerTurnMax;
     if (this.#underWay !== undefined) {
       if (!this.#goThrough(until)) return true;
       // This turn may end in the middle of the next one, too.
@@ -118,11 +108,11 @@ export class Applier {
     while (this.appliedIndex < index && !this.#atBoundary && !this.#isHeld) {
       const first = this.appliedIndex + 1;
       for (const entry of entries.range(first, Math.min(index, first + LIMITS.applyEntriesPerReadMax - 1))) {
-        const { time: previousTime } = this.#replicated;
-        this.#underWay = { index: entry.index, previousTime, steps: this.#replicated.applying(entry, own) };
+        const { time: previousTime } = this.#options.replicated;
+        this.#underWay = { index: entry.index, previousTime, steps: this.#options.replicated.applying(entry, own) };
         if (!this.#goThrough(until)) return true;
         if (this.#atBoundary) break;
-        if (this.#clock.monotonic() >= until) return this.appliedIndex < index;
+        if (this.#options.clock.monotonic() >= until) return this.appliedIndex < index;
       }
     }
     return false;
@@ -135,14 +125,14 @@ export class Applier {
     this.#isBroken = true;
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) {
-      if (this.#readers > 0 || this.#clock.monotonic() < until) continue;
+      if (this.#readers > 0 || this.#options.clock.monotonic() < until) continue;
       this.#isBroken = false;
       return false;
     }
     this.#isBroken = false;
     this.#underWay = undefined;
-    this.#observer.entryApplied({ index: entry.index, commands: step.value });
-    if (this.#applyObserver.applied(entry)) this.#checkpointHere();
+    this.#options.observer.entryApplied({ index: entry.index, commands: step.value });
+    if (this.#options.applyObserver.applied(entry)) this.#checkpointHere();
     return true;
   }
 
@@ -152,7 +142,7 @@ export class Applier {
     try {
       return this.#goThrough(Number.POSITIVE_INFINITY);
     } catch (error) {
-      this.#failed(error instanceof Error ? error : new Error(String(error)));
+      this.#options.failed(error instanceof Error ? error : new Error(String(error)));
       return false;
     }
   }
@@ -175,18 +165,19 @@ export class Applier {
     this.#onceQuiet(() => {
       this.#atBoundary = false;
       this.#begin(() => {
-        if (this.#checkpointed.position.index === appliedIndex) this.#applyObserver.checkpointedAt(appliedIndex);
+        if (this.#checkpointed.position.index === appliedIndex)
+          this.#options.applyObserver.checkpointedAt(appliedIndex);
       });
-      this.#resumed();
+      this.#options.resumed();
     });
   }
 
   /** Writes a checkpoint if one is due: everything that apply depends on, in one synced batch. */
   checkpointIfDue(): void {
     const due =
-      this.#state.overlayBytes >= LIMITS.checkpointBytes ||
-      this.#clock.monotonic() - this.#checkpointAt >= LIMITS.checkpointIntervalMs;
-    const isFree = this.#underWay === undefined && !this.#isHeld && !this.#state.checkpointing;
+      this.#options.state.overlayBytes >= LIMITS.checkpointBytes ||
+      this.#options.clock.monotonic() - this.#checkpointAt >= LIMITS.checkpointIntervalMs;
+    const isFree = this.#underWay === undefined && !this.#isHeld && !this.#options.state.checkpointing;
     if (due && isFree) this.#begin(() => {});
   }
 
@@ -203,7 +194,7 @@ export class Applier {
     invariant(!this.#isHeld, "the state is replaced by one snapshot at a time");
     if (!this.#finish()) return;
     this.#isHeld = true;
-    if (this.#state.checkpointing) this.#whenQuiet.unshift(ready);
+    if (this.#options.state.checkpointing) this.#whenQuiet.unshift(ready);
     else ready();
   }
 
@@ -211,14 +202,14 @@ export class Applier {
   replaced(): void {
     invariant(this.#isHeld, "nothing was applied while the state was replaced");
     this.#checkpointed = this.#whatIsApplied();
-    this.#checkpointAt = this.#clock.monotonic();
+    this.#checkpointAt = this.#options.clock.monotonic();
   }
 
   /** Goes on after `hold`. */
   release(): void {
     this.#isHeld = false;
     this.#goOn();
-    this.#resumed();
+    this.#options.resumed();
   }
 
   #onceQuiet(begin: () => void): void {
@@ -227,7 +218,7 @@ export class Applier {
   }
 
   #goOn(): void {
-    while (this.#whenQuiet.length > 0 && this.#finish() && !this.#isHeld && !this.#state.checkpointing) {
+    while (this.#whenQuiet.length > 0 && this.#finish() && !this.#isHeld && !this.#options.state.checkpointing) {
       this.#whenQuiet.shift()?.();
     }
   }
@@ -238,17 +229,17 @@ export class Applier {
       done();
       return;
     }
-    this.#replicated.flush();
-    const bytes = this.#state.overlayBytes;
-    const startedAt = this.#clock.monotonic();
-    this.#state.checkpoint((failure) => {
+    this.#options.replicated.flush();
+    const bytes = this.#options.state.overlayBytes;
+    const startedAt = this.#options.clock.monotonic();
+    this.#options.state.checkpoint((failure) => {
       if (failure !== undefined) {
-        this.#failed(failure);
+        this.#options.failed(failure);
         return;
       }
       this.#checkpointed = taken;
-      this.#checkpointAt = this.#clock.monotonic();
-      this.#observer.checkpointWritten({ bytes, durationMs: this.#checkpointAt - startedAt });
+      this.#checkpointAt = this.#options.clock.monotonic();
+      this.#options.observer.checkpointWritten({ bytes, durationMs: this.#checkpointAt - startedAt });
       done();
       if (this.#isHeld) this.#whenQuiet.shift()?.();
       else this.#goOn();

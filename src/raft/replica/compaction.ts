@@ -3,18 +3,22 @@ import type { LogCut, LogIndex } from "../core/types.js";
 import { LIMITS } from "./options.js";
 import type { ReplicaObserver } from "./ports.js";
 
+interface CompactionOptions {
+  readonly entriesMax: number;
+  readonly bytesMax: number;
+  readonly tailEntries: number;
+  readonly observer: ReplicaObserver;
+  /** The lowest index that a snapshot in transit still needs; undefined: none. */
+  readonly pinnedAt: (core: RaftCore) => LogIndex | undefined;
+}
+
 /**
  * Cuts the log below the durable checkpoint once it has grown large, and keeps a tail for peers that are
  * a little behind. What follows a snapshot on its way stays as well, up to a hard limit: a receiver that
  * is slower than the cluster writes cannot chase it for ever.
  */
 export class Compaction {
-  readonly #entriesMax: number;
-  readonly #bytesMax: number;
-  readonly #tailEntries: number;
-  readonly #observer: ReplicaObserver;
-  /** The lowest index that a snapshot in transit still needs; undefined: none. */
-  readonly #pinnedAt: (core: RaftCore) => LogIndex | undefined;
+  readonly #options: CompactionOptions;
   /** The checkpoint that was looked at last. */
   #lookedAt: LogIndex = 0;
   /** Cut up to here, in portions. */
@@ -22,18 +26,8 @@ export class Compaction {
   /** The cut that is not durable yet: at most one. */
   #outstanding: { readonly from: LogIndex } | undefined;
 
-  constructor(options: {
-    readonly entriesMax: number;
-    readonly bytesMax: number;
-    readonly tailEntries: number;
-    readonly observer: ReplicaObserver;
-    readonly pinnedAt: (core: RaftCore) => LogIndex | undefined;
-  }) {
-    this.#entriesMax = options.entriesMax;
-    this.#bytesMax = options.bytesMax;
-    this.#tailEntries = options.tailEntries;
-    this.#observer = options.observer;
-    this.#pinnedAt = options.pinnedAt;
+  constructor(options: CompactionOptions) {
+    this.#options = options;
   }
 
   /** @param checkpointIndex what is durable in the state store: no entry above it is ever cut */
@@ -55,7 +49,7 @@ export class Compaction {
     this.#outstanding = undefined;
     if (cut === undefined || base.stateGeneration !== undefined) return;
     const baseIndex = base.position.index;
-    this.#observer.logCut({ baseIndex, entries: baseIndex - cut.from });
+    this.#options.observer.logCut({ baseIndex, entries: baseIndex - cut.from });
   }
 
   #wanted(core: RaftCore, checkpointIndex: LogIndex): LogIndex {
@@ -64,13 +58,14 @@ export class Compaction {
     const { log } = core.state;
     const entries = checkpointIndex - base;
     const bytes = log.bytesBetween(base, checkpointIndex);
-    if (entries <= this.#entriesMax && bytes <= this.#bytesMax) return base;
-    let target = Math.max(base, checkpointIndex - this.#tailEntries);
+    if (entries <= this.#options.entriesMax && bytes <= this.#options.bytesMax) return base;
+    let target = Math.max(base, checkpointIndex - this.#options.tailEntries);
     // Entries may be large: the tail is a fraction of the log by bytes, too.
-    while (target < checkpointIndex && log.bytesBetween(target, checkpointIndex) > this.#bytesMax / 2) target++;
-    const pinned = this.#pinnedAt(core);
+    while (target < checkpointIndex && log.bytesBetween(target, checkpointIndex) > this.#options.bytesMax / 2) target++;
+    const pinned = this.#options.pinnedAt(core);
     const isPinned =
-      entries <= LIMITS.pinnedEntriesFactor * this.#entriesMax && bytes <= LIMITS.pinnedBytesFactor * this.#bytesMax;
+      entries <= LIMITS.pinnedEntriesFactor * this.#options.entriesMax &&
+      bytes <= LIMITS.pinnedBytesFactor * this.#options.bytesMax;
     return pinned === undefined || !isPinned ? target : Math.max(base, Math.min(target, pinned));
   }
 }

@@ -14,43 +14,29 @@ const MEANT_FOR_THE_MEMBER: ReadonlySet<RaftMessage["type"]> = new Set([
   "timeoutNow",
 ]);
 
+interface CoreIoOptions {
+  readonly entries: EntryCache;
+  readonly log: LogStore;
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly observer: ReplicaObserver;
+  /** Whether what a leader says to that member may go out on the peer's stream. */
+  readonly mayHear: (peer: NodeId) => boolean;
+  /** The log on disk begins elsewhere now; called before `written`. */
+  readonly baseWritten: (base: LogCut) => void;
+  /** A write has completed and the core knows it. */
+  readonly written: () => void;
+  readonly life: Lifecycle;
+}
+
 /** Carries the core's effects out: messages with their entries filled in, and one write at a time. */
 export class CoreIo {
-  readonly #entries: EntryCache;
-  readonly #log: LogStore;
-  readonly #transport: Transport;
-  readonly #clock: Clock;
-  readonly #observer: ReplicaObserver;
-  readonly #mayHear: (peer: NodeId) => boolean;
-  readonly #baseWritten: (base: LogCut) => void;
-  readonly #written: () => void;
-  readonly #life: Lifecycle;
+  readonly #options: CoreIoOptions;
   #writingSince: number | undefined;
   #retired: RaftCore | undefined;
 
-  constructor(options: {
-    readonly entries: EntryCache;
-    readonly log: LogStore;
-    readonly transport: Transport;
-    readonly clock: Clock;
-    readonly observer: ReplicaObserver;
-    /** Whether what a leader says to that member may go out on the peer's stream. */
-    readonly mayHear: (peer: NodeId) => boolean;
-    /** The log on disk begins elsewhere now; called before `written`. */
-    readonly baseWritten: (base: LogCut) => void;
-    /** A write has completed and the core knows it. */
-    readonly written: () => void;
-    readonly life: Lifecycle;
-  }) {
-    this.#entries = options.entries;
-    this.#log = options.log;
-    this.#transport = options.transport;
-    this.#clock = options.clock;
-    this.#observer = options.observer;
-    this.#mayHear = options.mayHear;
-    this.#baseWritten = options.baseWritten;
-    this.#written = options.written;
-    this.#life = options.life;
+  constructor(options: CoreIoOptions) {
+    this.#options = options;
   }
 
   get isWriting(): boolean {
@@ -65,26 +51,26 @@ export class CoreIo {
   /** Sends what may leave now, one frame per peer; returns what the host itself has to look at. */
   send(core: RaftCore, now: number): Pick<Effects, "transitions" | "reads" | "snapshotWanted"> {
     const effects = core.takeEffects(now);
-    for (const entry of effects.appended) this.#entries.add(entry);
+    for (const entry of effects.appended) this.#options.entries.add(entry);
     const outgoing = new Map<NodeId, RaftMessage[]>();
     for (const message of effects.send) {
       const messages = outgoing.get(message.to);
       if (messages === undefined) outgoing.set(message.to, [this.#withEntries(message)]);
       else messages.push(this.#withEntries(message));
     }
-    for (const [peer, messages] of outgoing) this.#transport.send(peer, this.#hearable(peer, messages));
+    for (const [peer, messages] of outgoing) this.#options.transport.send(peer, this.#hearable(peer, messages));
     return effects;
   }
 
   /** Answers always go to the sender, which may be a member that this node doesn't know of yet. */
   #hearable(peer: NodeId, messages: readonly RaftMessage[]): readonly RaftMessage[] {
-    return this.#mayHear(peer) ? messages : messages.filter(({ type }) => !MEANT_FOR_THE_MEMBER.has(type));
+    return this.#options.mayHear(peer) ? messages : messages.filter(({ type }) => !MEANT_FOR_THE_MEMBER.has(type));
   }
 
   #withEntries(message: OutgoingMessage): RaftMessage {
     if (message.type !== "appendRequest") return message;
     const { firstIndex, lastIndex, ...request } = message;
-    return { ...request, entries: this.#entries.range(firstIndex, lastIndex) };
+    return { ...request, entries: this.#options.entries.range(firstIndex, lastIndex) };
   }
 
   /** The core takes no more turns. What it has still to write goes to the disk behind the write in flight: others wait for it. */
@@ -97,23 +83,23 @@ export class CoreIo {
     if (this.isWriting) return;
     const write = core.takeWrite();
     if (write === undefined) return;
-    const startedAt = this.#clock.monotonic();
+    const startedAt = this.#options.clock.monotonic();
     this.#writingSince = startedAt;
-    this.#log.write(write.log, (failure) => {
+    this.#options.log.write(write.log, (failure) => {
       this.#writingSince = undefined;
-      if (failure !== undefined) this.#life.fail(failure);
-      else this.#life.guarded(() => this.#persisted(core, write, startedAt));
+      if (failure !== undefined) this.#options.life.fail(failure);
+      else this.#options.life.guarded(() => this.#persisted(core, write, startedAt));
     });
   }
 
   #persisted(core: RaftCore, { ticket, log: { entries, base } }: Write, startedAt: number): void {
-    const now = this.#clock.monotonic();
+    const now = this.#options.clock.monotonic();
     core.persisted(ticket, now);
     let bytes = 0;
     for (const { body } of entries) if (body.kind === "command") bytes += body.payload.length;
-    this.#observer.logWritten({ entries: entries.length, bytes, durationMs: now - startedAt });
-    if (base !== undefined) this.#baseWritten(base);
-    if (this.#retired !== undefined && !this.#life.isStopped) this.write(this.#retired);
-    this.#written();
+    this.#options.observer.logWritten({ entries: entries.length, bytes, durationMs: now - startedAt });
+    if (base !== undefined) this.#options.baseWritten(base);
+    if (this.#retired !== undefined && !this.#options.life.isStopped) this.write(this.#retired);
+    this.#options.written();
   }
 }

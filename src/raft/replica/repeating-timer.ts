@@ -1,33 +1,29 @@
 import type { Timer, Timers } from "./ports.js";
 
+interface RepeatingTimerOptions {
+  readonly timers: Timers;
+  readonly intervalMs: number;
+  readonly idleIntervalMs: number;
+  readonly run: () => void;
+}
+
 /**
  * Calls again and again, at least this long after the call before, and seldom while there is little to do. What arrived during a
  * stall is handled first, so that a deadline is not believed before its answer was read.
  */
 export class RepeatingTimer {
-  readonly #timers: Timers;
-  readonly #intervalMs: number;
-  readonly #idleIntervalMs: number;
-  readonly #run: () => void;
+  readonly #options: RepeatingTimerOptions;
   #timer: Timer | undefined;
   /** It sleeps for the longer interval. */
   #isIdle = false;
   #isCancelled = false;
 
-  constructor(options: {
-    readonly timers: Timers;
-    readonly intervalMs: number;
-    readonly idleIntervalMs: number;
-    readonly run: () => void;
-  }) {
-    this.#timers = options.timers;
-    this.#intervalMs = options.intervalMs;
-    this.#idleIntervalMs = options.idleIntervalMs;
-    this.#run = options.run;
+  constructor(options: RepeatingTimerOptions) {
+    this.#options = options;
   }
 
   start(): void {
-    this.#sleep(this.#intervalMs);
+    this.#sleep(this.#options.intervalMs);
   }
 
   /** Allows the longer interval before the next call. Must be repeated in every call. */
@@ -41,17 +37,17 @@ export class RepeatingTimer {
     this.#isIdle = false;
     if (this.#timer === undefined) return;
     this.#timer.cancel();
-    this.#sleep(this.#intervalMs);
+    this.#sleep(this.#options.intervalMs);
   }
 
   #sleep(delayMs: number): void {
-    this.#timer = this.#timers.after(delayMs, () => {
+    this.#timer = this.#options.timers.after(delayMs, () => {
       this.#timer = undefined;
-      this.#timers.afterInput(() => {
+      this.#options.timers.afterInput(() => {
         if (this.#isCancelled) return;
         this.#isIdle = false;
-        this.#run();
-        if (!this.#isCancelled) this.#sleep(this.#isIdle ? this.#idleIntervalMs : this.#intervalMs);
+        this.#options.run();
+        if (!this.#isCancelled) this.#sleep(this.#isIdle ? this.#options.idleIntervalMs : this.#options.intervalMs);
       });
     });
   }

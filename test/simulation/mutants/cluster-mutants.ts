@@ -140,14 +140,14 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/membership/identities.js",
-        find: "if (naming !== undefined && isMemberStore(naming, this.#self))",
+        find: "if (naming !== undefined && isMemberStore(naming, this.#options.self))",
         replace: "if (naming !== undefined)",
       },
       {
         file: "src/raft/replica/membership/identities.js",
-        find: 'if (isMemberStore(configuration, this.#self))\n            return { kind: "member", configuration };\n        if (!isDisplaced',
+        find: 'if (isMemberStore(configuration, this.#options.self))\n            return { kind: "member", configuration };\n        if (!isDisplaced',
         replace:
-          'if (configuration.members.some(({ id }) => id === this.#self.nodeId))\n            return { kind: "member", configuration };\n        if (!isDisplaced',
+          'if (configuration.members.some(({ id }) => id === this.#options.self.nodeId))\n            return { kind: "member", configuration };\n        if (!isDisplaced',
       },
       {
         file: "src/raft/replica/membership/identities.js",

@@ -32,7 +32,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
         file: "src/raft/replica/requests/dispatcher.js",
         find: 'this.#reject(core, { to: from, forwardId, reason: "notLeader" });\n            return;',
         replace:
-          'if (core.leader === undefined || core.leader === from)\n                this.#reject(core, { to: from, forwardId, reason: "notLeader" });\n            else\n                this.#transport.send(core.leader, [{ type: "forward", forwardId, group: bytes, commandCount }]);\n            return;',
+          'if (core.leader === undefined || core.leader === from)\n                this.#reject(core, { to: from, forwardId, reason: "notLeader" });\n            else\n                this.#options.transport.send(core.leader, [{ type: "forward", forwardId, group: bytes, commandCount }]);\n            return;',
       },
     ],
   },
@@ -53,7 +53,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/leadership/election-timer.js",
-        find: "this.#timers.afterInput(() => this.#timers.afterInput(() => this.#believe(lateMs)));",
+        find: "this.#options.timers.afterInput(() => this.#options.timers.afterInput(() => this.#believe(lateMs)));",
         replace: "this.#believe(0);",
       },
     ],
@@ -129,8 +129,8 @@ export const HOST_MUTANTS: readonly Mutant[] = [
       { file: "src/raft/replica/core-io.js", find: "core.persisted(ticket, now);", replace: "" },
       {
         file: "src/raft/replica/core-io.js",
-        find: "this.#log.write(write.log,",
-        replace: "core.persisted(write.ticket, startedAt);\n        this.#log.write(write.log,",
+        find: "this.#options.log.write(write.log,",
+        replace: "core.persisted(write.ticket, startedAt);\n        this.#options.log.write(write.log,",
       },
     ],
   },
@@ -140,7 +140,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/core-io.js",
-        find: "if (failure !== undefined)\n                this.#life.fail(failure);\n            else",
+        find: "if (failure !== undefined)\n                this.#options.life.fail(failure);\n            else",
         replace: "",
       },
     ],

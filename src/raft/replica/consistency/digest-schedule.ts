@@ -12,33 +12,31 @@ function isNextDay(previousTime: number, time: number): boolean {
   return previousTime > 0 && Math.floor(time / DAY_MS) > Math.floor(previousTime / DAY_MS);
 }
 
+interface DigestScheduleOptions {
+  readonly replicated: ReplicatedState;
+  readonly digests: StateDigests;
+  readonly rows: RowsDigest;
+  readonly rowsIntervalEntries: number;
+}
+
 /** Takes digests of the state at the same entries on every node. */
 export class DigestSchedule implements ApplyObserver {
-  readonly #replicated: ReplicatedState;
-  readonly #digests: StateDigests;
-  readonly #rows: RowsDigest;
-  readonly #rowsIntervalEntries: number;
+  readonly #options: DigestScheduleOptions;
 
-  constructor(options: {
-    readonly replicated: ReplicatedState;
-    readonly digests: StateDigests;
-    readonly rows: RowsDigest;
-    readonly rowsIntervalEntries: number;
-  }) {
-    this.#replicated = options.replicated;
-    this.#digests = options.digests;
-    this.#rows = options.rows;
-    this.#rowsIntervalEntries = options.rowsIntervalEntries;
+  constructor(options: DigestScheduleOptions) {
+    this.#options = options;
   }
 
   /** A digest is skipped while the previous one is still reading rows. */
   applied({ index, previousTime }: AppliedEntry): boolean {
-    if (index % LIMITS.digestIntervalEntries === 0) this.#digests.taken("entries", this.#replicated.digest);
-    const isPlace = index % this.#rowsIntervalEntries === 0 || isNextDay(previousTime, this.#replicated.time);
-    return isPlace && !this.#rows.isBusy;
+    if (index % LIMITS.digestIntervalEntries === 0)
+      this.#options.digests.taken("entries", this.#options.replicated.digest);
+    const isPlace =
+      index % this.#options.rowsIntervalEntries === 0 || isNextDay(previousTime, this.#options.replicated.time);
+    return isPlace && !this.#options.rows.isBusy;
   }
 
   checkpointedAt(index: LogIndex): void {
-    this.#rows.take(index);
+    this.#options.rows.take(index);
   }
 }

@@ -18,30 +18,26 @@ interface Range {
   readonly lt: string;
 }
 
+interface RowsDigestOptions {
+  readonly state: StateStore;
+  readonly machines: readonly Machine[];
+  readonly rateLimiter: ByteRateLimiter;
+  /** This node's own state is damaged. */
+  readonly unreadable: (failure: StorageFailure) => void;
+  readonly taken: (digest: StateDigest) => void;
+}
+
 /** Hashes the rows of a checkpoint, slowly, beside everything else; one checkpoint at a time. */
 export class RowsDigest {
-  readonly #state: StateStore;
-  readonly #rateLimiter: ByteRateLimiter;
-  readonly #unreadable: (failure: StorageFailure) => void;
+  readonly #options: RowsDigestOptions;
   /** Rows that may differ between nodes without any harm. */
   readonly #local: readonly Range[];
-  readonly #taken: (digest: StateDigest) => void;
   #views: StateView[] = [];
   #isStopped = false;
 
-  constructor(options: {
-    readonly state: StateStore;
-    readonly machines: readonly Machine[];
-    readonly rateLimiter: ByteRateLimiter;
-    /** This node's own state is damaged. */
-    readonly unreadable: (failure: StorageFailure) => void;
-    readonly taken: (digest: StateDigest) => void;
-  }) {
-    this.#state = options.state;
-    this.#rateLimiter = options.rateLimiter;
-    this.#unreadable = options.unreadable;
+  constructor(options: RowsDigestOptions) {
+    this.#options = options;
     this.#local = options.machines.flatMap((machine) => machine.localRanges);
-    this.#taken = options.taken;
   }
 
   get isBusy(): boolean {
@@ -53,13 +49,13 @@ export class RowsDigest {
     if (this.isBusy || this.#isStopped) return;
     // Both now: a later checkpoint does not show in either.
     this.#views = [
-      this.#state.openView({ gte: FIRST_KEY, lt: JOURNAL.gte }),
-      this.#state.openView({ gte: JOURNAL.lt, lt: BEHIND_LAST_KEY }),
+      this.#options.state.openView({ gte: FIRST_KEY, lt: JOURNAL.gte }),
+      this.#options.state.openView({ gte: JOURNAL.lt, lt: BEHIND_LAST_KEY }),
     ];
     const hash = createHash("sha256");
     this.#read((rows) => {
       if (rows !== undefined) for (const row of rows) hash.update(this.#bytesOf(row));
-      else this.#taken({ index, hash: new Uint8Array(hash.digest().subarray(0, HASH_BYTES)) });
+      else this.#options.taken({ index, hash: new Uint8Array(hash.digest().subarray(0, HASH_BYTES)) });
     });
   }
 
@@ -74,7 +70,7 @@ export class RowsDigest {
       if (this.#isStopped) return;
       if (failure !== undefined) {
         this.#close();
-        this.#unreadable(failure);
+        this.#options.unreadable(failure);
         return;
       }
       if (rows.length === 0) {
@@ -85,7 +81,7 @@ export class RowsDigest {
       handOut(rows);
       let bytes = 0;
       for (const { key, value } of rows) bytes += key.length + value.length;
-      this.#rateLimiter.spend(bytes, () => {
+      this.#options.rateLimiter.spend(bytes, () => {
         if (!this.#isStopped) this.#read(handOut);
       });
     });

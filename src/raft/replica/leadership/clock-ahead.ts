@@ -2,34 +2,32 @@ import type { Clock, ReplicaObserver } from "../ports.js";
 
 const DAY_MS = 86_400_000;
 
+interface TimeAheadOptions {
+  /** How far a leader's clock may be from the median; this node's may be as far on the other side. */
+  readonly skewMaxMs: number;
+  /** Effective time of the newest applied entry, ms since the epoch. */
+  readonly stampedAt: () => number;
+  readonly clock: Pick<Clock, "wall">;
+  readonly observer: Pick<ReplicaObserver, "notice">;
+}
+
 /**
  * Entry time never goes back by itself: after all clocks were ahead, or with a clock that is behind here, numbers get a
  * future date. The node warns its operator and keeps serving.
  */
 export class TimeAhead {
   readonly #toleranceMs: number;
-  readonly #stampedAt: () => number;
-  readonly #clock: Pick<Clock, "wall">;
-  readonly #observer: Pick<ReplicaObserver, "notice">;
+  readonly #options: TimeAheadOptions;
   #isReported = false;
 
-  constructor(options: {
-    /** How far a leader's clock may be from the median; this node's may be as far on the other side. */
-    readonly skewMaxMs: number;
-    /** Effective time of the newest applied entry, ms since the epoch. */
-    readonly stampedAt: () => number;
-    readonly clock: Pick<Clock, "wall">;
-    readonly observer: Pick<ReplicaObserver, "notice">;
-  }) {
+  constructor(options: TimeAheadOptions) {
+    this.#options = options;
     this.#toleranceMs = 2 * options.skewMaxMs;
-    this.#stampedAt = options.stampedAt;
-    this.#clock = options.clock;
-    this.#observer = options.observer;
   }
 
   /** How far the cluster's time is ahead of this node's clock. */
   get aheadMs(): number {
-    return Math.max(0, this.#stampedAt() - this.#clock.wall());
+    return Math.max(0, this.#options.stampedAt() - this.#options.clock.wall());
   }
 
   /** What an operator should know and do, in a sentence; "" if the times agree. */
@@ -48,7 +46,7 @@ export class TimeAhead {
     const { warning } = this;
     if (this.#isReported === (warning !== "")) return;
     this.#isReported = warning !== "";
-    if (this.#isReported) this.#observer.notice("warn", warning);
-    else this.#observer.notice("info", "The cluster's clock is not ahead of this node's any more.");
+    if (this.#isReported) this.#options.observer.notice("warn", warning);
+    else this.#options.observer.notice("info", "The cluster's clock is not ahead of this node's any more.");
   }
 }

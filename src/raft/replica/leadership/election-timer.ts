@@ -2,18 +2,23 @@ import type { RaftCore } from "../../core/raft.js";
 import type { Term } from "../../core/types.js";
 import type { Clock, ReplicaObserver, Timer, Timers } from "../ports.js";
 
+interface ElectionTimerOptions {
+  readonly timers: Timers;
+  readonly clock: Clock;
+  readonly observer: ReplicaObserver;
+  /** Later than this, a timer is the sign of a stall. */
+  readonly latenessMaxMs: number;
+  /** A turn should come that ticks. */
+  readonly due: () => void;
+}
+
 /**
  * Ticks the core when its deadline has come. After a stall (the process stood still, a busy loop), what the sockets
  * hold is read before the timer is believed: silence that was this node's own must not start an election. A stall
  * excuses the silence only once, so that a node whose timers are always late still notices a dead leader.
  */
 export class ElectionTimer {
-  readonly #timers: Timers;
-  readonly #clock: Clock;
-  readonly #observer: ReplicaObserver;
-  /** Later than this, a timer is the sign of a stall. */
-  readonly #latenessMaxMs: number;
-  readonly #due: () => void;
+  readonly #options: ElectionTimerOptions;
   #timer: Timer | undefined;
   #dueAt = Number.POSITIVE_INFINITY;
   /** The core's newest deadline: the timer may be armed for an earlier one. */
@@ -26,26 +31,15 @@ export class ElectionTimer {
   /** Which silence was excused: in which term, and since when. */
   #excused: { readonly term: Term; readonly since: number } | undefined;
 
-  constructor(options: {
-    readonly timers: Timers;
-    readonly clock: Clock;
-    readonly observer: ReplicaObserver;
-    readonly latenessMaxMs: number;
-    /** A turn should come that ticks. */
-    readonly due: () => void;
-  }) {
-    this.#timers = options.timers;
-    this.#clock = options.clock;
-    this.#observer = options.observer;
-    this.#latenessMaxMs = options.latenessMaxMs;
-    this.#due = options.due;
+  constructor(options: ElectionTimerOptions) {
+    this.#options = options;
   }
 
   /** Ticks the core if its time has come. */
   tick(core: RaftCore, now: number): void {
     if (!this.#isDue) return;
     this.#isDue = false;
-    if (now - this.#readSince > this.#latenessMaxMs && !this.#hasReadAgain) {
+    if (now - this.#readSince > this.#options.latenessMaxMs && !this.#hasReadAgain) {
       // The stall came after reading had begun: what arrived in it was not read yet. Once, lest a loop
       // that is always slow never ticks.
       this.#hasReadAgain = true;
@@ -72,8 +66,8 @@ export class ElectionTimer {
     if (this.#timer !== undefined && this.#dueAt <= dueAt) return;
     this.#timer?.cancel();
     this.#dueAt = dueAt;
-    const delay = Math.max(0, dueAt - this.#clock.monotonic());
-    this.#timer = this.#timers.after(delay, () => {
+    const delay = Math.max(0, dueAt - this.#options.clock.monotonic());
+    this.#timer = this.#options.timers.after(delay, () => {
       this.#timer = undefined;
       this.#fired(dueAt);
     });
@@ -85,9 +79,9 @@ export class ElectionTimer {
   }
 
   #fired(dueAt: number): void {
-    const now = this.#clock.monotonic();
+    const now = this.#options.clock.monotonic();
     const lateMs = now - dueAt;
-    if (this.#deadline > now && lateMs <= this.#latenessMaxMs) this.arm(this.#deadline);
+    if (this.#deadline > now && lateMs <= this.#options.latenessMaxMs) this.arm(this.#deadline);
     else this.#readThenBelieve(lateMs);
   }
 
@@ -96,16 +90,16 @@ export class ElectionTimer {
    * have ended just when the timer was due.
    */
   #readThenBelieve(lateMs: number): void {
-    this.#readSince = this.#clock.monotonic();
-    this.#timers.afterInput(() => this.#timers.afterInput(() => this.#believe(lateMs)));
+    this.#readSince = this.#options.clock.monotonic();
+    this.#options.timers.afterInput(() => this.#options.timers.afterInput(() => this.#believe(lateMs)));
   }
 
   #believe(lateMs: number): void {
     this.#isDue = true;
-    if (lateMs > this.#latenessMaxMs) {
+    if (lateMs > this.#options.latenessMaxMs) {
       this.#stalled = true;
-      this.#observer.notice("warn", "The event loop stood still.", { lateMs: Math.round(lateMs) });
+      this.#options.observer.notice("warn", "The event loop stood still.", { lateMs: Math.round(lateMs) });
     }
-    this.#due();
+    this.#options.due();
   }
 }

@@ -4,11 +4,16 @@ import type { NodeId } from "../../core/types.js";
 import type { ReplicaObserver } from "../ports.js";
 import { ClockWatch, type Moment } from "./clock-offsets.js";
 
+interface SkewGuardOptions {
+  readonly nodeId: NodeId;
+  readonly skewMaxMs: number;
+  readonly windowMs: number;
+  readonly observer: ReplicaObserver;
+}
+
 /** A leader whose clock strays from the cluster's hands over, and stamps nothing meanwhile. */
 export class SkewGuard {
-  readonly #nodeId: NodeId;
-  readonly #skewMaxMs: number;
-  readonly #observer: ReplicaObserver;
+  readonly #options: SkewGuardOptions;
   readonly #clocks: ClockWatch;
   #isSkewed = false;
   /**
@@ -20,15 +25,8 @@ export class SkewGuard {
   #watchedTerm = 0;
   #watchedWallMs = 0;
 
-  constructor(options: {
-    readonly nodeId: NodeId;
-    readonly skewMaxMs: number;
-    readonly windowMs: number;
-    readonly observer: ReplicaObserver;
-  }) {
-    this.#nodeId = options.nodeId;
-    this.#skewMaxMs = options.skewMaxMs;
-    this.#observer = options.observer;
+  constructor(options: SkewGuardOptions) {
+    this.#options = options;
     this.#clocks = new ClockWatch({ windowMs: options.windowMs });
   }
 
@@ -43,7 +41,7 @@ export class SkewGuard {
    */
   forbidsStamp(core: RaftCore, at: Moment): boolean {
     const leapMs = Math.abs(at.wall - at.now - this.#watchedWallMs);
-    if (core.term !== this.#watchedTerm || leapMs > this.#skewMaxMs / 4) this.watch(core, at);
+    if (core.term !== this.#watchedTerm || leapMs > this.#options.skewMaxMs / 4) this.watch(core, at);
     return this.#isSkewed;
   }
 
@@ -51,21 +49,21 @@ export class SkewGuard {
   watch(core: RaftCore, at: Moment): void {
     this.#watchedTerm = core.term;
     this.#watchedWallMs = at.wall - at.now;
-    if (core.leader !== undefined && core.leader !== this.#nodeId) this.#attempts.clear();
+    if (core.leader !== undefined && core.leader !== this.#options.nodeId) this.#attempts.clear();
     const voters = voterIds(core.configuration);
-    const offsetMs = core.roleName === "leader" ? this.#clocks.medianOffset(this.#nodeId, voters, at) : 0;
-    const isSkewed = Math.abs(offsetMs) > this.#skewMaxMs;
+    const offsetMs = core.roleName === "leader" ? this.#clocks.medianOffset(this.#options.nodeId, voters, at) : 0;
+    const isSkewed = Math.abs(offsetMs) > this.#options.skewMaxMs;
     if (isSkewed !== this.#isSkewed) {
       this.#isSkewed = isSkewed;
       const text = isSkewed
         ? "This leader's clock strays from the cluster's"
         : "This node leads with a steady clock or not at all";
-      this.#observer.notice(isSkewed ? "error" : "info", `${text}.`, { offsetMs: Math.round(offsetMs) });
+      this.#options.observer.notice(isSkewed ? "error" : "info", `${text}.`, { offsetMs: Math.round(offsetMs) });
     }
     if (!isSkewed) return;
     const steady = voters.filter((voter) => {
-      const voterOffsetMs = voter === this.#nodeId ? undefined : this.#clocks.offsetOf(voter, at);
-      return voterOffsetMs !== undefined && Math.abs(voterOffsetMs - offsetMs) <= this.#skewMaxMs;
+      const voterOffsetMs = voter === this.#options.nodeId ? undefined : this.#clocks.offsetOf(voter, at);
+      return voterOffsetMs !== undefined && Math.abs(voterOffsetMs - offsetMs) <= this.#options.skewMaxMs;
     });
     // A voter heard recently may be gone by now. Prefer the longest log, and try the others before retrying one that
     // failed to take over.

@@ -4,49 +4,43 @@ import type { Hello } from "../../transport/transport.js";
 import type { ReplicaObserver } from "../ports.js";
 import type { Identities, MembershipState } from "./identities.js";
 
+interface BootstrapOptions {
+  readonly identities: Identities;
+  readonly log: LogStore;
+  readonly observer: ReplicaObserver;
+  /** The node is stopping. */
+  readonly isEnding: () => boolean;
+  /** Called once, with the configuration at the log's base. */
+  readonly settled: (baseConfiguration: Configuration) => void;
+  readonly failed: (failure: StorageFailure) => void;
+}
+
 /** Brings the node into its cluster: founds it with the others, finds itself a member again, or stays out. */
 export class Bootstrap {
-  readonly #identities: Identities;
-  readonly #log: LogStore;
-  readonly #observer: ReplicaObserver;
-  readonly #isEnding: () => boolean;
-  readonly #settled: (baseConfiguration: Configuration) => void;
-  readonly #failed: (failure: StorageFailure) => void;
+  readonly #options: BootstrapOptions;
   #state: "open" | "founding" | "settled" = "open";
   #reason = "The node has not looked for its cluster yet.";
   /** Hellos repeat, but each refusal is logged only once. */
   readonly #refusals = new Map<NodeId, string>();
 
-  constructor(options: {
-    readonly identities: Identities;
-    readonly log: LogStore;
-    readonly observer: ReplicaObserver;
-    /** The node is stopping. */
-    readonly isEnding: () => boolean;
-    /** Called once, with the configuration at the log's base. */
-    readonly settled: (baseConfiguration: Configuration) => void;
-    readonly failed: (failure: StorageFailure) => void;
-  }) {
-    this.#identities = options.identities;
-    this.#log = options.log;
-    this.#observer = options.observer;
-    this.#isEnding = options.isEnding;
-    this.#settled = options.settled;
-    this.#failed = options.failed;
+  constructor(options: BootstrapOptions) {
+    this.#options = options;
   }
 
   /** Why the node is no member, in a sentence; "" while it is. */
   get reason(): string {
-    return this.#state === "settled" && this.#identities.membershipState().kind === "member" ? "" : this.#reason;
+    return this.#state === "settled" && this.#options.identities.membershipState().kind === "member"
+      ? ""
+      : this.#reason;
   }
 
   /** The id belongs to another store or to no member, so calls can fail at once. */
   get isOutside(): boolean {
-    return this.#state !== "founding" && this.#identities.membershipState().kind === "foreign";
+    return this.#state !== "founding" && this.#options.identities.membershipState().kind === "foreign";
   }
 
   hello(): Hello {
-    return this.#identities.hello();
+    return this.#options.identities.hello();
   }
 
   /**
@@ -54,26 +48,26 @@ export class Bootstrap {
    * it goes by node ids alone, and must not act under an id that is another store's.
    */
   adopt(configuration: Configuration): boolean {
-    this.#identities.adopt(configuration);
-    const state = this.#identities.membershipState();
+    this.#options.identities.adopt(configuration);
+    const state = this.#options.identities.membershipState();
     this.#explain(state);
     return state.kind !== "foreign";
   }
 
   disconnected(peer: NodeId): void {
-    this.#identities.disconnected(peer);
+    this.#options.identities.disconnected(peer);
   }
 
   /** Returns whether the others should hear this node's hello again. */
   received(from: NodeId, hello: Hello): boolean {
     if (hello.nodeId !== from) return false;
-    const hasNews = this.#identities.received(hello);
+    const hasNews = this.#options.identities.received(hello);
     const wasSettled = this.#state === "settled";
     this.settle();
-    const refusal = this.#identities.refusal(from);
+    const refusal = this.#options.identities.refusal(from);
     if (refusal !== undefined && refusal !== this.#refusals.get(from)) {
       this.#refusals.set(from, refusal);
-      this.#observer.notice("error", `Not heard: ${refusal}.`, { peer: from });
+      this.#options.observer.notice("error", `Not heard: ${refusal}.`, { peer: from });
     }
     return hasNews && !wasSettled;
   }
@@ -81,26 +75,26 @@ export class Bootstrap {
   /** Opens the core if this store is known to be a member now. */
   settle(): void {
     if (this.#state !== "open") return;
-    const state = this.#identities.membershipState();
+    const state = this.#options.identities.membershipState();
     this.#explain(state);
     if (state.kind !== "member" && state.kind !== "removed") return;
-    const { baseConfiguration } = this.#log.recovery;
+    const { baseConfiguration } = this.#options.log.recovery;
     if (baseConfiguration !== undefined) {
       this.#finish(baseConfiguration);
       return;
     }
     if (state.kind === "removed") return;
     this.#state = "founding";
-    this.#identities.found();
-    this.#log.found(state.configuration, (failure) => {
+    this.#options.identities.found();
+    this.#options.log.found(state.configuration, (failure) => {
       if (failure === undefined) this.#finish(state.configuration);
-      else this.#failed(failure);
+      else this.#options.failed(failure);
     });
   }
 
   #finish(baseConfiguration: Configuration): void {
     this.#state = "settled";
-    this.#settled(baseConfiguration);
+    this.#options.settled(baseConfiguration);
   }
 
   #explain(state: MembershipState): void {
@@ -109,13 +103,13 @@ export class Bootstrap {
       reason = `The cluster is starting: ${state.waitingFor.join("; ")}.`;
     } else if (state.kind === "joining") reason = "Waiting until the cluster lets this node in.";
     else if (state.kind === "removed") {
-      reason = `This node was removed from the cluster: it follows no leader and serves no calls. ${this.#identities.wayBack}`;
+      reason = `This node was removed from the cluster: it follows no leader and serves no calls. ${this.#options.identities.wayBack}`;
     } else if (state.kind === "foreign") reason = `This node stays out of the cluster: ${state.why}.`;
     if (reason === this.#reason) return;
     this.#reason = reason;
     // The node is leaving on purpose: no warning is needed.
-    if (state.kind === "removed" && this.#isEnding()) return;
+    if (state.kind === "removed" && this.#options.isEnding()) return;
     const level = { founding: "info", joining: "info", member: "info", removed: "warn", foreign: "error" } as const;
-    this.#observer.notice(level[state.kind], reason);
+    this.#options.observer.notice(level[state.kind], reason);
   }
 }

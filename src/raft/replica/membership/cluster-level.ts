@@ -13,6 +13,17 @@ export interface LevelRefusal {
   readonly isPassing: boolean;
 }
 
+interface ClusterLevelOptions {
+  readonly newest: number | undefined;
+  /** An operator wants to be able to go back. A cluster that is new has nowhere to go back to. */
+  readonly isHeld: boolean;
+  readonly applied: () => { readonly level: number; readonly index: LogIndex };
+  readonly reportedBy: (peer: NodeId) => number | undefined;
+  /** The level that it wants the cluster to stay at; undefined: none. */
+  readonly heldBy: (peer: NodeId) => number | undefined;
+  readonly observer: Pick<ReplicaObserver, "notice">;
+}
+
 /**
  * The level that apply decides by (raft/state-machine/feature-levels.ts), and how a cluster gets to the next one: the leader proposes it once
  * every member, learners included, has said on a stream that is up that it knows it.
@@ -20,32 +31,17 @@ export interface LevelRefusal {
 export class ClusterLevel {
   /** The newest level that this node knows. */
   readonly newest: number;
-  readonly #isHeld: boolean;
-  readonly #applied: () => { readonly level: number; readonly index: LogIndex };
+  readonly #options: ClusterLevelOptions;
   /** What the store that holds the peer's seat says that it knows; undefined while it is not heard. */
   readonly reportedBy: (peer: NodeId) => number | undefined;
-  readonly #heldBy: (peer: NodeId) => number | undefined;
-  readonly #observer: Pick<ReplicaObserver, "notice">;
   /** The raise that this leader proposed last. */
   #proposed: (Position & { readonly level: number }) | undefined;
   #announced: number;
 
-  constructor(options: {
-    readonly newest: number | undefined;
-    /** An operator wants to be able to go back. A cluster that is new has nowhere to go back to. */
-    readonly isHeld: boolean;
-    readonly applied: () => { readonly level: number; readonly index: LogIndex };
-    readonly reportedBy: (peer: NodeId) => number | undefined;
-    /** The level that it wants the cluster to stay at; undefined: none. */
-    readonly heldBy: (peer: NodeId) => number | undefined;
-    readonly observer: Pick<ReplicaObserver, "notice">;
-  }) {
+  constructor(options: ClusterLevelOptions) {
+    this.#options = options;
     this.newest = options.newest ?? NEWEST_LEVEL;
-    this.#applied = options.applied;
     this.reportedBy = options.reportedBy;
-    this.#heldBy = options.heldBy;
-    this.#observer = options.observer;
-    this.#isHeld = options.isHeld;
     const { level } = options.applied();
     this.#announced = level;
     if (this.heldAt !== undefined && level < this.newest) {
@@ -56,22 +52,22 @@ export class ClusterLevel {
 
   /** The highest level that this node allows the cluster; undefined: no limit. */
   get heldAt(): number | undefined {
-    return this.#isHeld ? this.inForce : undefined;
+    return this.#options.isHeld ? this.inForce : undefined;
   }
 
   /** As of the newest applied entry. */
   get inForce(): number {
-    return this.#applied().level;
+    return this.#options.applied().level;
   }
 
   /** The encoded group that raises the level; undefined while there is nothing to raise, or it is on its way. */
   raiseDue(core: RaftCore): { readonly level: number; readonly group: Uint8Array } | undefined {
     const { inForce } = this;
-    if (this.#isHeld || inForce >= this.newest || this.#isUnderway(core)) return undefined;
+    if (this.#options.isHeld || inForce >= this.newest || this.#isUnderway(core)) return undefined;
     let level = this.newest;
     // A removed peer still gets entries for a moment, but its level no longer counts.
     for (const peer of core.peers) {
-      level = Math.min(level, this.reportedBy(peer) ?? FIRST_LEVEL, this.#heldBy(peer) ?? level);
+      level = Math.min(level, this.reportedBy(peer) ?? FIRST_LEVEL, this.#options.heldBy(peer) ?? level);
     }
     if (level <= inForce) return undefined;
     const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level } } }).finish();
@@ -85,7 +81,7 @@ export class ClusterLevel {
 
   #isUnderway({ term }: RaftCore): boolean {
     const proposed = this.#proposed;
-    return proposed !== undefined && proposed.term === term && this.#applied().index < proposed.index;
+    return proposed !== undefined && proposed.term === term && this.#options.applied().index < proposed.index;
   }
 
   /** Why a newcomer that knows levels up to `known` gets no seat; undefined if it may have one. */
@@ -95,7 +91,7 @@ export class ClusterLevel {
     if (known < level) return { reason: `${levelSentence("The newcomer", known, level)}.`, isPassing: false };
     // An earlier leader may have raised the level, in an entry before this term's first.
     const { role } = core.state;
-    if (role.name === "leader" && this.#applied().index >= role.openingIndex) return undefined;
+    if (role.name === "leader" && this.#options.applied().index >= role.openingIndex) return undefined;
     return { reason: "The leader does not know yet which level the cluster goes by.", isPassing: true };
   }
 
@@ -104,7 +100,7 @@ export class ClusterLevel {
     const { inForce } = this;
     if (inForce === this.#announced) return;
     this.#announced = inForce;
-    this.#observer.notice("info", `The cluster goes by level ${inForce} now: every member knows it.`, {
+    this.#options.observer.notice("info", `The cluster goes by level ${inForce} now: every member knows it.`, {
       level: inForce,
     });
   }

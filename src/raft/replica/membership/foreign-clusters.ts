@@ -15,6 +15,19 @@ export interface ServiceState {
 
 const OPEN: ServiceState = { service: "open", reason: "" };
 
+interface OtherClustersOptions {
+  readonly nodeId: NodeId;
+  /** host:port of whom PEERS or JOIN names beside this node, where the host asks them. */
+  readonly named: readonly string[];
+  /** How long a lone voter waits for their word, and how long any other node goes without its members. */
+  readonly listenMs: number;
+  readonly observer: ReplicaObserver;
+  /** This node's own, of a configuration that has committed; "" before. */
+  readonly clusterId: () => string;
+  /** Whether the peer's stream speaks for a member. */
+  readonly counts: (peer: NodeId) => boolean;
+}
+
 /**
  * Tracks which cluster the nodes in PEERS or JOIN, and those that call this node as a member, belong to. A lone voter
  * leads at once, even if its directory came from another cluster or replaced a lost one, so these peers are the only
@@ -22,12 +35,7 @@ const OPEN: ServiceState = { service: "open", reason: "" };
  * leader or followers only warns, and a node that is alone rejects calls.
  */
 export class OtherClusters {
-  readonly #nodeId: NodeId;
-  readonly #named: readonly string[];
-  readonly #listenMs: number;
-  readonly #observer: ReplicaObserver;
-  readonly #clusterId: () => string;
-  readonly #counts: (peer: NodeId) => boolean;
+  readonly #options: OtherClustersOptions;
   /** What was last said at each address; "": to belong to none. */
   readonly #clusterIds = new Map<string, string>();
   /** Which peers belong to a cluster other than `than`; "": none. Cached, because every turn needs it. */
@@ -38,31 +46,15 @@ export class OtherClusters {
   #accompaniedAt = Number.NEGATIVE_INFINITY;
   #noticed = "";
 
-  constructor(options: {
-    readonly nodeId: NodeId;
-    /** host:port of whom PEERS or JOIN names beside this node, where the host asks them. */
-    readonly named: readonly string[];
-    /** How long a lone voter waits for their word, and how long any other node goes without its members. */
-    readonly listenMs: number;
-    readonly observer: ReplicaObserver;
-    /** This node's own, of a configuration that has committed; "" before. */
-    readonly clusterId: () => string;
-    /** Whether the peer's stream speaks for a member. */
-    readonly counts: (peer: NodeId) => boolean;
-  }) {
-    this.#nodeId = options.nodeId;
-    this.#named = options.named;
-    this.#listenMs = options.listenMs;
-    this.#observer = options.observer;
-    this.#clusterId = options.clusterId;
-    this.#counts = options.counts;
+  constructor(options: OtherClustersOptions) {
+    this.#options = options;
   }
 
   /** Records a caller's cluster if its address is one that this node asks, or if that cluster counts this node as a member. */
   called({ address, clusterId, configuration }: Pick<Hello, "address" | "clusterId" | "configuration">): void {
-    const isMissed = clusterId !== "" && configuration?.members.some(({ id }) => id === this.#nodeId) === true;
-    const isNews = clusterId !== this.#clusterId() && clusterId !== this.#clusterIds.get(address);
-    const isAsked = this.#named.includes(address) || this.#clusterIds.has(address);
+    const isMissed = clusterId !== "" && configuration?.members.some(({ id }) => id === this.#options.nodeId) === true;
+    const isNews = clusterId !== this.#options.clusterId() && clusterId !== this.#clusterIds.get(address);
+    const isAsked = this.#options.named.includes(address) || this.#clusterIds.has(address);
     if (isAsked || (isMissed && isNews)) this.noteCluster(address, clusterId);
   }
 
@@ -83,11 +75,11 @@ export class OtherClusters {
   #notice(level: "warn" | "error", message: string): void {
     if (message === this.#noticed) return;
     this.#noticed = message;
-    if (message !== "") this.#observer.notice(level, message);
+    if (message !== "") this.#options.observer.notice(level, message);
   }
 
   #whyAccompanied(): string {
-    const others = this.#othersThan(this.#clusterId());
+    const others = this.#othersThan(this.#options.clusterId());
     if (others === "") return "";
     return (
       `${others}. Members of its own cluster answer, so it keeps serving; check DATA_DIR there, and PEERS or JOIN here. ` +
@@ -97,10 +89,10 @@ export class OtherClusters {
 
   serviceState(core: RaftCore, now: number): ServiceState {
     this.#openedAt ??= now;
-    const others = this.#othersThan(this.#clusterId());
-    const isListening = now - this.#openedAt < this.#listenMs;
+    const others = this.#othersThan(this.#options.clusterId());
+    const isListening = now - this.#openedAt < this.#options.listenMs;
     if (others === "" && !isListening) return OPEN;
-    if (this.#isAccompanied(core) || now - this.#accompaniedAt < this.#listenMs) return OPEN;
+    if (this.#isAccompanied(core) || now - this.#accompaniedAt < this.#options.listenMs) return OPEN;
     const isLone = voterIds(core.configuration).every((id) => id === core.id);
     // With several voters, no call succeeds until the others answer anyway.
     if (isListening && !isLone) return OPEN;
@@ -112,7 +104,7 @@ export class OtherClusters {
   #isAccompanied(core: RaftCore): boolean {
     const { leader, configuration, id: self } = core;
     if (leader === undefined || !core.hasQuorum) return false;
-    return leader !== self || configuration.members.some(({ id }) => id !== self && this.#counts(id));
+    return leader !== self || configuration.members.some(({ id }) => id !== self && this.#options.counts(id));
   }
 
   #whyRefused(others: string): string {
@@ -124,13 +116,13 @@ export class OtherClusters {
   }
 
   #unheard(): string[] {
-    const own = this.#clusterId();
-    return this.#named.filter((address) => own === "" || this.#clusterIds.get(address) !== own);
+    const own = this.#options.clusterId();
+    return this.#options.named.filter((address) => own === "" || this.#clusterIds.get(address) !== own);
   }
 
   #whyHeld(): string {
     return (
-      `The node is the only voter, and listens for up to ${this.#listenMs} ms whether those whom PEERS or JOIN name ` +
+      `The node is the only voter, and listens for up to ${this.#options.listenMs} ms whether those whom PEERS or JOIN name ` +
       `(${this.#unheard().join(", ")}) belong to another cluster.`
     );
   }

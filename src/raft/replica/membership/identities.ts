@@ -44,6 +44,28 @@ export function isDisplaced(
   return configuration?.members.some((member) => member.id === nodeId && member.storeId !== storeId) === true;
 }
 
+interface IdentitiesOptions {
+  readonly self: {
+    readonly nodeId: NodeId;
+    readonly storeId: string;
+    readonly address: string;
+    readonly version: string;
+    /** The newest level that this node knows (raft/state-machine/feature-levels.ts). */
+    readonly level: number;
+    /** The highest level that this node allows the cluster; undefined: no limit. */
+    readonly heldAt?: number | undefined;
+    /** Says which sequences this founder begins with; "" or absent: none. */
+    readonly sequencesHash?: string;
+  };
+  /** What apply goes by here. */
+  readonly levelInForce: () => number;
+  readonly founders: readonly PeerAddress[];
+  readonly configuration: Configuration | undefined;
+  /** Nothing was ever written to this store. */
+  readonly empty: boolean;
+  readonly autoRejoin?: boolean;
+}
+
 /**
  * Who may speak: a member's id belongs to the store that first had it. A voter whose disk was wiped must not vote as if
  * it remembered, so a node with an empty or a foreign directory stays out.
@@ -54,19 +76,9 @@ export function isDisplaced(
  * disk may have been wiped.
  */
 export class Identities {
-  readonly #self: {
-    readonly nodeId: NodeId;
-    readonly storeId: string;
-    readonly address: string;
-    readonly version: string;
-    readonly level: number;
-    readonly heldAt?: number | undefined;
-    readonly sequencesHash?: string;
-  };
-  readonly #levelInForce: () => number;
+  readonly #options: IdentitiesOptions;
   /** What every peer last said of its software, also while it is not heard. */
   readonly #software = new Map<NodeId, Pick<Hello, "version" | "level">>();
-  readonly #founders: readonly PeerAddress[];
   /** The newest hello of every stream that is up. */
   readonly #hellos = new Map<NodeId, Hello>();
   #configuration: Configuration | undefined;
@@ -82,31 +94,9 @@ export class Identities {
   /** This empty node has met a node of an existing cluster, so it must not create one, even if that node goes away. */
   #hasMetCluster = false;
 
-  constructor(options: {
-    readonly self: {
-      readonly nodeId: NodeId;
-      readonly storeId: string;
-      readonly address: string;
-      readonly version: string;
-      /** The newest level that this node knows (raft/state-machine/feature-levels.ts). */
-      readonly level: number;
-      /** The highest level that this node allows the cluster; undefined: no limit. */
-      readonly heldAt?: number | undefined;
-      /** Says which sequences this founder begins with; "" or absent: none. */
-      readonly sequencesHash?: string;
-    };
-    /** What apply goes by here. */
-    readonly levelInForce: () => number;
-    readonly founders: readonly PeerAddress[];
-    readonly configuration: Configuration | undefined;
-    /** Nothing was ever written to this store. */
-    readonly empty: boolean;
-    readonly autoRejoin?: boolean;
-  }) {
+  constructor(options: IdentitiesOptions) {
+    this.#options = options;
     this.#autoRejoin = options.autoRejoin === true;
-    this.#self = options.self;
-    this.#levelInForce = options.levelInForce;
-    this.#founders = options.founders;
     this.#configuration = options.configuration;
     this.#empty = options.empty;
   }
@@ -156,7 +146,7 @@ export class Identities {
 
   /** This store is a member, as far as this node knows. */
   get isMember(): boolean {
-    return isMemberStore(this.#configuration, this.#self);
+    return isMemberStore(this.#configuration, this.#options.self);
   }
 
   /** What an operator does about a node that was removed, in a sentence. */
@@ -167,14 +157,14 @@ export class Identities {
   }
 
   get #lettingIn(): string {
-    const { nodeId, address } = this.#self;
+    const { nodeId, address } = this.#options.self;
     return `\`folio members add ${nodeId} ${address} --voter\``;
   }
 
   hello(): Hello {
     return {
       type: "hello",
-      ...this.#self,
+      ...this.#options.self,
       clusterId: this.clusterId,
       // One founder that has met a cluster keeps all the others from creating a second one.
       empty: this.isEmpty && !this.#hasMetCluster,
@@ -188,7 +178,7 @@ export class Identities {
     const before = JSON.stringify(this.#seen());
     this.#hellos.set(hello.nodeId, hello);
     this.#software.set(hello.nodeId, { version: hello.version, level: hello.level });
-    const isNewCluster = hello.configuration !== undefined && !isMemberStore(hello.configuration, this.#self);
+    const isNewCluster = hello.configuration !== undefined && !isMemberStore(hello.configuration, this.#options.self);
     return (isNewCluster && this.noteExistingCluster()) || JSON.stringify(this.#seen()) !== before;
   }
 
@@ -203,27 +193,30 @@ export class Identities {
     const reported = [...this.#hellos.values()].flatMap(({ configuration, clusterId }) =>
       configuration === undefined ? [] : [{ ...configuration, clusterId }],
     );
-    const naming = reported.find((configuration) => isMemberStore(configuration, this.#self)) ?? reported[0];
-    if (naming !== undefined && isMemberStore(naming, this.#self)) return { kind: "member", configuration: naming };
+    const naming = reported.find((configuration) => isMemberStore(configuration, this.#options.self)) ?? reported[0];
+    if (naming !== undefined && isMemberStore(naming, this.#options.self))
+      return { kind: "member", configuration: naming };
     if (!this.#empty) return { kind: "foreign", why: "its store has content but no membership" };
-    if (this.#founders.length === 0) return { kind: "joining" };
+    if (this.#options.founders.length === 0) return { kind: "joining" };
     if (this.#hasMetCluster) return { kind: "foreign", why: WAITING_TO_REJOIN };
     if (naming !== undefined) return { kind: "foreign", why: this.#whyOutside(naming) };
-    const waitingFor = this.#founders.map(({ id }) => this.#objection(id)).filter((reason) => reason !== undefined);
-    if ((this.#founders.length === 1 || this.#autoRejoin) && !this.#isUncalled)
+    const waitingFor = this.#options.founders
+      .map(({ id }) => this.#objection(id))
+      .filter((reason) => reason !== undefined);
+    if ((this.#options.founders.length === 1 || this.#autoRejoin) && !this.#isUncalled)
       waitingFor.push("this node still listens for the call of a cluster that knows it");
     if (waitingFor.length > 0) return { kind: "founding", waitingFor };
     return { kind: "member", configuration: this.#foundingConfiguration() };
   }
 
   #stateIn(configuration: Configuration): MembershipState {
-    if (isMemberStore(configuration, this.#self)) return { kind: "member", configuration };
-    if (!isDisplaced(configuration, this.#self)) return { kind: "removed" };
+    if (isMemberStore(configuration, this.#options.self)) return { kind: "member", configuration };
+    if (!isDisplaced(configuration, this.#options.self)) return { kind: "removed" };
     return { kind: "foreign", why: this.#whyOutside(configuration) };
   }
 
   #whyOutside(configuration: Configuration): string {
-    const { nodeId, storeId } = this.#self;
+    const { nodeId, storeId } = this.#options.self;
     const member = configuration.members.find(({ id }) => id === nodeId);
     if (member === undefined) {
       return `node ${nodeId} is not a member of the cluster. Let it in (${this.#lettingIn}), or start it with JOIN instead of PEERS`;
@@ -246,7 +239,7 @@ export class Identities {
     const hello = this.#hellos.get(peer);
     if (hello === undefined || this.#configuration === undefined || this.#isOfAnotherCluster(hello)) return false;
     // A node below the cluster's level would apply entries differently.
-    if (hello.level < this.#levelInForce()) return false;
+    if (hello.level < this.#options.levelInForce()) return false;
     // The cluster id isn't compared until one has committed: either log may still hold an uncommitted founding entry,
     // which only replication can replace.
     if (isMemberStore(this.#configuration, hello)) return true;
@@ -268,7 +261,7 @@ export class Identities {
 
   /** Whether the peer counts this very store as a member. */
   isCountedBy(peer: NodeId): boolean {
-    return isMemberStore(this.#hellos.get(peer)?.configuration, this.#self);
+    return isMemberStore(this.#hellos.get(peer)?.configuration, this.#options.self);
   }
 
   /** Peers of this cluster that go by a membership without this store: it was removed while it was away, or is about to be. */
@@ -276,7 +269,7 @@ export class Identities {
     if (!this.isMember) return [];
     return [...this.#hellos.values()]
       .filter((hello) => hello.configuration !== undefined && this.#isOfThisCluster(hello))
-      .filter(({ configuration }) => !isMemberStore(configuration, this.#self))
+      .filter(({ configuration }) => !isMemberStore(configuration, this.#options.self))
       .map(({ nodeId }) => nodeId)
       .sort((a, b) => a - b);
   }
@@ -306,7 +299,7 @@ export class Identities {
 
   /** What runs at a node, as it last said; undefined where it was never heard. */
   softwareOf(node: NodeId): Pick<Hello, "version" | "level"> | undefined {
-    return node === this.#self.nodeId ? this.#self : this.#software.get(node);
+    return node === this.#options.self.nodeId ? this.#options.self : this.#software.get(node);
   }
 
   /** Whether a stream is up to a node that says that it is reached there. */
@@ -326,7 +319,7 @@ export class Identities {
     if (this.#isOfAnotherCluster(hello)) {
       return `node ${peer} belongs to cluster ${hello.clusterId}, this node to ${this.clusterId}`;
     }
-    const level = this.#levelInForce();
+    const level = this.#options.levelInForce();
     if (hello.level < level) return levelSentence(`node ${peer}`, hello.level, level);
     if (!isDisplaced(this.#configuration, hello)) return undefined;
     return `node ${peer} holds store ${hello.storeId}, which is no member of this cluster`;
@@ -358,13 +351,15 @@ export class Identities {
 
   /** Every founder that this node counts, ascending; the store id is "" until it is known. */
   #seen(): SeenStore[] {
-    return this.#founders
+    return this.#options.founders
       .map(({ id }) => ({ nodeId: id, storeId: this.#storeOf(id) }))
       .sort((a, b) => a.nodeId - b.nodeId);
   }
 
   #storeOf(founder: NodeId): string {
-    return founder === this.#self.nodeId ? this.#self.storeId : (this.#hellos.get(founder)?.storeId ?? "");
+    return founder === this.#options.self.nodeId
+      ? this.#options.self.storeId
+      : (this.#hellos.get(founder)?.storeId ?? "");
   }
 
   /**
@@ -372,14 +367,14 @@ export class Identities {
    * and has heard of the very stores that this node has heard of, all of them.
    */
   #objection(founder: NodeId): string | undefined {
-    if (founder === this.#self.nodeId) return undefined;
+    if (founder === this.#options.self.nodeId) return undefined;
     const hello = this.#hellos.get(founder);
     if (hello === undefined) return `node ${founder} has not answered yet`;
     const own = this.#seen();
     if (idsOf(hello.seen) !== idsOf(own)) {
       return `node ${founder} counts nodes ${idsOf(hello.seen)} as founders, this node ${idsOf(own)}: PEERS must be the same`;
     }
-    const { sequencesHash = "" } = this.#self;
+    const { sequencesHash = "" } = this.#options.self;
     if (hello.sequencesHash !== undefined && hello.sequencesHash !== sequencesHash) {
       const [theirs, ours] = [hello.sequencesHash, sequencesHash].map((hash) => hash || "none");
       return `node ${founder} begins with other sequences (${theirs}) than this node (${ours}): SEQUENCES_FILE must say the same`;
@@ -395,7 +390,7 @@ export class Identities {
   #foundingConfiguration(): Configuration {
     return {
       clusterId: "",
-      members: this.#founders.map(({ id, address }) => ({
+      members: this.#options.founders.map(({ id, address }) => ({
         id,
         kind: "voter",
         storeId: this.#storeOf(id),

@@ -18,16 +18,20 @@ const REGISTRATION_ATTEMPT = 0;
 const SKEW_MESSAGE = "The leader's clock is too far from the cluster's; no number is issued until it is corrected.";
 const RETRY_AFTER_MS = 1000;
 
+interface DispatchOptions {
+  readonly nodeId: NodeId;
+  readonly heartbeatMs: number;
+  readonly proposals: Proposals;
+  readonly sessions: SessionKeeper;
+  readonly transport: Pick<Transport, "send">;
+  readonly clock: Clock;
+  readonly observer: Pick<ReplicaObserver, "entryPacked">;
+  readonly level: Pick<ClusterLevel, "raiseDue" | "proposed">;
+}
+
 /** Brings commands to the log: into an entry on the leader, to the leader on every other node. */
 export class Dispatch {
-  readonly #nodeId: NodeId;
-  readonly #heartbeatMs: number;
-  readonly #proposals: Proposals;
-  readonly #sessions: SessionKeeper;
-  readonly #transport: Pick<Transport, "send">;
-  readonly #clock: Clock;
-  readonly #observer: Pick<ReplicaObserver, "entryPacked">;
-  readonly #level: Pick<ClusterLevel, "raiseDue" | "proposed">;
+  readonly #options: DispatchOptions;
   readonly #inbox = new Inbox();
   readonly #gathering = new BatchWindow();
   #settledCount = 0;
@@ -36,61 +40,45 @@ export class Dispatch {
   readonly #registrations = new Map<NodeId, Position & Pick<ForwardedGroup, "bytes">>();
   #forwardNotBefore = Number.NEGATIVE_INFINITY;
 
-  constructor(options: {
-    readonly nodeId: NodeId;
-    readonly heartbeatMs: number;
-    readonly proposals: Proposals;
-    readonly sessions: SessionKeeper;
-    readonly transport: Pick<Transport, "send">;
-    readonly clock: Clock;
-    readonly observer: Pick<ReplicaObserver, "entryPacked">;
-    readonly level: Pick<ClusterLevel, "raiseDue" | "proposed">;
-  }) {
-    this.#nodeId = options.nodeId;
-    this.#heartbeatMs = options.heartbeatMs;
-    this.#proposals = options.proposals;
-    this.#sessions = options.sessions;
-    this.#transport = options.transport;
-    this.#clock = options.clock;
-    this.#observer = options.observer;
-    this.#level = options.level;
+  constructor(options: DispatchOptions) {
+    this.#options = options;
   }
 
   /** What was sent to the leader before, or on the stream before, may be lost: it may go at once. */
   leaderChanged(): void {
     this.#forwardNotBefore = Number.NEGATIVE_INFINITY;
-    this.#sessions.leaderChanged();
+    this.#options.sessions.leaderChanged();
   }
 
   /** The leader is known, and within reach: all that is not answered goes (again). */
   leaderKnown(): void {
-    this.#proposals.repeatAll();
+    this.#options.proposals.repeatAll();
   }
 
   /** A session that the applied state has closed is given up; another one will be registered. */
   checkSession(isOpen: (session: number) => boolean): void {
-    const { session } = this.#sessions;
+    const { session } = this.#options.sessions;
     if (session === 0 || isOpen(session)) return;
-    this.#sessions.closed();
-    this.#proposals.retagAll();
+    this.#options.sessions.closed();
+    this.#options.proposals.retagAll();
   }
 
   /** Entries were passed over: what waits is answered from the state that came in their place, or goes again. */
   recall(recollect: (session: number, request: number) => SessionLookup): void {
-    const { session } = this.#sessions;
-    if (session !== 0) this.#proposals.recall((request) => recollect(session, request));
+    const { session } = this.#options.sessions;
+    if (session !== 0) this.#options.proposals.recall((request) => recollect(session, request));
   }
 
   /** Without a session, nothing that waits has acted or will: it ends. Returns whether that is so. */
   failWithoutSession(message: string): boolean {
-    if (this.#sessions.session !== 0) return false;
-    this.#proposals.failQueued(message);
+    if (this.#options.sessions.session !== 0) return false;
+    this.#options.proposals.failQueued(message);
     return true;
   }
 
   /** This node isn't serving: fails the commands that were never sent or were rejected every time. */
   refuse(message: string): void {
-    this.#proposals.failQueued(message);
+    this.#options.proposals.failQueued(message);
   }
 
   receiveForward(core: RaftCore, from: NodeId, { forwardId, group: bytes, commandCount }: Forward): void {
@@ -116,46 +104,46 @@ export class Dispatch {
 
   #reject(core: RaftCore, rejection: { to: NodeId; forwardId: number; reason: ForwardRejected["reason"] }): void {
     const { to, ...rest } = rejection;
-    if (to === this.#nodeId) return;
-    this.#transport.send(to, [{ type: "forwardRejected", ...rest, leaderId: core.leader }]);
+    if (to === this.#options.nodeId) return;
+    this.#options.transport.send(to, [{ type: "forwardRejected", ...rest, leaderId: core.leader }]);
   }
 
   receiveRejection({ forwardId, reason }: ForwardRejected, now: number): void {
     if (forwardId === REGISTRATION_ATTEMPT) return;
     // Back off, or commands that must be resent would be refused again in every turn.
-    this.#forwardNotBefore = now + this.#heartbeatMs;
+    this.#forwardNotBefore = now + this.#options.heartbeatMs;
     switch (reason) {
       case "notLeader":
-        this.#proposals.refused(forwardId);
+        this.#options.proposals.refused(forwardId);
         return;
       case "clockSkew":
-        this.#proposals.failRefused(forwardId, SKEW_MESSAGE, RETRY_AFTER_MS);
+        this.#options.proposals.failRefused(forwardId, SKEW_MESSAGE, RETRY_AFTER_MS);
         return;
       case "overloaded":
-        this.#proposals.failRefused(forwardId, "Too many requests are waiting at the leader.", RETRY_AFTER_MS);
+        this.#options.proposals.failRefused(forwardId, "Too many requests are waiting at the leader.", RETRY_AFTER_MS);
     }
   }
 
   /** Sends the node's registration to the leader, if there is one and it has to be sent. */
   register(core: RaftCore, now: number): void {
     const { leader } = core;
-    const group = leader === undefined ? undefined : this.#sessions.registrationDue(now);
+    const group = leader === undefined ? undefined : this.#options.sessions.registrationDue(now);
     if (leader === undefined || group === undefined) return;
     const registration = { type: "forward", forwardId: REGISTRATION_ATTEMPT, commandCount: 1, group } as const;
-    if (leader === this.#nodeId) this.receiveForward(core, leader, registration);
-    else this.#transport.send(leader, [registration]);
+    if (leader === this.#options.nodeId) this.receiveForward(core, leader, registration);
+    else this.#options.transport.send(leader, [registration]);
   }
 
   /** Entries were applied, and their callers answered. */
   applied(now: number): void {
-    const { settledCount } = this.#proposals;
+    const { settledCount } = this.#options.proposals;
     this.#gathering.answered(settledCount - this.#settledCount, now);
     this.#settledCount = settledCount;
   }
 
   /** Whether more is about to arrive, so that the leader should pack a turn later. */
   isGathering(now: number): boolean {
-    const { queuedCount } = this.#proposals;
+    const { queuedCount } = this.#options.proposals;
     return (queuedCount > 0 || !this.#inbox.isEmpty) && this.#gathering.waits(queuedCount, now);
   }
 
@@ -184,40 +172,42 @@ export class Dispatch {
       }
     }
     if (packed.length === 0) return;
-    const payload = Batch.encode({ time: this.#clock.wall(), groups: packed }, this.#writer).finish();
+    const payload = Batch.encode({ time: this.#options.clock.wall(), groups: packed }, this.#writer).finish();
     const position = core.propose([payload], now, new Set(groups.map(({ from }) => from)));
     invariant(position !== undefined, "a leader that accepts proposals appends them");
     const [first] = groups;
     if (first?.registersSession === true) this.#registrations.set(first.from, { ...position, bytes: first.bytes });
-    this.#observer.entryPacked({ index: position.index, commands, bytes: payload.length });
+    this.#options.observer.entryPacked({ index: position.index, commands, bytes: payload.length });
   }
 
   /** Before whatever waits: a new cluster begins with the newest level that all its members know. */
   #raiseLevel(core: RaftCore, now: number): void {
-    const raise = this.#level.raiseDue(core);
+    const raise = this.#options.level.raiseDue(core);
     if (raise === undefined) return;
-    const payload = Batch.encode({ time: this.#clock.wall(), groups: [raise.group] }, this.#writer).finish();
+    const payload = Batch.encode({ time: this.#options.clock.wall(), groups: [raise.group] }, this.#writer).finish();
     const position = core.propose([payload], now);
     invariant(position !== undefined, "a leader that accepts proposals appends them");
-    this.#level.proposed(position, raise.level);
-    this.#observer.entryPacked({ index: position.index, commands: 1, bytes: payload.length });
+    this.#options.level.proposed(position, raise.level);
+    this.#options.observer.entryPacked({ index: position.index, commands: 1, bytes: payload.length });
   }
 
   #packOwn(room: { readonly commands: number; readonly bytes: number }, now: number) {
-    const { session } = this.#sessions;
-    return session === 0 || !this.#proposals.hasQueued ? undefined : this.#proposals.pack(session, room, now);
+    const { session } = this.#options.sessions;
+    return session === 0 || !this.#options.proposals.hasQueued
+      ? undefined
+      : this.#options.proposals.pack(session, room, now);
   }
 
   /** What waits at any other node goes to the leader, many commands per message. */
   forward(leader: NodeId, now: number): void {
-    const { session } = this.#sessions;
+    const { session } = this.#options.sessions;
     if (session === 0 || now < this.#forwardNotBefore) return;
-    while (this.#proposals.hasQueued) {
+    while (this.#options.proposals.hasQueued) {
       const room = { commands: LIMITS.entryCommandsMax, bytes: LIMITS.entryBytesMax };
-      const group = this.#proposals.pack(session, room, now);
+      const group = this.#options.proposals.pack(session, room, now);
       if (group === undefined) return;
       const { bytes, commandCount, attempt } = group;
-      this.#transport.send(leader, [{ type: "forward", forwardId: attempt, group: bytes, commandCount }]);
+      this.#options.transport.send(leader, [{ type: "forward", forwardId: attempt, group: bytes, commandCount }]);
     }
   }
 
@@ -233,6 +223,6 @@ export class Dispatch {
     for (const { from: to, forwardId } of this.#inbox.takeAll()) {
       this.#reject(core, { to, forwardId, reason: "clockSkew" });
     }
-    this.#proposals.failQueued(SKEW_MESSAGE);
+    this.#options.proposals.failQueued(SKEW_MESSAGE);
   }
 }

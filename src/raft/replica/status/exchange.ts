@@ -7,34 +7,28 @@ import { LIMITS } from "../options.js";
 import type { PeerStatuses } from "./peer-status.js";
 import { type SelfReport, statusOf } from "./report.js";
 
+interface StatusExchangeOptions {
+  readonly peers: PeerStatuses;
+  readonly transport: Transport;
+  readonly digests: StateDigests;
+  /** Whether the peer is a member here: who is none any more is not compared with. */
+  readonly isMember: (peer: NodeId) => boolean;
+  /** Whether the peer counts this very store as a member. */
+  readonly isCountedBy: (peer: NodeId) => boolean;
+}
+
 /** Tells the peers how this node is doing, and learns from theirs, also what this node has lost. */
 export class StatusExchange {
-  readonly #peers: PeerStatuses;
-  readonly #transport: Transport;
-  readonly #digests: StateDigests;
-  /** Whether the peer is a member here: who is none any more is not compared with. */
-  readonly #isMember: (peer: NodeId) => boolean;
-  /** Whether the peer counts this very store as a member. */
-  readonly #isCountedBy: (peer: NodeId) => boolean;
+  readonly #options: StatusExchangeOptions;
   #sentAt = Number.NEGATIVE_INFINITY;
 
-  constructor(options: {
-    readonly peers: PeerStatuses;
-    readonly transport: Transport;
-    readonly digests: StateDigests;
-    readonly isMember: (peer: NodeId) => boolean;
-    readonly isCountedBy: (peer: NodeId) => boolean;
-  }) {
-    this.#peers = options.peers;
-    this.#transport = options.transport;
-    this.#digests = options.digests;
-    this.#isMember = options.isMember;
-    this.#isCountedBy = options.isCountedBy;
+  constructor(options: StatusExchangeOptions) {
+    this.#options = options;
   }
 
   /** At once to a peer that came back: a leader knows what it acknowledged before. */
   sendTo(peer: NodeId, core: RaftCore, self: SelfReport): void {
-    this.#transport.send(peer, [statusOf(core, self, this.#digests.reported)]);
+    this.#options.transport.send(peer, [statusOf(core, self, this.#options.digests.reported)]);
   }
 
   /** Sends the status to all peers, periodically. */
@@ -42,15 +36,15 @@ export class StatusExchange {
     if (now - this.#sentAt < LIMITS.statusIntervalMs) return;
     this.#sentAt = now;
     const self = selfReport();
-    for (const peer of this.#peers.connectedPeers) this.sendTo(peer, core, self);
+    for (const peer of this.#options.peers.connectedPeers) this.sendTo(peer, core, self);
   }
 
   /** Returns why this node must end, if the status proves that its log lost entries. */
   heard(from: NodeId, status: PeerStatus, core: RaftCore): StorageFailure | undefined {
-    this.#peers.heard(from, status);
-    if (this.#isMember(from)) this.#digests.heard(from, status);
+    this.#options.peers.heard(from, status);
+    if (this.#options.isMember(from)) this.#options.digests.heard(from, status);
     // To a leader that goes by an older membership, this node may be another store.
-    return this.#isCountedBy(from) ? lostEntries(from, status, core) : undefined;
+    return this.#options.isCountedBy(from) ? lostEntries(from, status, core) : undefined;
   }
 }
 

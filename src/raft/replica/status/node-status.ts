@@ -15,92 +15,82 @@ import { type ReplicaView, type SelfReport, viewOf, viewOutside } from "./report
 
 export const STOPPING = "The node is shutting down.";
 
+interface NodeStatusParts {
+  readonly life: Lifecycle;
+  readonly membership: Membership;
+  readonly peers: PeerStatuses;
+  readonly sessions: SessionKeeper;
+  readonly fetching: SnapshotFetching;
+  readonly digests: StateDigests;
+  readonly stall: DiskStall;
+  readonly appliedIndex: () => LogIndex;
+  readonly level: Pick<ClusterLevel, "inForce">;
+  readonly time: Pick<TimeAhead, "aheadMs" | "warning">;
+}
+
 /** This node's status, for its peers and for callers. */
 export class NodeStatus {
   readonly #options: ReplicaOptions;
-  readonly #life: Lifecycle;
-  readonly #membership: Membership;
-  readonly #peers: PeerStatuses;
-  readonly #sessions: SessionKeeper;
-  readonly #fetching: SnapshotFetching;
-  readonly #digests: StateDigests;
-  readonly #stall: DiskStall;
-  readonly #appliedIndex: () => LogIndex;
-  readonly #level: Pick<ClusterLevel, "inForce">;
-  readonly #time: Pick<TimeAhead, "aheadMs" | "warning">;
+  readonly #parts: NodeStatusParts;
 
-  constructor(
-    options: ReplicaOptions,
-    parts: {
-      readonly life: Lifecycle;
-      readonly membership: Membership;
-      readonly peers: PeerStatuses;
-      readonly sessions: SessionKeeper;
-      readonly fetching: SnapshotFetching;
-      readonly digests: StateDigests;
-      readonly stall: DiskStall;
-      readonly appliedIndex: () => LogIndex;
-      readonly level: Pick<ClusterLevel, "inForce">;
-      readonly time: Pick<TimeAhead, "aheadMs" | "warning">;
-    },
-  ) {
+  constructor(options: ReplicaOptions, parts: NodeStatusParts) {
     this.#options = options;
-    this.#life = parts.life;
-    this.#membership = parts.membership;
-    this.#peers = parts.peers;
-    this.#sessions = parts.sessions;
-    this.#fetching = parts.fetching;
-    this.#digests = parts.digests;
-    this.#appliedIndex = parts.appliedIndex;
-    this.#stall = parts.stall;
-    this.#level = parts.level;
-    this.#time = parts.time;
+    this.#parts = parts;
   }
 
   /** A node registers its session after it has applied all that it missed. */
   get isStarting(): boolean {
-    return this.#sessions.session === 0;
+    return this.#parts.sessions.session === 0;
   }
 
   view(): ReplicaView {
-    const { aheadMs: timeAheadMs, warning } = this.#time;
-    const self = { ...this.selfReport(), level: this.#level.inForce, timeAheadMs, warning };
-    const { core } = this.#membership;
+    const { aheadMs: timeAheadMs, warning } = this.#parts.time;
+    const self = { ...this.selfReport(), level: this.#parts.level.inForce, timeAheadMs, warning };
+    const { core } = this.#parts.membership;
     if (core === undefined) return viewOutside(self);
-    return viewOf(core, self, { peers: this.#peers, softwareOf: (node) => this.#membership.softwareOf(node) });
+    return viewOf(core, self, {
+      peers: this.#parts.peers,
+      softwareOf: (node) => this.#parts.membership.softwareOf(node),
+    });
   }
 
   selfReport(): SelfReport {
     const { nodeId, restAddress, grpcAddress } = this.#options;
-    return { nodeId, restAddress, grpcAddress, appliedIndex: this.#appliedIndex(), reason: this.#reasonUnready() };
+    return {
+      nodeId,
+      restAddress,
+      grpcAddress,
+      appliedIndex: this.#parts.appliedIndex(),
+      reason: this.#reasonUnready(),
+    };
   }
 
   #reasonUnready(): string {
-    if (!this.#life.isServing) return STOPPING;
-    const { core, reason } = this.#membership;
+    if (!this.#parts.life.isServing) return STOPPING;
+    const { core, reason } = this.#parts.membership;
     if (reason !== "" || core === undefined) return reason;
-    if (this.#stall.reason !== "") return this.#stall.reason;
-    const { doubt } = this.#digests;
+    if (this.#parts.stall.reason !== "") return this.#parts.stall.reason;
+    const { doubt } = this.#parts.digests;
     if (doubt !== "") return doubt;
     if (core.leader === undefined) return this.#reasonLeaderless();
     // A voter would start an election, but a learner keeps naming its last leader.
     if (!core.hasQuorum && !isVoter(core.configuration, core.id)) return "The leader has not been heard for a while.";
-    if (this.#fetching.isUnderway) return "The node is too far behind, and fetches a snapshot.";
-    if (this.#sessions.session === 0) return this.#reasonUnregistered(core);
+    if (this.#parts.fetching.isUnderway) return "The node is too far behind, and fetches a snapshot.";
+    if (this.#parts.sessions.session === 0) return this.#reasonUnregistered(core);
     const lacksVote = this.#options.awaitsVote === true && !isVoter(core.configuration, core.id);
     return lacksVote ? "The node has caught up, and is waiting to become a voter." : "";
   }
 
   /** The node's session only opens once it has applied all the entries it missed. */
   #reasonUnregistered({ commitIndex }: RaftCore): string {
-    const applied = this.#appliedIndex();
+    const applied = this.#parts.appliedIndex();
     if (applied === commitIndex) return "The node has not registered its session yet.";
     return `The node applies what it missed: it is at entry ${applied} of ${commitIndex}.`;
   }
 
   /** A node that was removed while it was down never hears from a leader again. */
   #reasonLeaderless(): string {
-    const { strangersTo, wayBack } = this.#membership;
+    const { strangersTo, wayBack } = this.#parts.membership;
     if (strangersTo.length === 0) return "No leader is known.";
     const peers = strangersTo.map((peer) => `node ${peer}`).join(" and ");
     return (
