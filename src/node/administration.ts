@@ -17,33 +17,33 @@ import {
 } from "../raft/transport/transport.js";
 import { type AskNode, askLeader, type LeaderAnswer } from "./join/leader-client.js";
 
-/** What administration needs of this node. */
+/** The parts of this node that administration uses. */
 export interface AdministeredNode {
-  /** host:port of its own peer listener, as others reach it. */
+  /** The advertised host:port of this node's peer listener. */
   readonly address: string;
-  /** "" before it belongs to one. */
+  /** The cluster id; "" until the node belongs to a cluster. */
   readonly clusterId: () => string;
   readonly members: () => readonly { readonly id: number; readonly address: string }[];
-  /** At this very node; only a leader does it. `done` once. */
+  /** Submits a change to this node, which only carries it out as leader. `done` is called once. */
   readonly changeMembers: (request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void) => void;
   /** Resolves when it has applied everything that was committed before the call. */
   readonly caughtUp: (deadlineMs: number) => Promise<void>;
-  /** A copy of its state, to be closed. `done` once. */
+  /** Opens a copy of the state, which the caller must close. `done` is called once. */
   readonly openSnapshot: (done: (answer: SnapshotAnswer) => void) => void;
 }
 
 const DESCRIBE_MS = 3000;
-/** Between two looks for a node that does not listen yet. */
+/** The pause between probes of a node that isn't listening yet. */
 const DESCRIBE_PAUSE_MS = 250;
 /** The share of the deadline spent looking for the new node. The rest is needed to add it, or to report why not. */
 const SEARCH_SHARE = 0.75;
-/** Callers may give a node that is added more time than other calls have: it may be starting just now. */
+/** The longest deadline for adding a node. It exceeds other calls' because the node may still be starting. */
 const ADDING_MS_MAX = 120_000;
-/** A node that asks to join has no peer listener yet. */
-const LETTING_IN =
+/** Explains a failed probe: a node with JOIN has no peer listener until it has joined. */
+const HOW_TO_JOIN =
   "a node that was started with JOIN asks to be let in by itself; one that is let in by hand must run, with PEERS that name it and the members";
 const PROMOTION_PAUSE_MS = 100;
-/** A change that has committed is known to every follower within reach well before that. */
+/** Reachable followers learn of a committed change well within this time. */
 const VIEW_LAG_MS = 500;
 const VIEW_PAUSE_MS = 20;
 const CATCH_UP_MS = 2000;
@@ -71,7 +71,7 @@ export class NodeAdministration implements Administration {
     const endsAt =
       performance.now() + Math.min(deadlineMs, change.kind === "add" ? ADDING_MS_MAX : this.#options.deadlineMs);
     if (change.kind !== "add") {
-      // Before anything is asked: a removal that had to be repeated finds no member either, and was done all the same.
+      // Check first: after a retry inside the request, a missing member would mean success.
       const unknown = change.id === undefined ? undefined : await this.#whyAbsent(change.id, endsAt);
       return unknown ?? this.#ask({ ...requestOf(change), by }, endsAt);
     }
@@ -88,7 +88,7 @@ export class NodeAdministration implements Administration {
       : added;
   }
 
-  /** Undefined for a member, and while this node knows of none at all. */
+  /** The outcome for an id that isn't a member; undefined if it is one, or if this node knows no members. */
   async #whyAbsent(id: number, endsAt: number): Promise<MembershipOutcome | undefined> {
     const lookUntil = Math.min(endsAt, performance.now() + VIEW_LAG_MS);
     for (;;) {
@@ -101,10 +101,10 @@ export class NodeAdministration implements Administration {
     }
   }
 
-  /** Who answers at the address; else why it cannot be let in under that id. */
+  /** Probes the node at the address. Returns its description, or why it can't be added under that id. */
   async #describe(id: number, address: string, endsAt: number): Promise<Description | { readonly detail: string }> {
-    const found = await this.#whoListens(address, endsAt);
-    if (found instanceof PeerCallFailure) return { detail: `${found.message}; ${LETTING_IN}` };
+    const found = await this.#waitForListener(address, endsAt);
+    if (found instanceof PeerCallFailure) return { detail: `${found.message}; ${HOW_TO_JOIN}` };
     const own = this.#options.node.clusterId();
     if (found.nodeId !== id) return { detail: `at ${address} node ${found.nodeId} answers, not node ${id}` };
     if (found.clusterId !== "" && found.clusterId !== own) {
@@ -122,7 +122,7 @@ export class NodeAdministration implements Administration {
   }
 
   /** Waits for the node, which an operator may add before it has finished starting. */
-  async #whoListens(address: string, endsAt: number): Promise<Description | PeerCallFailure> {
+  async #waitForListener(address: string, endsAt: number): Promise<Description | PeerCallFailure> {
     for (;;) {
       try {
         return await this.#options.calls.describe(
@@ -137,7 +137,7 @@ export class NodeAdministration implements Administration {
     }
   }
 
-  /** A learner that does not catch up in time stays one: that much is done. */
+  /** Promotes a new learner. One that doesn't catch up in time stays a learner. */
   async #promoteOnceCaughtUp(
     promotion: ChangeMembersRequest,
     added: MembershipOutcome,
@@ -145,8 +145,8 @@ export class NodeAdministration implements Administration {
   ): Promise<MembershipOutcome> {
     while (performance.now() < endsAt) {
       const answer = await this.#answerOf(promotion, endsAt);
-      // Whatever else came of it: the member was added, and that must not be reported as a failure.
-      if (answer.kind === "done") return doneAs(answer.reply);
+      // The member was added, so a failed promotion must not be reported as a failed request.
+      if (answer.kind === "done") return toOutcome(answer.reply);
       await pause(Math.min(PROMOTION_PAUSE_MS, Math.max(0, endsAt - performance.now())));
     }
     return added;
@@ -164,7 +164,7 @@ export class NodeAdministration implements Administration {
     const answer = await this.#answerOf(request, endsAt);
     switch (answer.kind) {
       case "done":
-        return doneAs(answer.reply);
+        return toOutcome(answer.reply);
       case "refused":
         return { kind: "refused", detail: answer.reply.reason };
       case "unheard":
@@ -219,7 +219,7 @@ function requestOf(change: Exclude<MembershipChange, { readonly kind: "add" }>):
   return { kind: change.kind, nodeId: change.id } as ChangeMembersRequest;
 }
 
-function doneAs({ configuration, leaderId }: ChangeMembersReply): MembershipOutcome {
+function toOutcome({ configuration, leaderId }: ChangeMembersReply): MembershipOutcome {
   return { kind: "done", members: membersOf(configuration), leaderId };
 }
 

@@ -23,7 +23,7 @@ import type { NodeConfig } from "./config/config.js";
 import { clearDirectory, writeClaim } from "./data-dir/identity.js";
 import { closeStores, directoriesOf, openStores, type Stores } from "./data-dir/stores.js";
 import { reportFailedCommands } from "./failed-commands.js";
-import { joinCluster, joiningOf } from "./join/membership.js";
+import { joinCluster, joinOptions } from "./join/membership.js";
 import { OwnMembership } from "./join/own-membership.js";
 import { askNamedPeers, namedPeers, ownPeerAddress } from "./join/peers.js";
 import { requirePorts } from "./join/port-check.js";
@@ -54,11 +54,11 @@ const HOUR_MS = 3_600_000;
 /** One running node. */
 export interface RunningNode {
   readonly backend: Backend;
-  /** Keys that took the place of those in its settings. */
+  /** Replaces the API keys from the node's settings. */
   takeKeys(keys: KeySettings): void;
   /**
-   * Ends in order: no longer ready, leadership handed over, calls under way answered (at most `graceMs`; what still
-   * waits then fails), a last checkpoint, listeners closed, stores closed.
+   * Shuts down gracefully: reports not ready, transfers leadership, finishes calls for up to `graceMs` and fails the
+   * rest, writes a checkpoint, and closes listeners and stores.
    */
   stop(graceMs: number): Promise<void>;
 }
@@ -73,9 +73,9 @@ interface Parts extends Servers {
 }
 
 /**
- * The one composition root: opens the stores, joins the parts, listens. When it fails, nothing is
- * left open. A node that joins a cluster first asks until it is let in.
- * @throws StorageFailure when a store cannot be opened or trusted, Error when a port is taken, Interrupted
+ * The composition root: opens the stores, assembles the parts and listens. A joining node first waits until the cluster
+ * has added it. On failure, nothing is left open.
+ * @throws StorageFailure if a store can't be opened or trusted, Error if a port is in use, Interrupted
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const { config, store, logger } = options;
@@ -87,7 +87,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     throw error;
   });
   try {
-    // Before anything is promised in its name: from now on a missing store is a lost one.
+    // Record this before the store promises anything: from now on, a missing store is a lost one.
     if (store?.exists === false) await writeClaim(dataDir, { nodeId, storeId: store.id, stage: "opened" });
     const { recovery } = stores.log;
     const isJoining = config.join.length > 0 && recovery.empty && recovery.baseConfiguration === undefined;
@@ -113,7 +113,7 @@ async function startOn(
   const mounted = (options.plugins ?? PLUGINS).map((plugin) => plugin.mount(state, sequence.senderProblem));
   const seed = { command: seedOf(config, sequence.isSeeded), isApplied: () => sequence.isSeeded };
   const isFounder = config.join.length === 0;
-  // Of a cluster that has begun the file changes nothing: whatever is in it by now must not keep a node from starting.
+  // The file only matters to a new cluster, so an invalid one must not keep an existing node from starting.
   const isDefining = isFounder && config.sequencesFile !== "" && !seed.isApplied();
   const beginning = isDefining ? await readBeginning(config, systemClock.wall()) : NOTHING_DEFINED;
   const transport = buildTransport(options, security.peers);
@@ -130,7 +130,7 @@ async function startOn(
   const inner = new NodeBackend({
     nodeId: config.nodeId,
     replica,
-    queries: queriesOf(state, sequence, replica),
+    queries: createQueries(state, sequence, replica),
     requestDeadlineMs: config.requestDeadlineMs,
     wall: systemClock.wall,
     seed,
@@ -143,34 +143,34 @@ async function startOn(
   const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, ...watches);
   registerViews(metrics, options, { backend, transport, sequence });
   reportFailedCommands(sequence, { state, registry: metrics.registry, logger });
-  const administration = administrationOf(config, replica, security);
-  const joining = joiningOf(config, logger, security);
+  const administration = createAdministration(config, replica, security);
+  const joining = joinOptions(config, logger, security);
   const calls = new PeerClient(security.peers);
   const membership = new OwnMembership({ config, replica, calls, joining, logger, hasJustJoined: contacts.length > 0 });
-  const keys = keysOf(sequence, replica);
+  const keys = createKeys(sequence, replica);
   const forPlugins = { mounted, stores, replica, numbers: inner };
-  const edges = await buildServers(options, { ...forPlugins, backend, administration, metrics, tracing, keys });
-  const parts: Parts = { ...edges, transport, replica, backend: inner, membership, tracing };
+  const servers = await buildServers(options, { ...forPlugins, backend, administration, metrics, tracing, keys });
+  const parts: Parts = { ...servers, transport, replica, backend: inner, membership, tracing };
   try {
     await listen(parts, options);
   } catch (error) {
     await stopParts(parts, 0);
     throw error;
   }
-  logListening(options, log.storeId, edges, keys);
-  logSafety(edges.safety(), config, logger);
+  logListening(options, log.storeId, servers, keys);
+  logSafety(servers.safety(), config, logger);
   const founding = new Seeder({ beginning, seed, backend: inner, logger });
   const founded = isFounder ? founding.run() : Promise.resolve();
   founded.then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
   membership.start();
   const named = askNamedPeers(namedPeers(config), { calls, replica });
   const upkeep = startUpkeep(sequence, replica, logger);
-  const scrub = scrubOf(options, stores, metrics);
+  const scrub = startNodeScrub(options, stores, metrics);
   const stopping = new AbortController();
   const zones = watchZones(inner, logger, stopping.signal);
   return {
     backend,
-    takeKeys: (changed) => edges.access.replace(changed),
+    takeKeys: (changed) => servers.access.replace(changed),
     stop: async (graceMs) => {
       if (config.shutdownDrainMs > 0) await inner.announceStop(config.shutdownDrainMs);
       stopping.abort();
@@ -185,7 +185,7 @@ async function startOn(
   };
 }
 
-function scrubOf({ config, logger, fatal }: SecuredOptions, stores: Stores, { storage }: NodeMetrics) {
+function startNodeScrub({ config, logger, fatal }: SecuredOptions, stores: Stores, { storage }: NodeMetrics) {
   return startScrub({
     directories: () => directoriesOf(stores, config.dataDir),
     intervalMs: config.scrubIntervalHours * HOUR_MS,
@@ -233,7 +233,7 @@ async function watchZones(backend: NodeBackend, logger: Logger, signal: AbortSig
   }
 }
 
-/** Where, and who may call there. */
+/** Logs the ports, and which calls need an API key. */
 function logListening({ config, logger }: NodeOptions, storeId: string, { plugins }: Servers, keys: ClusterKeys): void {
   const { host, port, grpcPort, peerPort, dataDir } = config;
   const ports = { port, grpcPort, peerPort, ...Object.fromEntries(plugins.ports.map((one) => [one.name, one.port])) };
@@ -241,14 +241,14 @@ function logListening({ config, logger }: NodeOptions, storeId: string, { plugin
   logger.info(neededKeys({ clients: config.apiKeys, admins: config.adminApiKeys }, keys, config.tokens !== undefined));
 }
 
-function keysOf(sequence: SequenceMachine, replica: Replica): HeldKeys {
+function createKeys(sequence: SequenceMachine, replica: Replica): HeldKeys {
   return new HeldKeys(
     () => sequence.tables.keyRing(),
     () => systemClock.wall() + replica.setBackMs,
   );
 }
 
-function queriesOf(state: StateStore, machine: SequenceMachine, replica: Replica): SequenceQueries {
+function createQueries(state: StateStore, machine: SequenceMachine, replica: Replica): SequenceQueries {
   return new SequenceQueries(state, machine, {
     pause: systemPause,
     appliedIndex: () => replica.appliedIndex,
@@ -256,7 +256,7 @@ function queriesOf(state: StateStore, machine: SequenceMachine, replica: Replica
   });
 }
 
-function administrationOf(config: NodeConfig, replica: Replica, security: NodeSecurity): NodeAdministration {
+function createAdministration(config: NodeConfig, replica: Replica, security: NodeSecurity): NodeAdministration {
   return new NodeAdministration({
     node: {
       address: ownPeerAddress(config),
@@ -273,7 +273,7 @@ function administrationOf(config: NodeConfig, replica: Replica, security: NodeSe
 
 const POLL_MS = 10;
 
-/** @returns whether the node has left the cluster, so that its directory counts no more */
+/** @returns whether the node has left the cluster, so that its directory can be cleared */
 async function stopParts(
   { transport, replica, backend, rest, grpc, workers, plugins, membership, tracing }: Parts,
   graceMs: number,
@@ -284,16 +284,16 @@ async function stopParts(
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   };
   membership.stop();
-  // Front processes ask the node until they have sent their callers away.
+  // Workers keep calling the node until they have disconnected their clients.
   if (workers === undefined) grpc.sendAway();
-  // While this node still serves, and can still propose.
+  // Plugins retire while this node can still propose commands.
   const [mayLeave] = await Promise.all([plugins.retire(), workers?.sendAway() ?? rest.endKeepAlive()]);
   replica.drain();
   // A successor that does not take over in time must not use up the grace of the calls under way.
   if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
   await until(() => backend.callsWaiting === 0);
   const hasLeft = mayLeave && (await membership.leave());
-  // Fails the calls that outlasted the grace period, so that the edges can close.
+  // Fails the calls that outlasted the grace period, so that the servers can close.
   await replica.stop();
   const closed = [workers?.close(), rest.close(), plugins.close()];
   await Promise.all([grpc.drain(), ...closed, transport.stop()]);

@@ -10,7 +10,7 @@ export const systemClock: Clock = {
 
 export const systemTimers: Timers = {
   after: (delayMs, callback) => {
-    // Node cuts fractions off and would call early.
+    // Node.js truncates fractional delays, and would fire early.
     const timeout = setTimeout(callback, Math.ceil(delayMs));
     return { cancel: () => clearTimeout(timeout) };
   },
@@ -25,7 +25,7 @@ export const systemRandomness: Randomness = {
   id: () => randomBytes(16).toString("hex"),
 };
 
-/** Lets everything else that is due happen first. */
+/** Yields to the event loop. */
 export function systemPause(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);

@@ -14,7 +14,7 @@ import {
 import { invalidField, Problem } from "../schema/problem.js";
 import { nullableInteger } from "../schema/responses.js";
 
-/** Who belongs to the cluster, and who leads it. */
+/** Endpoints that change the cluster's members and its leader. */
 
 const PORT_MAX = 65_535;
 
@@ -27,7 +27,7 @@ const shared = {
   access: "administrator",
   tag: "administration",
   response: membershipAnswer,
-  // A node that is still starting is waited for longer than connections may be silent.
+  // Waiting for a node that is still starting takes longer than the usual idle timeout.
   extraTimeoutMs: 20_000,
 } as const;
 const example = { response: membershipExample };
@@ -81,7 +81,7 @@ export const TRANSFER_LEADERSHIP = defineEndpoint({
   handler: ({ id }, context) => change({ kind: "transfer", id }, context),
 });
 
-/** The path is not coerced, as no part of a request is. */
+/** Parses the id in the path. Request fields are never coerced. */
 function idOf(text: string): number {
   if (Number(text) > NODE_ID_MAX) throw invalidField("id", NODE_ID_EXPECTED);
   return Number(text);

@@ -33,7 +33,9 @@ export async function waitForMembers(
     const commitIndex = leader === undefined ? undefined : Number(property(leader, "commit_index"));
     const view = leader ?? views[0];
     const missing =
-      view === undefined ? looks.map(failureOf) : missingOf(view, select(view), looks, committed ?? commitIndex ?? 0);
+      view === undefined
+        ? looks.map(failureOf)
+        : unreadyMembers(view, select(view), looks, committed ?? commitIndex ?? 0);
     if (leader !== undefined && missing.length === 0) return leader;
     if (performance.now() >= deadline) {
       const reasons = missing.length > 0 ? missing : ["no leader answers"];
@@ -59,7 +61,7 @@ function failureOf({ address, failure }: NodeReport): string {
   return `${address}: ${failure}`;
 }
 
-function missingOf(
+function unreadyMembers(
   view: unknown,
   members: readonly unknown[],
   looks: readonly NodeReport[],
@@ -69,12 +71,12 @@ function missingOf(
   return members.flatMap((member) => {
     const id = property(member, "id");
     const own = answers.find(({ cluster }) => property(cluster, "node_id") === id)?.cluster;
-    const fault = own === undefined ? absenceOf(member, looks) : faultOf(own, member, committed);
+    const fault = own === undefined ? whyAbsent(member, looks) : faultOf(own, member, committed);
     return fault === undefined ? [] : [`node ${id} ${fault}`];
   });
 }
 
-function absenceOf(member: unknown, looks: readonly NodeReport[]): string {
+function whyAbsent(member: unknown, looks: readonly NodeReport[]): string {
   const look = looks.find(({ address }) => address === property(member, "rest_address"));
   if (look === undefined) return "does not answer";
   if (look.cluster === undefined) return `does not answer at ${failureOf(look)}`;

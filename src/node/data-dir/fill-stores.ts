@@ -10,20 +10,20 @@ import { ownNames } from "./known-files.js";
 import { isBeingFilled, markFilling, unmarkFilling } from "./markers.js";
 import { LOG, openOrMake, runOn, type Stores, type StoresPlace } from "./stores.js";
 
-/** LevelDB's own; a process that makes, opens or removes the stores of a directory holds that of the log. */
+/** LevelDB's lock file. A process holds the log's lock while it creates, opens or removes a directory's stores. */
 const LOCK = "LOCK";
 
 /**
- * Makes the stores of a directory that has nothing of a node's in it, and fills them: they count when `fill` has ended
- * well. When it fails, the directory is as it was before; when the process dies, a mark keeps every start from what is
- * there, and the next run replaces it.
+ * Creates and fills the stores of an empty directory. They are only valid once `fill` succeeds. If it fails, the
+ * directory is left as it was. If the process dies, a marker keeps nodes from starting there, and the next run replaces
+ * the leftovers.
  *
- * Only the holder of the log's lock makes the mark or removes files beside it, and a process that opens the log checks
- * for the mark again once it holds the lock. So a marked, unlocked directory is abandoned, and only one of several
- * concurrent runs continues.
+ * Only the holder of the log's lock creates the marker or removes files beside it, and a process that opens the log
+ * checks for the marker again once it holds the lock. So a marked, unlocked directory is abandoned, and only one of
+ * several concurrent runs continues.
  *
- * @throws RecoveryRefused if the directory is not empty, or in use; then nothing was changed
- * @throws StorageFailure, and what `fill` throws
+ * @throws RecoveryRefused if the directory is not empty or is in use; nothing was changed
+ * @throws StorageFailure, and whatever `fill` throws
  */
 export async function fillStores<Result>(
   place: StoresPlace,
@@ -40,19 +40,19 @@ export async function fillStores<Result>(
       return result;
     });
   } catch (error) {
-    // What cannot be removed keeps the mark.
-    await unmake(dataDir, made).catch(() => undefined);
+    // If the cleanup fails, the marker stays.
+    await discard(dataDir, made).catch(() => undefined);
     throw error;
   }
 }
 
-/** Whether nothing of a node's is there but what a run leaves that is interrupted before it has made its mark. */
+/** Whether the directory is empty, apart from what a run leaves if it is interrupted before it creates the marker. */
 export async function isBare(dataDir: string): Promise<boolean> {
   const names = [...ownNames(await namesIn(dataDir)), ...(await namesIn(join(dataDir, LOG)))];
   return names.every((name) => name === LOG || isLock(name));
 }
 
-/** Keeps other processes out, or other threads of this one. */
+/** Whether a file is a lock against other processes or threads. */
 function isLock(name: string): boolean {
   return name === LOCK || isClaim(name);
 }
@@ -83,7 +83,7 @@ async function requireFillable(dataDir: string): Promise<void> {
   throw new RecoveryRefused(`${dataDir} is not empty: choose a folder that is, or does not exist yet.`);
 }
 
-/** Another run may have come in between, and have ended. */
+/** Checks that no other run has finished in the meantime. */
 async function requireFilling(dataDir: string): Promise<void> {
   if (!(await isBeingFilled(dataDir))) throw inUse(dataDir);
 }
@@ -101,7 +101,7 @@ async function lockLog(dataDir: string): Promise<LevelLock | undefined> {
 }
 
 /** Removes what this run created, unless another run has taken it over. */
-async function unmake(dataDir: string, made: readonly string[]): Promise<void> {
+async function discard(dataDir: string, made: readonly string[]): Promise<void> {
   if (!(await isBeingFilled(dataDir))) return;
   const lock = await lockLog(dataDir);
   if (lock === undefined) return;
@@ -121,7 +121,7 @@ async function removeAll(dataDir: string, made: readonly string[]): Promise<void
   for (const folder of made.toReversed()) await rmdir(folder);
 }
 
-/** Whatever interrupts it, it can be repeated; the lock stays the one that is held. */
+/** Removes the stores but keeps the held lock. Safe to repeat after an interruption. */
 async function removeAllButLock(dataDir: string): Promise<void> {
   for (const name of await storesIn(dataDir)) {
     if (name !== LOG) await rm(join(dataDir, name), { recursive: true, force: true });

@@ -18,16 +18,16 @@ export interface IdentityClaim {
 /** The store that a node's claim names. */
 export interface ClaimedStore {
   readonly id: string;
-  /** It was made before: if it is missing, it is lost. */
+  /** The store was created earlier, so if it is missing it was lost. */
   readonly exists: boolean;
 }
 
 export type ClaimStage =
-  /** The stores are still to be made, with that id. */
+  /** The stores have yet to be created, with this store id. */
   | "claimed"
   /** The stores were created. If they are missing, they are lost, and empty ones must not take their identity. */
   | "opened"
-  /** The node left the cluster, or was about to: what is in the directory counts no more. */
+  /** The node left the cluster, or was about to, so the directory's content is obsolete. */
   | "leaving";
 
 export const CLAIM = "claim";
@@ -88,13 +88,13 @@ export async function storesIn(dataDir: string): Promise<readonly string[]> {
   return (await readdir(dataDir)).filter(isStoreName);
 }
 
-/** Whatever interrupts it, it can be repeated. */
+/** Removes the stores. Safe to repeat after an interruption. */
 export async function removeStores(dataDir: string): Promise<void> {
   for (const name of await storesIn(dataDir)) await rm(join(dataDir, name), { recursive: true, force: true });
   await syncDirectory(dataDir);
 }
 
-/** After the node has left the cluster: removes its stores, and then the note of it. It can be interrupted and repeated. */
+/** Removes the stores and then the claim of a node that has left. Safe to repeat after an interruption. */
 export async function clearDirectory(dataDir: string): Promise<void> {
   await removeStores(dataDir);
   await rm(join(dataDir, CLAIM), { force: true });

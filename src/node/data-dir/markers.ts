@@ -6,9 +6,9 @@ import { namesIn } from "../../raft/storage/leveldb/disk.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import type { PlanKeeper, RecoveryPlan } from "../recovery/plan.js";
 
-/** Lies beside stores that are being filled, from before they are made until they are whole. */
+/** Marks stores that are being restored, from before their creation until they are complete. */
 const RESTORING = "restoring";
-/** Lies beside stores that are made a new cluster's, from before the first write until the last. */
+/** Marks stores that are being turned into a new cluster, from before the first write until after the last. */
 const RECOVERING = "recovering";
 
 /** Files that mark the stores as incomplete. They are deleted after the stores. */
@@ -23,14 +23,14 @@ export async function isBeingFilled(dataDir: string): Promise<boolean> {
   return (await namesIn(dataDir)).includes(RESTORING);
 }
 
-/** Durably. Fails where there is one: it is another run's. */
+/** Creates the restore marker durably. Fails if another run has created it. */
 export async function markFilling(dataDir: string): Promise<void> {
   const text = "`folio restore` makes the stores beside this file; they are not whole yet.\n";
   await writeSynced(join(dataDir, RESTORING), text, "wx");
   await syncDirectory(dataDir);
 }
 
-/** Durably. */
+/** Removes the restore marker durably. */
 export async function unmarkFilling(dataDir: string): Promise<void> {
   await removeMark(dataDir, RESTORING);
 }
@@ -59,7 +59,10 @@ export async function refuseFilling(dataDir: string): Promise<void> {
   );
 }
 
-/** For as long as this process has the stores open: no other process writes the mark then. */
+/**
+ * Keeps the recovery plan in the marker. Only valid while this process has the stores open, which excludes other
+ * writers.
+ */
 export async function planKeeperIn(dataDir: string): Promise<PlanKeeper> {
   return {
     interrupted: await readPlan(dataDir),
@@ -87,7 +90,7 @@ async function readPlan(dataDir: string): Promise<RecoveryPlan | undefined> {
   return { knownUntil: Number(knownUntil), safetyDistance: Number(safetyDistance) };
 }
 
-/** Atomically: a run that goes on must not lose what the one before it noted. */
+/** Writes the plan atomically, so that a resumed run can't lose the previous run's. */
 async function writePlan(dataDir: string, { knownUntil, safetyDistance }: RecoveryPlan): Promise<void> {
   const path = join(dataDir, RECOVERING);
   const partial = `${path}.partial`;

@@ -5,17 +5,17 @@ import { isClaim } from "../../raft/storage/leveldb/process-lock.js";
 import { CLAIM, isStoreName } from "./identity.js";
 import { MARKS } from "./markers.js";
 
-/** LevelDB never writes to a table that is there: it makes new ones, and removes the names of old ones. */
+/** LevelDB's tables, which it never modifies: it only creates and unlinks them. */
 const TABLE = /\.(ldb|sst)$/;
-/** LevelDB's own, of which nothing is read. */
+/** LevelDB's lock and diagnostic logs, which hold no data. */
 const UNREAD = /^(LOCK|LOG|LOG\.old)$/;
 
 /**
- * Runs something on a directory that has the stores of a data directory in it, and may do with them what it likes: no file of
- * the data directory changes. Tables, which are nearly all of the data, are links there; only the small rest is copied.
+ * Runs a function on a disposable copy of a data directory, leaving the original unchanged. Tables, which are most of
+ * the data, are linked instead of copied.
  *
- * @param dataDir on which no node runs
- * @param run is given the directory, which is gone afterwards
+ * @param dataDir a directory on which no node is running
+ * @param run gets the copy, which is deleted afterwards
  */
 export async function onMirror<Result>(dataDir: string, run: (mirror: string) => Promise<Result>): Promise<Result> {
   const mirror = await mkdtemp(join(tmpdir(), "folio-mirror-"));

@@ -6,10 +6,11 @@ const GROUP_AND_OTHERS = 0o077;
 const OTHERS = 0o007;
 
 /**
- * Only the node's user reads what is in a data directory: numbers, documents, keys. Files that are there already are
- * restricted, and so is whatever this process writes from now on, including LevelDB's files, whose modes can't be set.
+ * Makes a data directory readable only by the node's user, since it holds numbers, documents and keys. This covers
+ * existing files and, through the umask, future ones, because LevelDB's file modes can't be set.
  *
- * A directory of another user, as some containers have it, is reached through its group: that one keeps its access.
+ * If another user owns the directory, as in some containers, the node reaches it through the group, which keeps its
+ * access.
  */
 export async function keepPrivate(dataDir: string): Promise<void> {
   // Windows uses ACLs, which files inherit.
@@ -43,7 +44,7 @@ async function restrict(path: string): Promise<boolean> {
     if ((found.mode & GROUP_AND_OTHERS) !== 0) await chmod(path, found.mode & 0o700);
     return found.isDirectory();
   } catch {
-    // Of another user, removed meanwhile, or on a file system without modes: no reason not to start.
+    // The file belongs to another user, is gone, or has no modes. That shouldn't keep the node from starting.
     return false;
   }
 }

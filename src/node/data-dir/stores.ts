@@ -26,15 +26,15 @@ export interface Stores {
 export interface StoresPlace {
   readonly dataDir: string;
   readonly nodeId: number;
-  /** The store that must be there, or be made; undefined: any, or a new one. */
+  /** The store that must exist or be created; undefined: any, or a new one. */
   readonly store?: ClaimedStore | undefined;
-  /** Something an operator should read, in a sentence. */
+  /** Logs a message for operators. */
   readonly notice: (message: string) => void;
 }
 
 /**
- * Opens the log of a data directory, or makes one where nothing was before, and the state that the log goes by.
- * @throws StorageFailure when either cannot be opened or trusted, or they are not whole yet; then neither is left open
+ * Opens or creates the log of a data directory, and the state that the log refers to.
+ * @throws StorageFailure if either can't be opened or trusted, or is incomplete; neither is left open
  */
 export async function openStores(place: StoresPlace): Promise<Stores> {
   await refuseMarked(place.dataDir);
@@ -42,8 +42,8 @@ export async function openStores(place: StoresPlace): Promise<Stores> {
 }
 
 /**
- * Reads the stores as `openStores` does, and leaves what that would renew and remove.
- * LevelDB itself writes whenever it opens, so this is for a mirror (`onMirror`).
+ * Checks the stores like `openStores`, without its upgrades and cleanup. LevelDB writes whenever it opens, so use this
+ * on a mirror (`onMirror`).
  * @throws StorageFailure as `openStores`
  */
 export async function checkStores(place: StoresPlace): Promise<void> {
@@ -56,7 +56,9 @@ export async function checkStores(place: StoresPlace): Promise<void> {
   }
 }
 
-/** For `folio recover`, which goes on with what an interrupted run of itself left. @throws StorageFailure as `openStores` */
+/**
+ * Opens the stores for `folio recover`, which resumes its own interrupted run. @throws StorageFailure as `openStores`
+ */
 export async function openToRecover(place: StoresPlace): Promise<Stores> {
   await refuseFilling(place.dataDir);
   return openOrMake(place, refuseFilling);
@@ -86,7 +88,7 @@ async function openLog(
 ): Promise<LogStore> {
   const directory = join(dataDir, LOG);
   const randomId = () => store?.id ?? systemRandomness.id();
-  const ifMissing = await traceOfLog(dataDir, store);
+  const ifMissing = await evidenceOfLog(dataDir, store);
   const log = await openLevelLogStore({ directory, nodeId, randomId, ifMissing });
   try {
     await judge(dataDir);
@@ -101,8 +103,8 @@ async function openLog(
   }
 }
 
-/** What shows that there was a log before; undefined where there is nothing, as before the very first start. */
-async function traceOfLog(dataDir: string, store: ClaimedStore | undefined): Promise<string | undefined> {
+/** Evidence that the directory once had a log; undefined if there is none, as before the first start. */
+async function evidenceOfLog(dataDir: string, store: ClaimedStore | undefined): Promise<string | undefined> {
   if (store?.exists === true) return `The log of store ${store.id} is missing, though it was made before`;
   // The log is created before the state. A new log must never find and delete an earlier log's state.
   const state = join(dataDir, STATE);
@@ -114,7 +116,7 @@ async function traceOfLog(dataDir: string, store: ClaimedStore | undefined): Pro
   return undefined;
 }
 
-/** Closes the stores, whatever comes of it. */
+/** Runs a function on the stores, and closes them even if it fails. */
 export async function runOn<Result>(stores: Stores, run: (stores: Stores) => Promise<Result>): Promise<Result> {
   try {
     return await run(stores);
@@ -123,7 +125,7 @@ export async function runOn<Result>(stores: Stores, run: (stores: Stores) => Pro
   }
 }
 
-/** Where LevelDB keeps them now: a snapshot that was installed has put another state in force. */
+/** The stores' current directories. The state's changes when a snapshot is installed. */
 export function directoriesOf({ state }: Stores, dataDir: string): readonly string[] {
   return [join(dataDir, LOG), stateDirectory(join(dataDir, STATE), state.generation)];
 }

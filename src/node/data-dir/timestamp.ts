@@ -1,4 +1,4 @@
-/** A moment as part of a name, in UTC: such names sort by time. Not every file system takes a colon. */
+/** A UTC timestamp for file names. It sorts chronologically and has no colon, which some file systems reject. */
 export function fileStamp(now: Date): string {
   return now.toISOString().replaceAll(":", "-");
 }

@@ -7,7 +7,7 @@ import type { ChangeMembersReply, ChangeMembersRequest } from "../../raft/transp
 import { type ClaimedStore, clearDirectory, type IdentityClaim, readClaim, writeClaim } from "../data-dir/identity.js";
 import { type AskNode, askLeader } from "./leader-client.js";
 
-/** A joiner has all the time in the world: each search for the leader ends after this and begins anew. */
+/** The time limit of one search for the leader. A joining node repeats it indefinitely. */
 const SEARCH_MS = 10_000;
 const RETRY_PAUSE_MS = 500;
 /** A learner that has caught up should not wait long for its vote. */
@@ -28,7 +28,7 @@ export interface Joining {
   readonly hasCertificate?: boolean;
   /** The node may take its id over from a store that has gone silent. */
   readonly replaces?: boolean;
-  /** Why it takes time, in a sentence, whenever that changes. */
+  /** Reports why joining is taking time, whenever the reason changes. */
   readonly notice: (message: string) => void;
   /** Aborted when the node is asked to stop. */
   readonly stopping?: AbortSignal | undefined;
@@ -39,7 +39,7 @@ export class Interrupted extends Error {
   override readonly name = "Interrupted";
 }
 
-/** Which id and store a node is to open its directory with. */
+/** The node id and store with which to open the data directory. */
 export interface ClaimedIdentity {
   readonly nodeId: number;
   /** undefined: whatever the directory holds, or a new one. */
@@ -47,11 +47,11 @@ export interface ClaimedIdentity {
 }
 
 /**
- * Before the stores are opened: clears away what is left of a member that left the cluster, and with "auto" has the leader
- * assign an id. The store id is noted durably before it asks, and the leader knows a store that it has let in: whatever
- * is interrupted goes on where it was, with the same id.
+ * Determines the node's identity before the stores are opened. It finishes an interrupted leave, and with "auto" asks
+ * the leader for an id. The store id is saved first and the leader remembers it, so an interrupted start resumes with
+ * the same id.
  *
- * @throws Error if the note of the node's identity is damaged, or cannot be written; Interrupted
+ * @throws Error if the claim file is damaged or can't be written; Interrupted
  */
 export async function claimIdentity(joining: Joining, wanted: number | "auto"): Promise<ClaimedIdentity> {
   await finishLeaving(joining);
@@ -85,21 +85,21 @@ export async function isIdentityKnown(dataDir: string, wanted: number | "auto"):
 
 /** An older leader ignores the lower limit for ids, and may assign one that the certificate doesn't cover. */
 async function refuseId(joining: Joining, store: OwnStore): Promise<never> {
-  await askUntilDone(joining, removalOf(store), "Still giving an id back");
+  await askUntilDone(joining, removeRequest(store), "Still giving an id back");
   throw new Error(
     `the cluster has assigned the id ${store.nodeId}, which this node's certificate is not for: upgrade the other nodes first`,
   );
 }
 
 /**
- * Once the store is open and knows no membership: asks until the cluster has let it in as a learner.
- * @returns the configuration in force then: whom to keep streams with
+ * Asks until the cluster has added this empty store as a learner.
+ * @returns the resulting configuration, with the peers to connect to
  * @throws Interrupted
  */
 export async function join(joining: Joining, store: OwnStore): Promise<Configuration> {
   const { configuration } = await askUntilDone(joining, addRequest(joining, store));
   if (configuration === undefined) throw new Error("the leader let this node in, but sent no membership");
-  requireGoingOn(joining.stopping);
+  throwIfStopping(joining.stopping);
   return configuration;
 }
 
@@ -113,25 +113,25 @@ interface OwnStore {
   readonly storeId: string;
 }
 
-/** The outcome of leaving was not known, or a crash came before the directory was cleared. */
+/** Finishes a leave whose outcome was unknown, or that crashed before the directory was cleared. */
 async function finishLeaving(joining: Joining): Promise<void> {
   const claim = await readClaim(joining.dataDir);
   if (claim?.stage !== "leaving") return;
   const { nodeId, storeId } = claim;
-  if (nodeId !== undefined) await askUntilDone(joining, removalOf({ nodeId, storeId }), "Still leaving the cluster");
+  if (nodeId !== undefined)
+    await askUntilDone(joining, removeRequest({ nodeId, storeId }), "Still leaving the cluster");
   await clearDirectory(joining.dataDir);
   joining.notice(`Node ${nodeId ?? ""} has left the cluster before; this directory starts empty.`);
 }
 
 /** Names the store, so that no other node is removed. It also succeeds if an operator has already removed this one. */
-function removalOf(store: OwnStore): ChangeMembersRequest {
+function removeRequest(store: OwnStore): ChangeMembersRequest {
   return { kind: "remove", ...store };
 }
 
 /**
- * Leaves the cluster, by one call. That it is attempted is noted first: where the outcome stays open, the next start
- * finishes it.
- * @returns undefined once it is certain that this store is no member; else why it is not, in a sentence
+ * Leaves the cluster. The attempt is saved first, so that the next start finishes it if the outcome is unknown.
+ * @returns undefined once this store is certainly no member; otherwise the reason
  */
 export async function leave(
   { ask, addresses, dataDir }: Pick<Joining, "ask" | "addresses" | "dataDir">,
@@ -139,7 +139,7 @@ export async function leave(
   deadlineMs: number,
 ): Promise<string | undefined> {
   await writeClaim(dataDir, { ...store, stage: "leaving" });
-  const answer = await askLeader(removalOf(store), { ask, addresses, deadlineMs });
+  const answer = await askLeader(removeRequest(store), { ask, addresses, deadlineMs });
   if (answer.kind === "done") return undefined;
   return answer.kind === "refused" ? answer.reply.reason : answer.why;
 }
@@ -162,7 +162,8 @@ export async function askToJoin(
 }
 
 /**
- * Refusals are temporary: another change is under way, a leader stops, an operator is to remove the former store first.
+ * Retries until the change commits. Refusals are temporary: another change is in progress, the leader is stopping, or
+ * the previous store has yet to be removed.
  *
  * @throws Interrupted
  */
@@ -173,7 +174,7 @@ async function askUntilDone(
 ): Promise<ChangeMembersReply> {
   let reported = "";
   for (;;) {
-    requireGoingOn(joining.stopping);
+    throwIfStopping(joining.stopping);
     const answer = await askToJoin(joining, request);
     if (typeof answer !== "string") return answer;
     if (answer !== reported) joining.notice(`${waiting}, asking on: ${answer}`);
@@ -182,7 +183,7 @@ async function askUntilDone(
   }
 }
 
-function requireGoingOn(stopping: AbortSignal | undefined): void {
+function throwIfStopping(stopping: AbortSignal | undefined): void {
   if (stopping?.aborted === true) throw new Interrupted("asked to stop before the cluster let this node in");
 }
 

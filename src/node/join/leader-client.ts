@@ -9,20 +9,20 @@ export type AskNode = (
 ) => Promise<ChangeMembersReply>;
 
 export type LeaderAnswer =
-  /** It has committed, or was so already. */
+  /** The change has committed, or wasn't needed. */
   | { readonly kind: "done"; readonly reply: ChangeMembersReply }
   /** Nothing changed. */
   | { readonly kind: "refused"; readonly reply: ChangeMembersReply }
   /** No leader was found: certainly nothing happened. `why` is a sentence. */
   | { readonly kind: "unheard"; readonly why: string }
-  /** It may have happened, or may still. */
+  /** The change may have committed, or may still. */
   | { readonly kind: "unknown"; readonly why: string };
 
 export interface LeaderSearch {
   readonly ask: AskNode;
-  /** Where to begin; at least one. Any of them may name the leader. */
+  /** The addresses to try, at least one. Any of them may redirect to the leader. */
   readonly addresses: readonly string[];
-  /** For all of it. */
+  /** The time limit of the whole search. */
   readonly deadlineMs: number;
   /** Once aborted, the attempt under way is the last one. */
   readonly signal?: AbortSignal | undefined;
@@ -30,7 +30,7 @@ export interface LeaderSearch {
 
 /** One node that hangs must not use up the time of a search that others could answer. */
 const ATTEMPT_MS_MAX = 5000;
-/** Between two rounds over all addresses; the cluster may be electing. */
+/** The pause between two rounds over all addresses, during which the cluster may elect a leader. */
 const ROUND_PAUSE_MS = 100;
 /**
  * No attempt starts with less than this left, or a quarter of the total: a timeout would turn a known outcome into an
@@ -66,7 +66,7 @@ export async function askLeader(
   return doubt === undefined ? { kind: "unheard", why } : { kind: "unknown", why: doubt };
 }
 
-/** Where to ask next: whom the last node named, else around the addresses. */
+/** Chooses the next address: the leader that the last node named, otherwise the next in turn. */
 class Path {
   readonly #addresses: readonly string[];
   #place = 0;
@@ -80,7 +80,7 @@ class Path {
     this.next = first;
   }
 
-  /** @returns whether all addresses were asked once more */
+  /** @returns whether a round over all addresses has ended */
   advance(leader: string): boolean {
     if (leader !== "" && leader !== this.next && this.#redirects < REDIRECTS_MAX) {
       this.#redirects += 1;
@@ -123,8 +123,8 @@ async function attemptAt(
 }
 
 /**
- * A leader calls a removal done once it has committed. One that is in force and still refused, after an attempt of unknown
- * fate, is that attempt on its way.
+ * Interprets the leader's reply. If a removal is refused although the member is gone from the leader's log, an earlier
+ * attempt with an unknown outcome is still waiting to commit.
  */
 function decision(request: ChangeMembersRequest, reply: ChangeMembersReply, doubt: string | undefined): LeaderAnswer {
   if (reply.outcome === "done") return { kind: "done", reply };

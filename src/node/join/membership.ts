@@ -17,11 +17,11 @@ import {
 } from "./join.js";
 import { ownPeerAddress } from "./peers.js";
 import { requirePorts } from "./port-check.js";
-import { reminding } from "./progress-log.js";
+import { withReminders } from "./progress-log.js";
 import { StartupServer } from "./startup-server.js";
 import { type NodeSecurity, openSecurity } from "./tls.js";
 
-/** Under which id and store the node starts: as configured, or as the cluster that it joins assigns it. */
+/** Determines the node id and store to start with: as configured, or as assigned by the cluster. */
 export async function claimNodeIdentity(
   config: Config,
   logger: Logger,
@@ -33,7 +33,8 @@ export async function claimNodeIdentity(
     try {
       const claim = (joining: Joining) => claimIdentity(joining, config.nodeId);
       // A port that answered for a moment and was closed again would look like a node that has died.
-      if (await isIdentityKnown(config.dataDir, config.nodeId)) return await claim(joiningOf(config, logger, security));
+      if (await isIdentityKnown(config.dataDir, config.nodeId))
+        return await claim(joinOptions(config, logger, security));
       return await asking({ config, logger, security, stopping }, claim);
     } finally {
       security.close();
@@ -44,9 +45,9 @@ export async function claimNodeIdentity(
 }
 
 /**
- * Asks the cluster to let this empty node in.
- * @returns its members: whom to keep streams with until it is a member
- * @throws Interrupted, having given up what it may have been given, if it is one that leaves
+ * Asks the cluster to add this empty node.
+ * @returns the members to connect to
+ * @throws Interrupted, after trying to leave again if LEAVE is set
  */
 export async function joinCluster(
   { config, logger, security, stopping }: Asking & { readonly config: NodeConfig },
@@ -57,9 +58,9 @@ export async function joinCluster(
     const { members } = await asking({ config, logger, security, stopping }, (joining) => join(joining, store));
     return members.filter(({ id }) => id !== config.nodeId).map(({ id, address }) => ({ id, address }));
   } catch (error) {
-    // It may have been let in just then. Its directory is cleared by the next start, which finds the note of it.
+    // The node may have been added just now. Its next start finds the claim and clears the directory.
     if (error instanceof Interrupted && config.leave)
-      logLeaving(await leave(joiningOf(config, logger, security), store, LEAVE_MS), logger);
+      logLeaving(await leave(joinOptions(config, logger, security), store, LEAVE_MS), logger);
     throw error;
   }
 }
@@ -72,26 +73,26 @@ interface Asking {
   readonly stopping?: AbortSignal | undefined;
 }
 
-/** Meanwhile, the REST port answers probes with the reason why the node isn't ready. */
+/** Runs a step of joining while the REST port answers probes with the reason why the node isn't ready. */
 async function asking<Result>(
   { config, logger, security, stopping }: Asking,
   work: (joining: Joining) => Promise<Result>,
 ): Promise<Result> {
   // No probe could find a random port.
   const room = config.port === 0 ? undefined : await StartupServer.open(config, security.callers);
-  const joining = joiningOf(config, logger, security);
+  const joining = joinOptions(config, logger, security);
   const notice = (message: string): void => {
     room?.setReason(message);
     joining.notice(message);
   };
   try {
-    return await reminding({ ...joining, notice, stopping }, { warn: (message) => logger.warn(message) }, work);
+    return await withReminders({ ...joining, notice, stopping }, { warn: (message) => logger.warn(message) }, work);
   } finally {
     await room?.close();
   }
 }
 
-export function joiningOf(config: Config, logger: Logger, security: NodeSecurity): Joining {
+export function joinOptions(config: Config, logger: Logger, security: NodeSecurity): Joining {
   const calls = new PeerClient(security.peers);
   return {
     ask: (address, request, deadlineMs) => calls.changeMembers(address, request, deadlineMs),

@@ -5,7 +5,9 @@ import type { Config, NodeConfig } from "../config/config.js";
 import { addressAt, portOf } from "../config/parsers.js";
 
 const DESCRIBE_MS = 1000;
-/** Often enough that all who run have answered while a lone voter listens (`loneFounderMs`); then seldom. */
+/**
+ * The first pause between probes, short enough that all running nodes answer within `loneFounderMs`. It then doubles.
+ */
 const FIRST_PAUSE_MS = 250;
 const PAUSE_MS_MAX = 5000;
 
@@ -17,8 +19,8 @@ export interface Asking {
 type Place = Pick<Config, "nodeId" | "peers" | "advertiseAddress" | "peerPort">;
 
 /**
- * host:port by which the others reach this node's peer port. Where PEERS names its host, the port is that of PEERS, too: something
- * may lead from there to PEER_PORT (a mapped port, a proxy).
+ * The host:port at which others reach this node's peer port. If PEERS names this host, its port is used, because a port
+ * mapping or proxy may lead from there to PEER_PORT.
  */
 export function ownPeerAddress({ nodeId, peers, advertiseAddress, peerPort }: Place): string {
   const named = peers.find(({ id }) => id === nodeId)?.address;
@@ -33,14 +35,14 @@ export function namedPeers(config: NodeConfig): string[] {
   return [...new Set([...others, ...join, ...otherAddresses])].filter((address) => address !== ownPeerAddress(config));
 }
 
-/** Asks each of them for its cluster, again and again: one that is down now may come up, or come back under another name. */
+/** Keeps probing the addresses for their cluster id, because a node may start later, or return in another cluster. */
 export function askNamedPeers(addresses: readonly string[], asking: Asking): { stop(): void } {
   const stopped = new AbortController();
-  for (const address of addresses) void askAgainAndAgain(address, asking, stopped.signal);
+  for (const address of addresses) void probeForever(address, asking, stopped.signal);
   return { stop: () => stopped.abort() };
 }
 
-async function askAgainAndAgain(address: string, asking: Asking, signal: AbortSignal): Promise<void> {
+async function probeForever(address: string, asking: Asking, signal: AbortSignal): Promise<void> {
   const { calls, replica } = asking;
   for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
     // A connected peer reports its cluster unasked.
@@ -51,7 +53,7 @@ async function askAgainAndAgain(address: string, asking: Asking, signal: AbortSi
   }
 }
 
-/** Undefined: no node answers. */
+/** The cluster id at an address: "" if the node has none, undefined if no node answers. */
 export async function clusterAt(address: string, calls: Pick<PeerCalls, "describe">): Promise<string | undefined> {
   try {
     return (await calls.describe(address, DESCRIBE_MS)).clusterId;

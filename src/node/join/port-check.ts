@@ -5,12 +5,11 @@ import { type Config, pluginPorts } from "../config/config.js";
 import { addressAt } from "../config/parsers.js";
 
 /**
- * Whether this node could listen on all its ports now, in the words of the listeners themselves. A node asks before it
- * asks to be let in: otherwise the cluster would count a member that it can never reach. The ports are tried and let go
- * rather than held: neither grpc-js nor fastify takes over a socket that listens already, and what is left open is the
- * moment in which another process takes a port meanwhile, after which a new start is the same member.
+ * Checks that this node can listen on all its ports before it joins, so that the cluster doesn't gain an unreachable
+ * member. The ports are released again, because neither grpc-js nor Fastify can adopt a listening socket. If another
+ * process takes one meanwhile, the node's next start is still the same member.
  *
- * @throws ListenFailure for gRPC and the peer port, the system's own error for REST; each names the address
+ * @throws ListenFailure for gRPC and the peer port, the system's error for REST; each names the address
  */
 export async function requirePorts(config: Config): Promise<void> {
   const { host, port, grpcPort, peerPort } = config;

@@ -9,10 +9,10 @@ export interface Reminder {
 }
 
 /**
- * While a node waits to be let in it says so now and then, even if nothing changes: with a wrong address in JOIN it would
- * otherwise look like one that hangs.
+ * Logs a reminder periodically while the node waits to join. With a wrong address in JOIN, it would otherwise seem to
+ * hang.
  */
-export async function reminding<Result>(
+export async function withReminders<Result>(
   joining: Joining,
   { warn, intervalMs = REMIND_MS }: Reminder,
   work: (joining: Joining) => Promise<Result>,

@@ -46,7 +46,7 @@ export class StartupServer {
     return room;
   }
 
-  /** Why it takes time, in a sentence. */
+  /** Sets the reason that probes report. */
   setReason(reason: string): void {
     this.#reason = reason;
   }

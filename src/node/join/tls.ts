@@ -6,10 +6,10 @@ import { type PeerSecurity, PLAIN_PEERS, SecurePeers } from "../../raft/transpor
 import type { Config } from "../config/config.js";
 import { ConfigError } from "../config/parsers.js";
 
-/** How a node speaks to its peers and its callers. */
+/** The node's TLS settings for peers and clients. */
 export interface NodeSecurity {
   readonly peers: PeerSecurity;
-  /** undefined: they speak without TLS. */
+  /** undefined: clients connect without TLS. */
   readonly callers: CallerSecurity | undefined;
   /** The certificates in use. */
   certificates(): readonly { readonly to: "peers" | "callers"; readonly expiresAt: number }[];
@@ -19,7 +19,7 @@ export interface NodeSecurity {
 
 type SecurityConfig = Pick<Config, "nodeId" | "peerTlsDir" | "tlsDir" | "tlsOptional">;
 
-/** @throws ConfigError for files that cannot serve */
+/** @throws ConfigError if the certificate files are unusable */
 export async function openSecurity(config: SecurityConfig, logger: Logger): Promise<NodeSecurity> {
   const { peerTlsDir, tlsDir, tlsOptional } = config;
   const notice = (level: "info" | "warn", message: string) => logger[level](message);

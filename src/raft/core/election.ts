@@ -20,12 +20,12 @@ import {
 } from "./state.js";
 import type { NodeId, TimeoutNow, VoteReply, VoteRequest } from "./types.js";
 
-/** How long a vote's write is waited for at most, in election timeouts. */
+/** The longest wait for a vote to reach the disk, in election timeouts. */
 const VOTE_WRITE_TIMEOUTS_MAX = 8;
 
 /**
- * The election timeout has passed. A vote that is on its way to the disk, this node's own or one for another, is
- * waited for: another term would make it worthless, and on a slow disk so would every next one.
+ * Handles an election timeout. If a vote is still being written, the node waits for it: a new term would waste that
+ * vote, and on a slow disk every later one too.
  */
 export function electionTimedOut(state: CoreState): void {
   if (isHardStateDurable(state)) startPreVote(state);
@@ -96,7 +96,7 @@ function voteRequest(
   };
 }
 
-/** Term and vote are on the disk: what waited for that goes on. */
+/** Resumes the election once term and vote are durable. */
 export function hardStatePersisted(state: CoreState): void {
   if (!isHardStateDurable(state)) return;
   const { role, votedFor, options } = state;
@@ -144,8 +144,8 @@ function countPreVotes(state: CoreState): boolean {
 }
 
 /**
- * A leader that was heard within the least election timeout is believed to live: a server that
- * missed its heartbeats, or was removed, must not depose it (§4.2.3).
+ * A leader heard within the minimum election timeout counts as alive, so that a server that missed heartbeats, or was
+ * removed, can't depose it (§4.2.3).
  */
 export function trustsItsLeader(state: CoreState): boolean {
   if (state.role.name === "leader") return true;
@@ -160,7 +160,9 @@ export function suspectLeader(state: CoreState): void {
   state.electionDeadline = Math.min(state.electionDeadline, state.now + patienceMs);
 }
 
-/** This node stood still: that explains the leader's silence, but not its broken connection. */
+/**
+ * Restarts the election timer after a local stall. A stall explains the leader's silence, but not a broken connection.
+ */
 export function excuseSilence(state: CoreState): void {
   const isSuspected = leaderOf(state) !== undefined && state.leaderHeardAt === Number.NEGATIVE_INFINITY;
   if (!isSuspected) restartElectionTimer(state);
@@ -202,14 +204,14 @@ function giveWay(state: CoreState, { from, term }: VoteRequest): void {
   state.electionDeadline = Math.max(state.electionDeadline, state.now + patienceMs);
 }
 
-/** How long the write of a vote is waited for. One write that hung for long says little of the others. */
+/** How long to allow for writing a vote. It is capped, because one very slow write says little about the next. */
 function voteWriteMs({ options, writeMs }: CoreState): number {
   return Math.min(writeMs, VOTE_WRITE_TIMEOUTS_MAX * options.electionTimeoutMs);
 }
 
 /**
- * Answers a candidate of the current term. Whether the candidate is a member in *our* newest
- * configuration is not asked: our log may be the older one (§4.1).
+ * Answers a candidate of the current term. The candidate need not be in this node's configuration, which may be out of
+ * date (§4.1).
  */
 export function receiveVoteRequest(state: CoreState, request: VoteRequest): void {
   const { log, options, role } = state;

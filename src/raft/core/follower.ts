@@ -11,7 +11,7 @@ import {
   type ReadReply,
 } from "./types.js";
 
-/** Whatever the leader of the current term says keeps this node its follower. */
+/** Any message from the current term's leader keeps this node its follower. */
 export function hearLeader(state: CoreState, leader: NodeId): void {
   invariant(state.role.name !== "leader", () => `term ${state.term} has one leader (Election Safety)`);
   becomeFollower(state, leader, "heard from the leader");
@@ -19,12 +19,12 @@ export function hearLeader(state: CoreState, leader: NodeId): void {
   restartElectionTimer(state);
 }
 
-/** A request of the current term's leader (§3.5). */
+/** Handles AppendEntries from the current term's leader (§3.5). */
 export function receiveAppendRequest(state: CoreState, request: AppendRequest): void {
   hearLeader(state, request.from);
   const { log } = state;
   if (request.prevLogIndex < log.base.index) {
-    // What lies below our base was committed, so it is the leader's too (Leader Completeness).
+    // Entries below our base are committed, so the leader has them too (Leader Completeness).
     replyMatch(state, request, Math.min(state.commitIndex, state.durableIndex));
     return;
   }
@@ -39,7 +39,7 @@ export function receiveAppendRequest(state: CoreState, request: AppendRequest): 
   replyMatch(state, request, verifiedIndex);
 }
 
-/** Appends what is new. An entry that is there stays, and with it what follows. */
+/** Appends the entries that are new. Matching entries stay, and so do the entries after them. */
 function appendNew(state: CoreState, entries: readonly Entry[]): void {
   const { log } = state;
   const configurationBefore = log.configuration;
@@ -50,7 +50,7 @@ function appendNew(state: CoreState, entries: readonly Entry[]): void {
     }
     appendEntry(state, entry);
   }
-  // Compared itself, not by its index: another one may have taken the index (two foundings).
+  // Compare by identity, not by index: after two bootstraps, another configuration may have the same index.
   if (log.configuration !== configurationBefore) reportConfiguration(state);
 }
 
@@ -75,9 +75,8 @@ export function advanceCommit(state: CoreState, commitIndex: LogIndex): void {
 }
 
 /**
- * Says what is proven and durable. Entries of the request that are not durable yet make the answer
- * wait for their write; a heartbeat is answered at once with what is durable already, so that a
- * slow disk never looks like a dead node.
+ * Acknowledges the prefix that is both verified and durable. A request with new entries is answered after their write.
+ * A heartbeat is answered at once, so that a slow disk never looks like a dead node.
  */
 export function replyMatch(
   state: CoreState,

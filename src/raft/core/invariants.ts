@@ -3,7 +3,7 @@ import { isMember } from "./peers.js";
 import type { CoreState, Leader } from "./state.js";
 import type { Configuration, LogIndex, NodeId, RoleName, Term } from "./types.js";
 
-/** What the next check compares with. */
+/** The values that the next invariant check compares with. */
 export interface CoreCheckpoint {
   readonly term: Term;
   readonly votedFor: NodeId | undefined;
@@ -12,7 +12,7 @@ export interface CoreCheckpoint {
   readonly lastIndex: LogIndex;
   readonly role: RoleName;
   readonly configuration: Configuration;
-  /** Whom a leader replicates to. */
+  /** The number of peers that a leader replicates to. */
   readonly peerCount: number;
 }
 
@@ -35,9 +35,9 @@ function peerCountOf({ role }: CoreState): number {
 }
 
 /**
- * Asserted after every input, in production: what holds in every state (basic) and between one
- * state and the next (delta), after raft.tla's and raftscope's checks. A few comparisons each; what
- * goes through all peers is looked at when one of them may have changed.
+ * Asserts the invariants after every input, also in production: those of each state (basic), and those between two
+ * states (delta), modelled on raft.tla and raftscope. Each takes a few comparisons. Checks over all peers only run when
+ * a peer may have changed.
  */
 export function assertInvariants(state: CoreState, before: CoreCheckpoint): CoreCheckpoint {
   checkBasic(state);

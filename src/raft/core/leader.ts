@@ -26,8 +26,8 @@ export function tickLeader(state: CoreState, leader: Leader): void {
 }
 
 /**
- * When the next heartbeat is due. Where every peer has all there is and knows that it has committed, it only says that the
- * leader lives: three times in an election timeout is enough, and lets an idle cluster sleep.
+ * The time of the next heartbeat. When all peers are up to date, a heartbeat only shows that the leader is alive, so
+ * three per election timeout are enough and an idle cluster can sleep.
  */
 export function heartbeatDeadline({ options, log, commitIndex }: CoreState, leader: Leader): number {
   let isQuiet = leader.reads.length === 0 && leader.transfer === undefined;
@@ -47,7 +47,10 @@ export function hasQuorumContact(state: CoreState, leader: Leader): boolean {
   return majorityReached(contacts) >= oldest;
 }
 
-/** @returns whether a turn may follow: most answers only say that the peer lives, or has what committed without it */
+/**
+ * @returns whether the host needs a turn. Most replies only show that the peer is alive, or has entries that already
+ * committed.
+ */
 export function receiveAppendReply(state: CoreState, leader: Leader, reply: AppendReply): boolean {
   const progress = leader.progress.get(reply.from);
   if (progress === undefined) return false;
@@ -70,7 +73,7 @@ export function receiveAppendReply(state: CoreState, leader: Leader, reply: Appe
   return isAwaited || !isSettled || state.commitIndex > commitIndex || progress.nextIndex <= log.lastIndex;
 }
 
-/** Where a request should begin to the peer whose log ends its term `hintTerm` at `hintIndex`. */
+/** The next index to probe for a peer whose term `hintTerm` ends at `hintIndex`. */
 function placeToProbe({ log }: CoreState, hintIndex: LogIndex, hintTerm: Term): LogIndex {
   const candidate = log.lastIndexAtMostTerm(hintIndex, hintTerm);
   // The search ends at the base. If that is of a later term, the logs agree only below it: a snapshot is needed.
@@ -78,8 +81,8 @@ function placeToProbe({ log }: CoreState, hintIndex: LogIndex, hintTerm: Term): 
 }
 
 /**
- * Commits what a majority holds durably, the leader's own copy included only as far as it is
- * durable; never by counting an entry of an earlier term (§3.6.2, Figure 3.7; classic bugs 1, 10).
+ * Commits the entries that a majority holds durably. The leader's own copy only counts as far as it is durable, and
+ * entries of earlier terms are never committed by counting (§3.6.2, Figure 3.7; classic bugs 1, 10).
  */
 export function commitByMajority(state: CoreState, leader: Leader): void {
   const { log, options } = state;
@@ -108,7 +111,7 @@ export function enqueueRead(state: CoreState, leader: Leader, read: { from: Node
 }
 
 export function receiveReadRequest(state: CoreState, leader: Leader, request: ReadRequest): void {
-  // A full queue drops it: the one who asked asks again.
+  // A full queue drops the read, and the follower retries.
   enqueueRead(state, leader, { from: request.from, readId: request.readId });
 }
 
@@ -155,9 +158,8 @@ export function beginTransfer(state: CoreState, leader: Leader, target: NodeId):
 }
 
 /**
- * The leader's turn ends: everything that has to be said to the peers is said, each in as few
- * requests as possible. New entries, a new commit index, a new round and a heartbeat all travel in
- * the same request.
+ * Sends the peers what they need at the end of the leader's turn. New entries, the commit index, a new round and the
+ * heartbeat share one request.
  */
 export function replicate(state: CoreState, leader: Leader): void {
   if (leader.roundWanted) {
@@ -207,7 +209,7 @@ function isCommitAwaited({ commitIndex, log }: CoreState, leader: Leader, progre
   return progress.commitSent < Math.min(commitIndex, awaited);
 }
 
-/** Who waits for the newest entry. @param awaitedBy absent: all */
+/** Records which peers have callers waiting for the newest entry. @param awaitedBy absent: all */
 export function noteAwaited({ role, log }: CoreState, awaitedBy: ReadonlySet<NodeId> | undefined): void {
   if (role.name !== "leader") return;
   for (const [peer, progress] of role.progress) {
@@ -224,12 +226,15 @@ function lastOfRequest(state: CoreState, firstIndex: LogIndex): LogIndex {
   return lastIndex;
 }
 
-/** Instead of a request: fetch what cannot be sent. Again with every heartbeat and every round. */
+/**
+ * Tells a peer to fetch a snapshot, because the log no longer has its next entry. Repeated with every heartbeat and
+ * round.
+ */
 function sendInstallSnapshot(state: CoreState, leader: Leader, peer: NodeId, progress: Progress): void {
   const { log, options } = state;
   progress.awaitSnapshot();
   const least = progress.floor(log.base.index);
-  // What has not committed is in no snapshot: a newcomer waits until its joining has.
+  // Snapshots only hold committed entries, so a new member waits until its addition has committed.
   if (least > state.commitIndex || (progress.probeOutstanding && progress.roundSent >= leader.round)) return;
   const lastIncludedTerm = log.term(least);
   invariant(lastIncludedTerm !== undefined, () => `entry ${least} is the base or in the log`);
@@ -279,7 +284,7 @@ function sendTimeoutNow(state: CoreState, leader: Leader): void {
   state.effects.send.push({ type: "timeoutNow", from: state.options.id, to: transfer.target, term: state.term });
 }
 
-/** Its removal has committed and was announced with this turn: the furthest voter takes over (§4.2.2). */
+/** Hands over to the most up-to-date voter, once the leader's own removal has committed and been announced (§4.2.2). */
 function leave(state: CoreState, leader: Leader): void {
   if (leader.transfer?.isSent !== true) {
     const successor = furthestVoter(state, leader);

@@ -2,20 +2,20 @@ import { invariant } from "../../lib/assert.js";
 import { voterIds } from "./quorum.js";
 import type { Configuration, Entry, LogIndex, Member, NodeId, Position, Term } from "./types.js";
 
-/** What an entry weighs beyond its payload, in bytes, wherever sizes are added up. */
+/** The bytes that an entry counts for, in addition to its payload. */
 export const ENTRY_OVERHEAD_BYTES = 32;
 
 export function entrySize(entry: Entry): number {
   return ENTRY_OVERHEAD_BYTES + (entry.body.kind === "command" ? entry.body.payload.length : 0);
 }
 
-/** What the core keeps of its log when it starts. */
+/** The log's metadata, from which the core starts. */
 export interface LogShape {
   /** The log begins after this position. */
   readonly base: Position;
   /** In force at the base. */
   readonly baseConfiguration: Configuration;
-  /** Of entry base.index + 1 + i. */
+  /** terms[i] is the term of entry base.index + 1 + i. */
   readonly terms: readonly Term[];
   readonly sizes: readonly number[];
   readonly configurations: readonly { readonly index: LogIndex; readonly configuration: Configuration }[];
@@ -24,7 +24,7 @@ export interface LogShape {
 interface PlacedConfiguration {
   readonly index: LogIndex;
   readonly configuration: Configuration;
-  /** Read at every answer of a peer, so it is worked out once. */
+  /** Cached, because every reply from a peer needs it. */
   readonly voters: readonly NodeId[];
 }
 
@@ -64,7 +64,7 @@ export class RaftLog {
     this.#newest = this.#configurations.at(-1) ?? atBase;
   }
 
-  /** The log begins after it. */
+  /** The position just before the first entry. */
   get base(): Position {
     return this.#base;
   }
@@ -96,7 +96,7 @@ export class RaftLog {
     return this.#newest.index;
   }
 
-  /** Who votes in the newest configuration. */
+  /** The voters of the newest configuration. */
   get voters(): readonly NodeId[] {
     return this.#newest.voters;
   }
@@ -111,8 +111,8 @@ export class RaftLog {
   }
 
   /**
-   * Since which entry this store is this member without a break: the index of that configuration,
-   * or the base if it held it there. Undefined for one that is not in the newest configuration.
+   * The index since which this store has been a member without interruption: that of the configuration that added it,
+   * or the base. Undefined if it isn't in the newest configuration.
    */
   joinedIndex({ id, storeId }: Pick<Member, "id" | "storeId">): LogIndex | undefined {
     let joined: LogIndex | undefined;
@@ -182,7 +182,7 @@ export class RaftLog {
     this.#rebase({ index, term }, configuration, above);
   }
 
-  /** Everything goes; the log begins after a snapshot that is not in it (§5.2). */
+  /** Discards all entries, so that the log starts after a snapshot (§5.2). */
   reset(base: Position, configuration: Configuration): void {
     this.#terms.length = 0;
     this.#bytesThrough.length = 0;

@@ -5,7 +5,7 @@ import { appendToLog } from "./roles.js";
 import { type CoreState, type Leader, quietHeartbeatMs } from "./state.js";
 import type { Configuration, Member, MemberChange, MemberChangeAnswer, MemberChangeRefusal, NodeId } from "./types.js";
 
-/** What a change leads to: another configuration, the same one, or a refusal. */
+/** The result of a change: a new configuration, no change, or a refusal. */
 type Outcome = Configuration | "unchanged" | MemberChangeRefusal;
 
 /** A voter that missed this many heartbeats in a row isn't counted on for a change. */
@@ -58,7 +58,7 @@ function outcomeOf(state: CoreState, leader: Leader, change: MemberChange): Outc
   }
 }
 
-/** An id is a store's for as long as it is a member: another store takes another id, or this one once it is free. */
+/** Adds a learner. An id belongs to one store for as long as that store is a member. */
 function added(configuration: Configuration, newcomer: Omit<Member, "kind">): Outcome {
   const { id, storeId, address } = newcomer;
   const holder = configuration.members.find((member) => member.id === id || member.storeId === storeId);
@@ -75,8 +75,8 @@ function replaced(configuration: Configuration, member: Member): Configuration {
 }
 
 /**
- * It answers, gets entries as they come, and holds what had committed an election timeout ago (§4.2.1: the last round of
- * catching up took no longer than that), so that its vote for commits is there when it is first needed.
+ * A learner has caught up if it answers, is replicating, and holds everything that was committed an election timeout
+ * ago (§4.2.1). Then commits don't have to wait for it once it votes.
  */
 function hasCaughtUp(state: CoreState, leader: Leader, progress: Progress | undefined): boolean {
   if (progress === undefined || progress.mode !== "replicate") return false;
@@ -97,7 +97,7 @@ function ifQuorumAnswers(state: CoreState, leader: Leader, next: Configuration):
   return voters - votersBehind(state, leader, next).length >= majority(voters) ? next : "quorumAtRisk";
 }
 
-/** Those of a configuration's voters that the leader does not count on now: silent, or in need of a snapshot. */
+/** The voters that the leader can't count on now, because they are silent or need a snapshot. */
 export function votersBehind(state: CoreState, leader: Leader, configuration: Configuration): NodeId[] {
   const { id: self, heartbeatMs, electionTimeoutMs } = state.options;
   // In an idle cluster a voter has nothing to answer between two of the rarer heartbeats.

@@ -31,8 +31,8 @@ function joinedIndex(state: CoreState, member: Member): number {
 }
 
 /**
- * The leader has appended a configuration, which is in force from now on (§4.1): newcomers are to
- * fetch a snapshot, and who is not in it any more departs.
+ * Updates the peers' progress for a configuration that the leader just appended (§4.1). New members must fetch a
+ * snapshot, and removed ones start to depart.
  */
 export function followConfiguration(state: CoreState, leader: Leader): void {
   const { log, options, now } = state;

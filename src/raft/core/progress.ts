@@ -1,11 +1,11 @@
 import { invariant } from "../../lib/assert.js";
 import type { LogIndex } from "./types.js";
 
-/** A peer that was removed: it is served until it knows (§4.2.3), but not for long. */
+/** A removed peer, which the leader keeps serving for a short time so that it learns of its removal (§4.2.3). */
 export interface Departure {
-  /** The configuration without it. */
+  /** The index of the configuration that removed the peer. */
   readonly removedAt: LogIndex;
-  /** Once that has committed: the round that tells it so, and until when that is tried. */
+  /** Set once the removal has committed: the round that announces it, and the deadline for trying. */
   notice: { readonly round: number; readonly deadline: number } | undefined;
 }
 
@@ -25,7 +25,7 @@ export class Progress {
   mode: "probe" | "replicate" | "snapshot" = "probe";
   matchIndex: LogIndex = 0;
   nextIndex: LogIndex;
-  /** It has been a member since this entry: it never replays configurations without itself. */
+  /** The entry that made the peer a member. It never replays earlier configurations. */
   readonly joinedIndex: LogIndex;
   /** The newest of the leader's rounds that the peer answered. */
   roundAcked = 0;
@@ -40,7 +40,7 @@ export class Progress {
   roundSent = 0;
   /** Probe and snapshot: a request is on its way; the next one leaves with the next heartbeat. */
   probeOutstanding = false;
-  /** Set for one that is not a member any more. */
+  /** Set once the peer is removed. */
   departure: Departure | undefined = undefined;
   /** Last entry of every request in flight that carried entries, ascending. */
   readonly #inFlight: LogIndex[] = [];
@@ -51,7 +51,7 @@ export class Progress {
     this.contactAt = start.now;
   }
 
-  /** Something was heard of it, in this term. */
+  /** Records a reply in this term. */
   answered(now: number): void {
     this.contactAt = now;
     this.hasAnswered = true;
@@ -61,12 +61,12 @@ export class Progress {
     return this.#inFlight.length;
   }
 
-  /** Below it, nothing can be sent or is wanted: the entry at the floor comes with a snapshot. */
+  /** The lowest index that the leader can replicate from. Everything up to it comes with a snapshot. */
   floor(baseIndex: LogIndex): LogIndex {
     return baseIndex > this.joinedIndex ? baseIndex : this.joinedIndex;
   }
 
-  /** Entries up to `lastIndex` were sent; optimistic, the reply will tell. */
+  /** Records optimistically that the entries up to `lastIndex` were sent. */
   sent(lastIndex: LogIndex): void {
     invariant(this.mode === "replicate", "entries are sent only where the logs are known to agree");
     invariant(lastIndex >= this.nextIndex, "what was sent is new");
@@ -96,7 +96,7 @@ export class Progress {
     return this.mode === "replicate" ? rejectedIndex < this.nextIndex : rejectedIndex === this.nextIndex - 1;
   }
 
-  /** Looks for the place of agreement from `nextIndex` on. */
+  /** Starts probing for the last matching entry, at `nextIndex`. */
   probeFrom(nextIndex: LogIndex): void {
     this.mode = "probe";
     this.probeOutstanding = false;
@@ -104,7 +104,7 @@ export class Progress {
     this.nextIndex = Math.max(nextIndex, this.matchIndex + 1);
   }
 
-  /** What it needs next cannot be sent. */
+  /** Switches to snapshot mode, because the peer's next entry is at or below the floor. */
   awaitSnapshot(): void {
     if (this.mode === "snapshot") return;
     this.mode = "snapshot";

@@ -104,7 +104,7 @@ export class RaftCore {
     if (!isHardStateDurable(this.#state)) return 0;
     return Math.min(this.#state.commitIndex, this.#state.durableIndex);
   }
-  /** The log begins after it. */
+  /** The index just before the log's first entry. */
   get baseIndex(): LogIndex {
     return this.#state.log.base.index;
   }
@@ -116,7 +116,7 @@ export class RaftCore {
   get logBytes(): number {
     return this.#state.log.bytes;
   }
-  /** In force, committed or not. */
+  /** The newest configuration, committed or not. */
   get configuration(): Configuration {
     return this.#state.log.configuration;
   }
@@ -129,7 +129,7 @@ export class RaftCore {
   termAt(index: LogIndex): Term | undefined {
     return this.#state.log.term(index);
   }
-  /** Everything, for checkers and traces. Not to be changed. */
+  /** The whole state, read-only, for checkers and traces. */
   get state(): Readonly<CoreState> {
     return this.#state;
   }
@@ -155,7 +155,7 @@ export class RaftCore {
     return trustsItsLeader(this.#state);
   }
 
-  /** Where the leader knows a peer's log to be; undefined on others. */
+  /** A peer's match index; undefined unless this node leads. */
   matchIndexOf(peer: NodeId): LogIndex | undefined {
     const { role, durableIndex, options } = this.#state;
     if (role.name !== "leader") return undefined;
@@ -177,8 +177,7 @@ export class RaftCore {
   }
 
   /**
-   * The process itself stood still until now: the silence of the leader was this node's own, so
-   * its election timer begins anew.
+   * Reports that the process was stalled until now. That explains the leader's silence, so the election timer restarts.
    */
   resume(now: number): void {
     this.#begin(now);
@@ -201,8 +200,8 @@ export class RaftCore {
   }
 
   /**
-   * Another stream to the peer is up: it may lead to a different process than the one that asked. Two stores may run
-   * under one id, and a vote that the one was granted must not elect the other.
+   * Reports a new stream to the peer, which may lead to a different process. Two stores may run under one id, and a
+   * vote granted to one must not elect the other.
    */
   streamReplaced(peer: NodeId, now: number): void {
     this.#begin(now);
@@ -229,8 +228,8 @@ export class RaftCore {
       if (message.type === "voteRequest" && !message.leadershipTransfer && trustsItsLeader(state)) return false;
       const wasPreVoting = preVotesOf(state.role) !== undefined;
       adoptTerm(state, message.term, `a ${message.type} of a higher term`);
-      // Only the term was wrong: asked again once it is on disk, or a peer that keeps opening terms and
-      // cannot win them would turn every PreVote into another election timeout of waiting.
+      // Only the term was wrong, so retry as soon as the new one is durable. Otherwise a peer that keeps starting terms
+      // it can't win would delay every PreVote by an election timeout.
       state.preVotesOnceDurable = isPreVoteReply && wasPreVoting;
       return !state.preVotesOnceDurable;
     }
@@ -247,7 +246,7 @@ export class RaftCore {
       state.effects.send.push({
         ...reply,
         type: "appendReply",
-        // Not the request's: that round is of an earlier term, and its sender may lead this one by now.
+        // Don't echo the request's round: it belongs to an earlier term, and its sender may lead this one by now.
         round: 0,
         outcome: { kind: "conflict", rejectedIndex: message.prevLogIndex, hintIndex: 0, hintTerm: 0 },
       });
@@ -363,7 +362,7 @@ export class RaftCore {
     return begun;
   }
 
-  /** Takes what may be sent and reported now. Ends the leader's turn: peers get what is new. */
+  /** Returns the messages and events that are ready. On a leader, this ends the turn and replicates what is new. */
   takeEffects(now: number): Effects {
     this.#begin(now);
     if (this.#state.role.name === "leader") replicate(this.#state, this.#state.role);

@@ -14,7 +14,7 @@ function enter(state: CoreState, role: Role, why: string): void {
   if (leader !== leaderBefore) report(state, { kind: "leaderChanged", leader, term: state.term });
 }
 
-/** Reads that wait are refused, a transfer is over: leader-only state dies with its role. */
+/** Refuses waiting reads and ends a transfer, because leader state doesn't outlive the role. */
 function endLeadership(state: CoreState): void {
   if (state.role.name !== "leader") return;
   for (const read of state.role.reads) {
@@ -91,7 +91,7 @@ export function becomeLeader(state: CoreState): void {
   appendToLog(state, openingBody(state));
 }
 
-/** The first leader of all names the cluster; every other opens its term with a no-op. */
+/** The very first leader opens its term by naming the cluster. Later leaders open with a no-op. */
 function openingBody(state: CoreState): EntryBody {
   const { configuration } = state.log;
   if (configuration.clusterId !== "") return { kind: "noop" };

@@ -14,8 +14,8 @@ import {
 } from "./types.js";
 
 /**
- * The leader cannot send what this node needs next (§5.2). What is committed here, and what the log
- * holds already, need not be fetched: the answer is a match, as to a heartbeat.
+ * Handles the leader's notice that it no longer has this node's next entry (§5.2). If this node already has the
+ * snapshot's last entry, it replies with a match instead of fetching.
  */
 export function receiveInstallSnapshot(state: CoreState, message: InstallSnapshot): void {
   hearLeader(state, message.from);
@@ -37,7 +37,7 @@ export function receiveInstallSnapshot(state: CoreState, message: InstallSnapsho
     round: message.round,
     outcome: { kind: "installing" },
   };
-  // It promises nothing but the term.
+  // The reply promises nothing but the term.
   if (isHardStateDurable(state)) state.effects.send.push(reply);
   else sendWhenDurable(state, reply);
 }
@@ -66,7 +66,7 @@ export function installSnapshot(state: CoreState, snapshot: InstalledSnapshot): 
   return keepsTail ? "tailKept" : "logReplaced";
 }
 
-/** The log goes on after the entry, which may not have been written yet. */
+/** Keeps the entries after the snapshot, including those that aren't written yet. */
 function keepAfter(state: CoreState, { position: { index }, configuration }: InstalledSnapshot): void {
   const { log, pending } = state;
   log.compact(index);
@@ -80,8 +80,8 @@ function keepAfter(state: CoreState, { position: { index }, configuration }: Ins
 }
 
 /**
- * The log begins anew. Until the write is done, the disk holds the old log, and of that only what
- * had committed here is worth anything; a write of it that is in flight earns nothing more.
+ * Discards the log. Until the write completes, the disk holds the old log, of which only committed entries count as
+ * durable. A write in flight adds nothing to that.
  */
 function replaceLog(state: CoreState, { position, configuration }: InstalledSnapshot): void {
   const { log, pending, commitIndex } = state;

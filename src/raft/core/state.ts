@@ -20,14 +20,14 @@ export interface CoreOptions {
   readonly heartbeatMs: number;
   /** Requests with entries on their way to one peer. */
   readonly inFlightMax: number;
-  /** Entries of one request; a single larger entry still goes alone. */
+  /** The limits of one request. A single larger entry is sent alone. */
   readonly appendBytesMax: number;
   readonly appendEntriesMax: number;
   /** Reads waiting for a round at the leader; further ones are refused. */
   readonly readsMax: number;
   /** Seeds the election timeouts: the core's only randomness. Unsigned 32 bits. */
   readonly seed: number;
-  /** The name the cluster gets if this node is the first leader it ever has. */
+  /** The cluster id to use if this node becomes the very first leader. */
   readonly foundingClusterId: string;
 }
 
@@ -44,7 +44,7 @@ export interface Follower {
   readonly leader: NodeId | undefined;
 }
 
-/** Who would vote for a node in the next term, as far as they have answered (PreVote, §9.6). */
+/** The PreVote replies received so far (§9.6). */
 export type PreVotes = Map<NodeId, boolean>;
 
 export interface PreCandidate {
@@ -54,24 +54,27 @@ export interface PreCandidate {
 
 export interface Candidate {
   readonly name: "candidate";
-  /** The candidate's own joins when it is durable. */
+  /** The candidate's own vote is added once it is durable. */
   readonly votes: Map<NodeId, boolean>;
   /**
-   * Its time has passed without a majority, and it asks whether another election could be won. Votes of this one count
-   * until then: on slow disks they take longer than an election timeout, every time.
+   * Set when the election timed out and the candidate runs another PreVote. Votes of this term still count meanwhile,
+   * because on slow disks they always take longer than an election timeout.
    */
   preVotes: PreVotes | undefined;
 }
 
 export interface Leader {
   readonly name: "leader";
-  /** Every member but the leader itself, and those that depart. */
+  /** All other members, and removed peers that are still departing. */
   readonly progress: Map<NodeId, Progress>;
   /** The newest configuration, until it has committed: there is one change at a time (§4.1). */
   changeIndex: LogIndex | undefined;
-  /** Its own removal has committed: it leads to the end of the turn only (§4.2.2). */
+  /** The leader's own removal has committed, so it steps down at the end of the turn (§4.2.2). */
   leaves: boolean;
-  /** The opening entry, or what had committed when contact was last looked at: who holds it has caught up (§4.2.1). */
+  /**
+   * A learner that holds this entry has caught up (§4.2.1): the opening entry, or the commit index at the last quorum
+   * check.
+   */
   caughtUpIndex: LogIndex;
   /** The entry that opened the term: nothing is committed by counting before it (§3.6.2). */
   readonly openingIndex: LogIndex;
@@ -80,23 +83,23 @@ export interface Leader {
   quorumDeadline: number;
   /** The newest round of contact. */
   round: number;
-  /** Something waits for a round that begins after it: the next requests open one. */
+  /** The next requests should start a new round, because a read or a departure waits for one. */
   roundWanted: boolean;
   heartbeatDue: boolean;
   reads: PendingRead[];
   transfer: { readonly target: NodeId; readonly deadline: number; isSent: boolean } | undefined;
 }
 
-/** Built afresh per term: what only a leader has does not exist on a follower. */
+/** The state of a role, created anew for each term so that leader state never lingers on a follower. */
 export type Role = Follower | PreCandidate | Candidate | Leader;
 
-/** What the next write must hold. */
+/** The changes for the next write. */
 export interface PendingWrite {
   hardStateChanged: boolean;
   truncateFrom: LogIndex | undefined;
   base: LogCut | undefined;
   entries: Entry[];
-  /** Promises that this write makes true. */
+  /** Messages that may only be sent after this write. */
   after: OutgoingMessage[];
 }
 
@@ -111,15 +114,15 @@ export interface InFlightWrite {
   readonly after: OutgoingMessage[];
 }
 
-/** What the core wants done, accumulated until the host takes it. */
+/** Work for the host, collected until it calls `takeEffects`. */
 export interface Effects {
-  /** May leave at once. */
+  /** Messages that may be sent at once. */
   send: OutgoingMessage[];
   /** Entries that came to the log, in order; one that takes an index again replaces it and all after. */
   appended: Entry[];
   reads: ReadOutcome[];
   transitions: Transition[];
-  /** The leader has less log than this node needs: fetch its snapshot. Said again until it is installed. */
+  /** The host should fetch the leader's snapshot. Repeated until one is installed. */
   snapshotWanted: { readonly from: NodeId; readonly least: LogIndex } | undefined;
 }
 
@@ -131,8 +134,8 @@ export interface CoreState {
   readonly log: RaftLog;
   commitIndex: LogIndex;
   /**
-   * Up to here the disk holds what is or was this log: as it is in memory above the base. Below the
-   * base only while the write that moves it is pending or in flight.
+   * The log is durable up to this index. It is only below the base while the write that moves the base is pending or in
+   * flight.
    */
   durableIndex: LogIndex;
   /** The log was handed to the disk up to here; an installed snapshot counts as handed over. */
@@ -142,9 +145,9 @@ export interface CoreState {
   now: number;
   /** When a follower or candidate stands (again). */
   electionDeadline: number;
-  /** It was asking for PreVotes when it heard of this term: it asks again as soon as the term is on its disk. */
+  /** The node learned of this term during a PreVote, and retries as soon as the term is durable. */
   preVotesOnceDurable: boolean;
-  /** The newest term in which it put its own election off for another's. */
+  /** The newest term in which this node delayed its own election for another candidate. */
   gaveWayInTerm: Term;
   /** How long the last write took; 0 before the first. */
   writeMs: number;
@@ -158,7 +161,7 @@ export interface CoreState {
   effects: Effects;
 }
 
-/** A core as it starts: everything that was on disk, and nothing under way. */
+/** Builds the initial state from what was on disk. */
 export function initialState(
   options: CoreOptions,
   recovered: { readonly hardState: HardState; readonly log: LogShape; readonly commitIndex: LogIndex },
@@ -261,7 +264,7 @@ function supersedes(later: OutgoingMessage, earlier: OutgoingMessage): boolean {
   );
 }
 
-/** The host keeps payloads: it learns of every entry that joins the log, and it joins the next write. */
+/** Appends an entry to the log and to the next write, and reports it to the host, which keeps the payloads. */
 export function appendEntry(state: CoreState, entry: Entry): void {
   state.log.append(entry);
   state.pending.entries.push(entry);

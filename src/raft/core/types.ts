@@ -24,13 +24,13 @@ export interface Member {
   readonly id: NodeId;
   /** Learners receive the log, but never vote and never count (§4.2.1). */
   readonly kind: MemberKind;
-  /** The store that remembers its vote and log: a server that comes back with another one is a stranger. */
+  /** The store that holds the member's vote and log. A server that returns with another store is not this member. */
   readonly storeId: string;
   /** host:port of the peer listener. */
   readonly address: string;
 }
 
-/** Who belongs to the cluster. In force as soon as it is in the log (§4.1). */
+/** The cluster's members. A configuration takes effect as soon as it is in the log (§4.1). */
 export interface Configuration {
   /** Empty only in the founding configuration, before the first entry names the cluster. */
   readonly clusterId: string;
@@ -51,17 +51,17 @@ export interface Entry extends Position {
 /** The round of a request that wants no answer unless it is refused: it carries a commit index only. */
 export const NO_ROUND = 0;
 
-/** What must be durable before any message that promises it leaves (§3.8): one write changes both. */
+/** Term and vote, which are written together and must be durable before any message relies on them (§3.8). */
 export interface HardState {
   readonly term: Term;
   readonly votedFor: NodeId | undefined;
 }
 
-/** Where a log begins anew: what lies at or below it is in the state, not in the log (§5.1). */
+/** A new start of the log. Entries up to it are only in the state (§5.1). */
 export interface LogCut {
-  /** The log begins after it. */
+  /** The position just before the log's first entry. */
   readonly position: Position;
-  /** In force at the position. */
+  /** The configuration at that position. */
   readonly configuration: Configuration;
   /** False: every stored entry goes, because a snapshot replaced a log that was shorter or diverged. */
   readonly keepsTail: boolean;
@@ -169,7 +169,7 @@ export interface ReadReply extends Addressed {
   readonly readIndex: LogIndex;
 }
 
-/** What the core receives. */
+/** A message that the core receives. */
 export type RaftMessage =
   | VoteRequest
   | VoteReply
@@ -191,12 +191,12 @@ export interface OutgoingAppend extends Omit<AppendRequest, "entries"> {
   readonly lastIndex: LogIndex;
 }
 
-/** What the core sends. */
+/** A message that the core sends. */
 export type OutgoingMessage = Exclude<RaftMessage, AppendRequest> | OutgoingAppend;
 
 export type RoleName = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** What happened, for logs and metrics: the core itself neither counts nor logs. */
+/** An event for logs and metrics. The core itself neither counts nor logs. */
 export type Transition =
   | { readonly kind: "roleChanged"; readonly role: RoleName; readonly term: Term; readonly why: string }
   | { readonly kind: "leaderChanged"; readonly leader: NodeId | undefined; readonly term: Term }
@@ -207,24 +207,24 @@ export type Transition =
 
 /** A snapshot that the host has built from another node's: durable, and not in force yet. */
 export interface InstalledSnapshot {
-  /** Its state contains every entry up to here. */
+  /** The last entry that the snapshot contains. */
   readonly position: Position;
   /**
-   * The current term of the node that sent it, when it began to. All of it was committed in that term or an
-   * earlier one, so every leader of that term or a later one holds it: without it, a follower that is still in an
-   * older term would promise a log to a deposed leader that this one does not have.
+   * The sender's term when the transfer began. The snapshot was committed in that term or earlier, so every leader from
+   * that term on holds it. Without this, a follower in an older term would acknowledge entries to a deposed leader that
+   * doesn't have them.
    */
   readonly term: Term;
-  /** In force at the position. */
+  /** The configuration at that position. */
   readonly configuration: Configuration;
   /** Names the built state; the log's next write puts it in force. */
   readonly stateGeneration: number;
 }
 
 /**
- * What became of a snapshot that is to be put in force. Overtaken: this node knows as much already, or leads, and
- * nothing has changed. Tail kept: the log holds that very entry, and what follows it stays (§5.2). Log replaced: all
- * of it was shorter, or divergent.
+ * The result of installing a snapshot. overtaken: this node already has that much, or leads, and nothing changed.
+ * tailKept: the log holds the snapshot's last entry, and later entries stay (§5.2). logReplaced: the log was shorter or
+ * diverged.
  */
 export type InstallOutcome = "overtaken" | "tailKept" | "logReplaced";
 
@@ -244,14 +244,14 @@ export type MemberChangeRefusal =
   | "transferring"
   /** No entry of this term has committed yet. */
   | "termNotOpen"
-  /** The change before it has not committed yet. */
+  /** The previous change has not committed yet. */
   | "changeUnderway"
   /** A learner is promoted when it holds nearly all of the log (§4.2.1). */
   | "notCaughtUp"
   | "unknownMember"
   /** Another store has that id, or that store has another id. */
   | "identityTaken"
-  /** Of the voters there would be, no majority answers now: the change might never commit, nor anything after it. */
+  /** No majority of the new configuration's voters answers, so neither the change nor any later entry might commit. */
   | "quorumAtRisk"
   /** A cluster needs at least one voter. */
   | "lastVoter";
@@ -260,7 +260,7 @@ export type MemberChangeRefusal =
 export type MemberChangeAnswer =
   /** In force from now on; done when the entry at `position` commits. */
   | { readonly kind: "appended"; readonly position: Position }
-  /** It is so already, in a configuration that has committed. */
+  /** A committed configuration already has this change. */
   | { readonly kind: "unchanged" }
   | { readonly kind: "refused"; readonly reason: MemberChangeRefusal };
 

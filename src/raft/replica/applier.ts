@@ -6,12 +6,12 @@ import type { EntryCache } from "./entry-cache.js";
 import { LIMITS } from "./options.js";
 import type { Clock, ReplicaObserver } from "./ports.js";
 
-/** What the state store holds durably. */
+/** The state store's last durable checkpoint. */
 export interface Checkpointed {
   readonly position: Position;
-  /** The newest that was applied; undefined before the first. */
+  /** The newest applied configuration; undefined before the first. */
   readonly configuration: Configuration | undefined;
-  /** What apply went by then (raft/state-machine/feature-levels.ts). */
+  /** The feature level at the checkpoint (raft/state-machine/feature-levels.ts). */
   readonly level: number;
 }
 
@@ -34,7 +34,7 @@ export interface ApplyObserver {
 
 type Observer = Pick<ReplicaObserver, "entryApplied" | "checkpointWritten">;
 
-/** An entry of which a part is applied. */
+/** A partly applied entry. */
 interface EntryUnderWay extends AppliedEntry {
   readonly steps: Generator<void, number, void>;
 }
@@ -46,12 +46,12 @@ interface ApplierOptions {
   readonly observer: Observer;
   readonly applyObserver: ApplyObserver;
   readonly failed: (failure: Error) => void;
-  /** There may be something to apply again. */
+  /** Called when apply can continue. */
   readonly resumed: () => void;
   readonly msPerTurnMax?: number | undefined;
 }
 
-/** Applies what has committed and is durable, and writes checkpoints of the result. */
+/** Applies entries that are committed and durable, and checkpoints the resulting state. */
 export class Applier {
   readonly #options: ApplierOptions;
   readonly #msPerTurnMax: number;
@@ -84,7 +84,7 @@ export class Applier {
     return this.#checkpointed;
   }
 
-  /** As the newest applied configuration names it; "" before. */
+  /** The cluster id of the newest applied configuration; "" before the first. */
   get clusterId(): string {
     return this.#options.replicated.configuration?.clusterId ?? "";
   }
@@ -101,7 +101,7 @@ export class Applier {
   applyUpTo(index: LogIndex, entries: EntryCache, own: OwnOutcomes): boolean {
     const until = this.#options.clock.monotonic() + this.#msPerTurnMax;
     if (this.#underWay !== undefined) {
-      if (!this.#goThrough(until)) return true;
+      if (!this.#continueEntry(until)) return true;
       // This turn may end in the middle of the next one, too.
       this.checkpointIfDue();
     }
@@ -110,7 +110,7 @@ export class Applier {
       for (const entry of entries.range(first, Math.min(index, first + LIMITS.applyEntriesPerReadMax - 1))) {
         const { time: previousTime } = this.#options.replicated;
         this.#underWay = { index: entry.index, previousTime, steps: this.#options.replicated.applying(entry, own) };
-        if (!this.#goThrough(until)) return true;
+        if (!this.#continueEntry(until)) return true;
         if (this.#atBoundary) break;
         if (this.#options.clock.monotonic() >= until) return this.appliedIndex < index;
       }
@@ -118,8 +118,8 @@ export class Applier {
     return false;
   }
 
-  /** Goes on with the entry under way, if there is one. Returns whether the state is whole. */
-  #goThrough(until: number): boolean {
+  /** Continues the partly applied entry, if any. Returns whether the state is complete. */
+  #continueEntry(until: number): boolean {
     if (this.#underWay === undefined) return true;
     const { steps, ...entry } = this.#underWay;
     this.#isBroken = true;
@@ -140,7 +140,7 @@ export class Applier {
   #finish(): boolean {
     if (this.#isBroken) return false;
     try {
-      return this.#goThrough(Number.POSITIVE_INFINITY);
+      return this.#continueEntry(Number.POSITIVE_INFINITY);
     } catch (error) {
       this.#options.failed(error instanceof Error ? error : new Error(String(error)));
       return false;
@@ -158,7 +158,10 @@ export class Applier {
     }
   }
 
-  /** With a checkpoint in flight, everything waits for it: that is rare, and takes as long as one write. */
+  /**
+   * Checkpoints at exactly this entry. If another checkpoint is in flight, apply waits for it, which is rare and takes
+   * one write.
+   */
   #checkpointHere(): void {
     const { appliedIndex } = this;
     this.#atBoundary = true;
@@ -189,7 +192,7 @@ export class Applier {
     this.#onceQuiet(() => this.#begin(done));
   }
 
-  /** Nothing is applied and no checkpoint begins from now on; `ready` once none is in flight. */
+  /** Pauses apply and checkpoints, and calls `ready` once no checkpoint is in flight. */
   hold(ready: () => void): void {
     invariant(!this.#isHeld, "the state is replaced by one snapshot at a time");
     if (!this.#finish()) return;
@@ -198,14 +201,14 @@ export class Applier {
     else ready();
   }
 
-  /** The state store's content was replaced: what it holds is applied, and durable. */
+  /** Adopts the state store's new content as applied and durable. */
   replaced(): void {
     invariant(this.#isHeld, "nothing was applied while the state was replaced");
     this.#checkpointed = this.#whatIsApplied();
     this.#checkpointAt = this.#options.clock.monotonic();
   }
 
-  /** Goes on after `hold`. */
+  /** Resumes after `hold`. */
   release(): void {
     this.#isHeld = false;
     this.#goOn();

@@ -5,7 +5,7 @@ export class ByteRateLimiter {
   readonly #bytesPerSecond: number;
   readonly #clock: Clock;
   readonly #timers: Timers;
-  /** When everything that was let pass so far is paid for: monotonic ms. */
+  /** The time at which the next bytes may pass, in monotonic ms. */
   #freeAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: { readonly bytesPerSecond: number; readonly clock: Clock; readonly timers: Timers }) {
@@ -14,7 +14,7 @@ export class ByteRateLimiter {
     this.#timers = options.timers;
   }
 
-  /** Calls `pass` when it is due, never at once: what else waits is done in between. */
+  /** Calls `pass` when the bytes are due. It is never called synchronously, so other work can run in between. */
   spend(bytes: number, pass: () => void): void {
     const now = this.#clock.monotonic();
     const dueAt = Math.max(now, this.#freeAt);

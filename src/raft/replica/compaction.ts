@@ -13,15 +13,15 @@ interface CompactionOptions {
 }
 
 /**
- * Cuts the log below the durable checkpoint once it has grown large, and keeps a tail for peers that are
- * a little behind. What follows a snapshot on its way stays as well, up to a hard limit: a receiver that
- * is slower than the cluster writes cannot chase it for ever.
+ * Compacts the log below the durable checkpoint once it is large, keeping a tail for peers that lag a little. Entries
+ * after a snapshot in transit are kept too, up to a hard limit, so that a slow receiver can't make the log grow without
+ * bound.
  */
 export class Compaction {
   readonly #options: CompactionOptions;
-  /** The checkpoint that was looked at last. */
+  /** The checkpoint for which the target was last computed. */
   #lookedAt: LogIndex = 0;
-  /** Cut up to here, in portions. */
+  /** The index to compact to, over several writes. */
   #target: LogIndex = 0;
   /** The cut that is not durable yet: at most one. */
   #outstanding: { readonly from: LogIndex } | undefined;
@@ -43,7 +43,7 @@ export class Compaction {
     core.compact(Math.min(this.#target, from + LIMITS.cutEntriesMax), now);
   }
 
-  /** The log on disk begins elsewhere now, by a cut or by a snapshot. */
+  /** Called when the log's new base is durable, after a compaction or a snapshot. */
   baseWritten(base: LogCut): void {
     const cut = this.#outstanding;
     this.#outstanding = undefined;

@@ -20,9 +20,9 @@ interface CoreIoOptions {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly observer: ReplicaObserver;
-  /** Whether what a leader says to that member may go out on the peer's stream. */
-  readonly mayHear: (peer: NodeId) => boolean;
-  /** The log on disk begins elsewhere now; called before `written`. */
+  /** Whether the leader's messages may be sent on the peer's stream. */
+  readonly maySendTo: (peer: NodeId) => boolean;
+  /** Called when the log's new base is durable, before `written`. */
   readonly baseWritten: (base: LogCut) => void;
   /** A write has completed and the core knows it. */
   readonly written: () => void;
@@ -48,7 +48,7 @@ export class CoreIo {
     return this.#writingSince;
   }
 
-  /** Sends what may leave now, one frame per peer; returns what the host itself has to look at. */
+  /** Sends the core's messages, one frame per peer, and returns the effects that the host must handle. */
   send(core: RaftCore, now: number): Pick<Effects, "transitions" | "reads" | "snapshotWanted"> {
     const effects = core.takeEffects(now);
     for (const entry of effects.appended) this.#options.entries.add(entry);
@@ -58,13 +58,13 @@ export class CoreIo {
       if (messages === undefined) outgoing.set(message.to, [this.#withEntries(message)]);
       else messages.push(this.#withEntries(message));
     }
-    for (const [peer, messages] of outgoing) this.#options.transport.send(peer, this.#hearable(peer, messages));
+    for (const [peer, messages] of outgoing) this.#options.transport.send(peer, this.#sendable(peer, messages));
     return effects;
   }
 
   /** Answers always go to the sender, which may be a member that this node doesn't know of yet. */
-  #hearable(peer: NodeId, messages: readonly RaftMessage[]): readonly RaftMessage[] {
-    return this.#options.mayHear(peer) ? messages : messages.filter(({ type }) => !MEANT_FOR_THE_MEMBER.has(type));
+  #sendable(peer: NodeId, messages: readonly RaftMessage[]): readonly RaftMessage[] {
+    return this.#options.maySendTo(peer) ? messages : messages.filter(({ type }) => !MEANT_FOR_THE_MEMBER.has(type));
   }
 
   #withEntries(message: OutgoingMessage): RaftMessage {
@@ -73,7 +73,7 @@ export class CoreIo {
     return { ...request, entries: this.#options.entries.range(firstIndex, lastIndex) };
   }
 
-  /** The core takes no more turns. What it has still to write goes to the disk behind the write in flight: others wait for it. */
+  /** Finishes the writes of a core that takes no more turns. A snapshot install or a stop may be waiting for them. */
   retire(core: RaftCore): void {
     this.#retired = core;
   }

@@ -38,8 +38,8 @@ export class EntryCache {
   }
 
   /**
-   * A snapshot of everything up to `index` is about to be in force: what is cached up to there is of no
-   * use, and without `keepsTail` what follows is another log's.
+   * Drops the entries that a snapshot up to `index` covers. Without `keepsTail`, later entries belong to a divergent
+   * log and go too.
    */
   snapshotInstalled(index: LogIndex, { keepsTail }: { readonly keepsTail: boolean }): void {
     // Cached entries that begin later, or go on behind it, stay in their place.
@@ -61,7 +61,7 @@ export class EntryCache {
     return last < this.#first ? stored : stored.concat(this.range(this.#first, last));
   }
 
-  /** Lets go of the oldest entries beyond the limit, none of them after `index`. */
+  /** Evicts the oldest entries beyond the limit, but none after `index`. */
   trim(index: LogIndex): void {
     if (this.#bytes <= this.#bytesMax) return;
     let count = 0;

@@ -1,4 +1,4 @@
-/** From start to end: serves, drains, stops; or fails. Ends once, and is silent from then on. */
+/** The replica's phases: serving, draining, and stopped or failed. It ends once, and sends nothing afterwards. */
 export class Lifecycle {
   readonly #silence: () => void;
   readonly #fatal: (failure: Error) => void;
@@ -9,7 +9,7 @@ export class Lifecycle {
   #ended: (() => void) | undefined;
 
   constructor(options: {
-    /** Everything that could still be heard or answered is silenced, at once. */
+    /** Cancels timers and fails all pending work at once. */
     readonly silence: () => void;
     /** Called once, when the process must exit. */
     readonly fatal: (failure: Error) => void;
@@ -37,7 +37,7 @@ export class Lifecycle {
     if (this.#phase === "serving") this.#phase = "draining";
   }
 
-  /** Ends when the last work is done, or fails; stopping twice is one stop. */
+  /** Stops after `lastWork` completes or fails. A second call joins the first. */
   stop(lastWork: (done: () => void) => void): Promise<void> {
     if (this.isStopped) return Promise.resolve();
     this.#isStopping = true;

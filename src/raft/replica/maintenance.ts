@@ -1,5 +1,5 @@
 import type { RaftCore } from "../core/raft.js";
-import type { TimeAhead } from "./leadership/clock-ahead.js";
+import type { ClockAhead } from "./leadership/clock-ahead.js";
 import type { DiskGuard } from "./leadership/disk-guard.js";
 import type { SkewGuard } from "./leadership/skew-guard.js";
 import type { MemberChanges } from "./membership/member-changes.js";
@@ -8,17 +8,17 @@ import type { Clock } from "./ports.js";
 import type { RepeatingTimer } from "./repeating-timer.js";
 import type { Proposals } from "./requests/proposals.js";
 import type { Reads } from "./requests/reads.js";
-import type { SnapshotFetching } from "./snapshots/fetcher.js";
-import type { SnapshotServing } from "./snapshots/server.js";
+import type { SnapshotFetcher } from "./snapshots/fetcher.js";
+import type { SnapshotServer } from "./snapshots/server.js";
 import type { DiskStall } from "./status/disk-stall.js";
 import type { StatusExchange } from "./status/exchange.js";
 import type { NodeStatus } from "./status/node-status.js";
 
-/** What has to be looked at now and then: deadlines, retries, clocks, reports. */
+/** The periodic work: deadlines, retries, clock checks and status reports. */
 export class Maintenance {
-  readonly #parts: UpkeepParts;
+  readonly #parts: MaintenanceParts;
 
-  constructor(parts: UpkeepParts) {
+  constructor(parts: MaintenanceParts) {
     this.#parts = parts;
   }
 
@@ -55,24 +55,24 @@ export class Maintenance {
     return isSteady && core.commitIndex === core.lastIndex && core.durableIndex === core.lastIndex;
   }
 
-  /** A command or a read has begun to wait. */
+  /** Returns to the short interval, because a command or a read is waiting. */
   hasten(): void {
     this.#parts.timer.hasten();
   }
 }
 
-export interface UpkeepParts {
+export interface MaintenanceParts {
   readonly membership: Membership;
   readonly proposals: Proposals;
   readonly reads: Reads;
   readonly skew: SkewGuard;
   readonly disk: DiskGuard;
   readonly stall: DiskStall;
-  readonly time: TimeAhead;
+  readonly time: ClockAhead;
   readonly statuses: StatusExchange;
   readonly nodeStatus: NodeStatus;
-  readonly serving: SnapshotServing;
-  readonly fetching: SnapshotFetching;
+  readonly serving: SnapshotServer;
+  readonly fetching: SnapshotFetcher;
   readonly changes: MemberChanges;
   readonly timer: RepeatingTimer;
   readonly clock: Clock;

@@ -14,17 +14,20 @@ export interface ReplicaOptions {
   readonly version: string;
   /** The newest level that this node knows (raft/state-machine/feature-levels.ts); absent: all there are. Simulated nodes may be older. */
   readonly newestLevel?: number;
-  /** The cluster stays at the level that this node's data go by, so that the version before can still take over; default: false. */
+  /**
+   * Keeps the cluster at the level of this node's data, so that the previous version can still take over; default:
+   * false.
+   */
   readonly holdsLevel?: boolean;
-  /** The members of the very first start, this node included; empty on a node that joins a cluster. */
+  /** The nodes that create the cluster, including this one; empty on a node that joins. */
   readonly founders: readonly PeerAddress[];
-  /** Says which sequences they begin with: they found a cluster only if all say the same. "" or absent: none. */
+  /** A hash of the initial sequences, on which all founders must agree. "" or absent: none. */
   readonly sequencesHash?: string;
-  /** Whom a node that joins keeps streams with until it is a member. */
+  /** The peers that a joining node connects to until it is a member. */
   readonly contacts?: readonly PeerAddress[];
   /** host:port of the other nodes that PEERS or JOIN names, where the host asks them for their cluster (`Replica.noteCluster`). */
   readonly named?: readonly string[];
-  /** How long a founder that is alone listens before it founds, and a lone voter before it serves. */
+  /** How long a lone founder listens before it creates a cluster, and a lone voter before it serves. */
   readonly loneFounderMs?: number;
   /** The host asks the leader to readmit this node at each start (AUTO_REJOIN). */
   readonly autoRejoin?: boolean;
@@ -39,12 +42,12 @@ export interface ReplicaOptions {
   readonly maxClockSkewMs: number;
   /** How long a command may wait at most. */
   readonly requestDeadlineMs: number;
-  /** The log is cut when it holds more than either below the durable checkpoint (absent: DEFAULTS); */
+  /** The log is compacted when it exceeds either limit below the durable checkpoint; absent: DEFAULTS. */
   readonly logEntriesMax?: number;
   readonly logBytesMax?: number;
-  /** and this many entries of that stay, for peers that are a little behind. */
+  /** The entries that compaction keeps for peers that lag a little. */
   readonly logTailEntries?: number;
-  /** All snapshots that this node sends, together. */
+  /** The rate limit shared by all snapshots that this node sends. */
   readonly snapshotBytesPerSecond?: number;
   /** The state's rows are compared with the peers' at every multiple of this index, and at each day's first entry. */
   readonly rowsDigestIntervalEntries?: number;
@@ -52,7 +55,7 @@ export interface ReplicaOptions {
   readonly applyMsPerTurnMax?: number;
 }
 
-/** Everything the replica reaches the world through. */
+/** The replica's interfaces to the outside world. */
 export interface ReplicaPorts {
   readonly log: LogStore;
   readonly state: StateStore;
@@ -62,7 +65,7 @@ export interface ReplicaPorts {
   readonly timers: Timers;
   readonly randomness: Randomness;
   readonly observer: ReplicaObserver;
-  /** For the audit trail. */
+  /** Reports a membership change for the audit trail. */
   readonly memberChangeBegun?: (change: BegunMemberChange) => void;
   /** The process must end: what is on disk can no longer be trusted or reached. */
   readonly fatal: (failure: StorageFailure | Error) => void;
@@ -78,10 +81,9 @@ export const LIMITS = {
   entryCommandsMax: 1_024,
   entryBytesMax: 65_536,
   /**
-   * Append requests with entries on their way to one peer, and bytes and entries of one of them. So many times
-   * appendBytesMax is what a peer far behind makes the leader read and send in one turn: it must
-   * be read faster than an election timeout, and fit the transport's buffer. More would win
-   * nothing: what does not fit the window gathers and goes with the next request.
+   * The append requests in flight to one peer, and the size of each. A lagging peer makes the leader read and send
+   * appendsInFlightMax × appendBytesMax in one turn, which must take less than an election timeout and fit the
+   * transport's buffer. A larger window gains nothing, because waiting entries are batched into the next request.
    */
   appendsInFlightMax: 8,
   appendBytesMax: 1_048_576,
@@ -94,41 +96,40 @@ export const LIMITS = {
   readsMax: 32_768,
   /** How long one turn applies entries, and a last command, before input is looked at again: heartbeats go first. */
   applyMsPerTurnMax: 10,
-  /** Read from the log at once, where they are not in memory. */
+  /** Entries read from the log at once, when they aren't cached. */
   applyEntriesPerReadMax: 8,
   /** Recent entries kept in memory for peers and for apply. */
   cacheBytesMax: 33_554_432,
   /** A checkpoint is written when the overlay holds this much, or when the newest is this old. */
   checkpointBytes: 8_388_608,
   checkpointIntervalMs: 500,
-  /** Deadlines, retries and reports are looked at this often, */
+  /** The interval for checking deadlines, retries and status reports. */
   housekeepingMs: 100,
-  /** and no more than this often while the node is idle. */
+  /** The housekeeping interval while the node is idle. */
   idleHousekeepingMs: 1000,
   statusIntervalMs: 500,
   /** A log write that takes this long makes the node unready. */
   diskStallMs: 5_000,
   /** Entries that one write removes below a new base. */
   cutEntriesMax: 4_096,
-  /** While a snapshot is on its way, the log behind it is kept up to so many times its maxima. */
+  /** While a snapshot is in transit, the log may grow to this multiple of its limits. */
   pinnedEntriesFactor: 2,
   pinnedBytesFactor: 4,
   /** Snapshots that are read from this node at once. */
   snapshotsServedMax: 2,
   /** A snapshot is sent in chunks of about this size; a single larger row goes alone. */
   snapshotChunkBytes: 262_144,
-  /** A transfer of which nothing was heard for so long has ended. */
+  /** A transfer is abandoned after this long without progress. */
   snapshotStallMs: 15_000,
-  /** After a snapshot was sent, the log behind it is kept so long for a peer that does not match yet. */
+  /** How long the log after a sent snapshot is kept for a peer that makes no progress. */
   snapshotPinMs: 60_000,
-  /** After a failed transfer the next one begins not before this. */
+  /** The initial backoff after a failed transfer. */
   snapshotRetryMs: 500,
-  /** and each failure in a row doubles that, so many times at most. */
+  /** How often consecutive failures double the backoff. */
   snapshotRetryDoublingsMax: 4,
   /**
-   * A founder that is alone listens so long before it founds: longer than the longest pause between two
-   * attempts of a peer to reach it (transport, backoff). A lone voter that PEERS or JOIN names others beside listens
-   * as long before it serves.
+   * How long a lone founder listens before it creates a cluster: longer than a peer's longest reconnect backoff. A lone
+   * voter with other nodes in PEERS or JOIN listens this long before it serves.
    */
   loneFounderMs: 2_500,
   /** How long a change of membership may wait, for its turn and for its commit. */
@@ -136,13 +137,13 @@ export const LIMITS = {
   memberChangesMax: 64,
   /** A store must be silent this long before another takes its id: several times the transport's longest backoff. */
   replaceAfterSilenceMs: 10_000,
-  /** A digest of the state is taken at every multiple of this index, and so many of them are remembered. */
+  /** The state is digested at every multiple of this index, and `digestsKept` digests are kept. */
   digestIntervalEntries: 64,
   digestsKept: 256,
   rowsDigestsKept: 4,
-  /** Rows are read and hashed no faster than that, beside everything else. */
+  /** The rate limit for hashing rows in the background. */
   rowsDigestBytesPerSecond: 16_777_216,
-  /** A node that dials in vain tries the member's other address after this. */
+  /** After this long without a connection, a node tries the member's other address. */
   addressPatienceMs: 3_000,
 } as const;
 

@@ -5,7 +5,7 @@ import type { SkewGuard } from "./leadership/skew-guard.js";
 import type { Lifecycle } from "./lifecycle.js";
 import type { Membership } from "./membership/membership.js";
 import type { Clock } from "./ports.js";
-import type { Dispatch } from "./requests/dispatcher.js";
+import type { Dispatcher } from "./requests/dispatcher.js";
 import type { StatusExchange } from "./status/exchange.js";
 import type { NodeStatus } from "./status/node-status.js";
 import type { PeerStatuses } from "./status/peer-status.js";
@@ -15,7 +15,7 @@ interface PeerInputOptions {
   readonly membership: Membership;
   readonly peers: PeerStatuses;
   readonly statuses: StatusExchange;
-  readonly dispatch: Dispatch;
+  readonly dispatch: Dispatcher;
   readonly skew: SkewGuard;
   readonly transport: Transport;
   readonly clock: Clock;
@@ -52,7 +52,7 @@ export class PeerInput {
     if (core === undefined) return;
     core.streamReplaced(peer, this.#options.clock.monotonic());
     this.#options.statuses.sendTo(peer, core, this.#options.nodeStatus.selfReport());
-    // Whatever was on its way in the stream before may be lost with it.
+    // Messages in flight on the previous stream may be lost.
     if (peer === core.leader) this.#options.leaderIsBack(peer);
   }
 

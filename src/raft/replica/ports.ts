@@ -18,8 +18,8 @@ export interface Timers {
   /** Calls once, not before delayMs have passed. */
   after(delayMs: number, callback: () => void): Timer;
   /**
-   * Calls after the I/O that is ready now was read and handed out: what arrives together is
-   * handled together, and a stall's buffered messages come before any timer is believed.
+   * Calls back after all ready I/O has been handled. Input that arrives together is processed together, and after a
+   * stall buffered messages come before timeouts.
    */
   afterInput(callback: () => void): void;
 }
@@ -31,12 +31,12 @@ export interface Randomness {
   id(): string;
 }
 
-/** Two nodes that applied the same entries do not hold the same: one of them is wrong. */
+/** Two nodes applied the same entries but have different states. */
 export interface StateDivergence {
   readonly peer: NodeId;
-  /** After this entry. */
+  /** The entry at which the states were compared. */
   readonly index: LogIndex;
-  /** entries: what was applied, or what came of it. rows: what the state store holds. */
+  /** entries: the applied entries or their results differ. rows: the state stores differ. */
   readonly what: "entries" | "rows";
 }
 
@@ -44,26 +44,26 @@ export interface StateDivergence {
 export interface SnapshotMoved {
   readonly direction: "sent" | "fetched";
   readonly peer: NodeId | undefined;
-  /** Its last entry. */
+  /** The snapshot's last entry. */
   readonly index: LogIndex;
   readonly bytes: number;
   readonly durationMs: number;
-  /** Why it came to nothing, in a sentence; undefined: all of it was sent, or is in force here. */
+  /** Why the transfer failed; undefined if the snapshot was sent completely, or installed. */
   readonly failure: string | undefined;
 }
 
-/** A change of the membership, or of the leader, that this leader has begun on request. */
+/** A membership change or leadership transfer that this leader has started. */
 export interface BegunMemberChange {
   /** replace: a silent store is removed for a new one with its id. expire: a silent learner is removed. */
   readonly action: ChangeMembersRequest["kind"] | "replace" | "expire";
   readonly nodeId: NodeId;
-  /** Of a node that is added; else "". */
+  /** The address of an added node; otherwise "". */
   readonly address: string;
-  /** undefined: a node wanted it by itself. */
+  /** The caller who requested the change; undefined if a node did. */
   readonly by: Asker | undefined;
 }
 
-/** What the replica reports as it goes; telemetry counts and logs it, the replica does neither. */
+/** Receives the replica's events. The replica itself neither counts nor logs. */
 export interface ReplicaObserver {
   transition(transition: Transition): void;
   /** The leader packed one entry. */
@@ -72,11 +72,11 @@ export interface ReplicaObserver {
   logWritten(write: { readonly entries: number; readonly bytes: number; readonly durationMs: number }): void;
   entryApplied(applied: { readonly index: LogIndex; readonly commands: number }): void;
   checkpointWritten(checkpoint: { readonly bytes: number; readonly durationMs: number }): void;
-  /** The log on disk begins after this entry now. */
+  /** The log on disk now starts after this entry. */
   logCut(cut: { readonly baseIndex: LogIndex; readonly entries: number }): void;
   snapshotMoved(moved: SnapshotMoved): void;
   /** Called once per peer and kind, and again if it recurs. */
   stateDiverged(divergence: StateDivergence): void;
-  /** Something an operator should read, in a sentence. */
+  /** A message for operators. */
   notice(level: "info" | "warn" | "error", message: string, details?: Readonly<Record<string, unknown>>): void;
 }

@@ -14,18 +14,18 @@ import type { ClusterLevel } from "./membership/cluster-level.js";
 import type { MemberChanges } from "./membership/member-changes.js";
 import type { Membership } from "./membership/membership.js";
 import type { Clock, ReplicaObserver, Timers } from "./ports.js";
-import type { Dispatch } from "./requests/dispatcher.js";
+import type { Dispatcher } from "./requests/dispatcher.js";
 import type { Reads } from "./requests/reads.js";
-import type { SnapshotFetching } from "./snapshots/fetcher.js";
+import type { SnapshotFetcher } from "./snapshots/fetcher.js";
 import type { PeerStatuses } from "./status/peer-status.js";
 
-/** What a turn works on. */
-export interface TurnParts {
+/** The parts that a turn uses. */
+export interface ReadyLoopParts {
   readonly life: Lifecycle;
   readonly membership: Membership;
   readonly level: ClusterLevel;
   readonly peers: PeerStatuses;
-  readonly dispatch: Dispatch;
+  readonly dispatch: Dispatcher;
   readonly reads: Reads;
   readonly skew: SkewGuard;
   readonly electionTimer: ElectionTimer;
@@ -34,10 +34,10 @@ export interface TurnParts {
   readonly applier: Applier;
   readonly replicated: ReplicatedState;
   readonly compaction: Compaction;
-  readonly fetching: SnapshotFetching;
+  readonly fetching: SnapshotFetcher;
   readonly changes: MemberChanges;
   readonly digests: StateDigests;
-  /** What the node looks for in the entries it applies. */
+  /** Receives the results of this node's own commands during apply. */
   readonly own: OwnOutcomes;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -49,10 +49,10 @@ export interface TurnParts {
  * a write is in flight forms the next entry (group commit).
  */
 export class ReadyLoop {
-  readonly #parts: TurnParts;
+  readonly #parts: ReadyLoopParts;
   #isScheduled = false;
 
-  constructor(parts: TurnParts) {
+  constructor(parts: ReadyLoopParts) {
     this.#parts = parts;
   }
 
@@ -136,8 +136,8 @@ export class ReadyLoop {
   }
 
   /**
-   * This node was removed, as far as it knows. As long as its session is open the removal has not been
-   * applied here, and what is on its way may act; once it is closed, whatever still waits never acted.
+   * Fails pending calls on a removed node, once its session is closed. Until the removal is applied, commands in flight
+   * may still execute. After that, the remaining ones never will.
    */
   #endOutside(): void {
     const { dispatch, reads, membership } = this.#parts;

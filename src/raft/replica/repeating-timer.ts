@@ -8,13 +8,13 @@ interface RepeatingTimerOptions {
 }
 
 /**
- * Calls again and again, at least this long after the call before, and seldom while there is little to do. What arrived during a
- * stall is handled first, so that a deadline is not believed before its answer was read.
+ * A periodic timer that slows down while the node is idle. Input that arrived during a stall is handled first, so that
+ * no deadline expires while its response is waiting to be read.
  */
 export class RepeatingTimer {
   readonly #options: RepeatingTimerOptions;
   #timer: Timer | undefined;
-  /** It sleeps for the longer interval. */
+  /** The timer is set to the longer interval. */
   #isIdle = false;
   #isCancelled = false;
 

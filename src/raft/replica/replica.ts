@@ -9,8 +9,8 @@ import type { ReplicaView } from "./status/report.js";
 import { assemble, type Parts } from "./wiring.js";
 
 /**
- * The host of the core: drains inputs, steps the core, persists, sends, applies, in turns (ready-loop.ts).
- * Every effect reaches the world through ports, so the simulator runs this very code.
+ * Hosts the core: in each turn (ready-loop.ts) it steps the core, sends, writes and applies. All effects go through
+ * ports, so the simulator runs the same code.
  */
 export class Replica {
   readonly #options: ReplicaOptions;
@@ -25,7 +25,7 @@ export class Replica {
   }
 
   async start(): Promise<void> {
-    const { peerInput, membership, serving, upkeep, turn } = this.#parts;
+    const { peerInput, membership, serving, maintenance, turn } = this.#parts;
     await this.#ports.transport.start({
       ...peerInput.events,
       snapshotRequested: (from, least, done) => serving.open(from, least, done),
@@ -33,13 +33,13 @@ export class Replica {
       describeRequested: () => membership.describe(),
     });
     membership.start();
-    upkeep.start();
+    maintenance.start();
     turn.wake();
   }
 
   /** Takes a command for mounted machines; the waiter is called exactly once, later. */
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
-    const { life, proposals, turn, upkeep, stall } = this.#parts;
+    const { life, proposals, turn, maintenance, stall } = this.#parts;
     // With a stalled disk the others would execute the command, and this node could not say with what result.
     const refusal = life.isServing ? stall.reason : STOPPING;
     if (refusal !== "") {
@@ -47,25 +47,25 @@ export class Replica {
       return;
     }
     proposals.submit(command, this.#deadline(deadlineMs), waiter);
-    upkeep.hasten();
+    maintenance.hasten();
     turn.wake();
   }
 
   /** Calls back when this node's state is at least as new as everything committed before the call. */
   read(deadlineMs: number, waiter: ReadWaiter): void {
-    const { life, reads, turn, upkeep } = this.#parts;
+    const { life, reads, turn, maintenance } = this.#parts;
     if (life.isStopped) {
       waiter.fail(STOPPING);
       return;
     }
     reads.add(waiter, this.#deadline(deadlineMs));
-    upkeep.hasten();
+    maintenance.hasten();
     turn.wake();
   }
 
   /**
-   * For queries that go from rows to the journal: long entries are applied in several turns, and until `read` has ended none
-   * is left in the middle.
+   * Runs a query that follows rows into the journal. A long entry is applied over several turns, but none is left half
+   * applied while `read` runs.
    */
   reading<Answer>(read: () => Promise<Answer>): Promise<Answer> {
     return this.#parts.applier.reading(read);
@@ -89,12 +89,14 @@ export class Replica {
     return this.#parts.replicated.setBackMs;
   }
 
-  /** What the cluster decides by (raft/state-machine/feature-levels.ts): commands that came with a later one have to wait for it. */
+  /** The cluster's feature level (raft/state-machine/feature-levels.ts). Commands of a later level must wait for it. */
   get level(): number {
     return this.#parts.replicated.level;
   }
 
-  /** While it is, `level` may be lower than the cluster's. */
+  /**
+   * True until the node has caught up and registered its session. Meanwhile `level` may be lower than the cluster's.
+   */
   get isStarting(): boolean {
     return this.#parts.nodeStatus.isStarting;
   }
@@ -110,7 +112,7 @@ export class Replica {
     this.#parts.turn.wake();
   }
 
-  /** Whether a stream is up to a node that says that it is reached there. */
+  /** Whether a connected peer advertises this address. */
   isHeard(address: string): boolean {
     return this.#parts.membership.isHeard(address);
   }
@@ -127,7 +129,7 @@ export class Replica {
     return this.core?.roleName === "leader";
   }
 
-  /** Leads, and waits for its successor to take over. */
+  /** The node leads, and is waiting for its successor to take over. */
   get isHandingOver(): boolean {
     return this.isLeader && this.core?.acceptsProposals === false;
   }
@@ -153,8 +155,8 @@ export class Replica {
   }
 
   /**
-   * Lets a node in, makes it a voter, removes it, or hands leadership over: by the leader only, and `done`
-   * (called once, perhaps at once) hears of it when it has committed. To ask again does no harm.
+   * Adds, promotes or removes a member, or transfers leadership. Only the leader does so. `done` is called once,
+   * possibly synchronously, and reports success after the commit. Requests are safe to retry.
    */
   changeMembers(request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void): void {
     const { life, changes, membership } = this.#parts;

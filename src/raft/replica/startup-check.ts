@@ -6,8 +6,8 @@ const WAY_OUT =
   "member; for a node that is alone, `folio restore` makes a new cluster from a backup";
 
 /**
- * Each is checked against the other: a log that ends before the state's checkpoint has lost entries that this node once
- * acknowledged, and a state from before the log begins was lost, in whole or in its newest part.
+ * Checks the log and the state against each other. A log that ends before the checkpoint has lost acknowledged entries.
+ * A state from before the log's base has lost all or some of its data.
  * @throws StorageFailure DAMAGED
  */
 export function assertLogHoldsState({ base, terms }: LogRecovery, applied: Position): void {

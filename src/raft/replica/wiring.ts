@@ -9,7 +9,7 @@ import { DigestSchedule } from "./consistency/digest-schedule.js";
 import { RowsDigest } from "./consistency/rows-digest.js";
 import { CoreIo } from "./core-io.js";
 import { EntryCache } from "./entry-cache.js";
-import { TimeAhead } from "./leadership/clock-ahead.js";
+import { ClockAhead } from "./leadership/clock-ahead.js";
 import { DiskGuard } from "./leadership/disk-guard.js";
 import { ElectionTimer } from "./leadership/election-timer.js";
 import { SkewGuard } from "./leadership/skew-guard.js";
@@ -22,20 +22,20 @@ import { DEFAULTS, LIMITS, type ReplicaOptions, type ReplicaPorts } from "./opti
 import { PeerInput } from "./peer-input.js";
 import { ReadyLoop } from "./ready-loop.js";
 import { RepeatingTimer } from "./repeating-timer.js";
-import { Dispatch } from "./requests/dispatcher.js";
+import { Dispatcher } from "./requests/dispatcher.js";
 import { Proposals } from "./requests/proposals.js";
 import { Reads } from "./requests/reads.js";
 import { SessionKeeper } from "./requests/session.js";
-import { SnapshotFetching } from "./snapshots/fetcher.js";
-import { SnapshotInstall } from "./snapshots/installer.js";
-import { SnapshotServing } from "./snapshots/server.js";
+import { SnapshotFetcher } from "./snapshots/fetcher.js";
+import { SnapshotInstaller } from "./snapshots/installer.js";
+import { SnapshotServer } from "./snapshots/server.js";
 import { assertLogHoldsState } from "./startup-check.js";
 import { DiskStall } from "./status/disk-stall.js";
 import { StatusExchange } from "./status/exchange.js";
 import { NodeStatus, STOPPING } from "./status/node-status.js";
 import { PeerStatuses } from "./status/peer-status.js";
 
-/** The parts that make a replica, joined. */
+/** The assembled parts of a replica. */
 export interface Parts {
   readonly life: Lifecycle;
   readonly replicated: ReplicatedState;
@@ -46,27 +46,27 @@ export interface Parts {
   readonly peers: PeerStatuses;
   readonly proposals: Proposals;
   readonly reads: Reads;
-  readonly serving: SnapshotServing;
-  readonly fetching: SnapshotFetching;
+  readonly serving: SnapshotServer;
+  readonly fetching: SnapshotFetcher;
   readonly stall: DiskStall;
   readonly nodeStatus: NodeStatus;
   readonly peerInput: PeerInput;
   readonly turn: ReadyLoop;
-  readonly upkeep: Maintenance;
+  readonly maintenance: Maintenance;
 }
 
-/** How parts call back those that are joined after them. */
+/** Callbacks into parts that are constructed later. */
 interface Hooks {
   readonly wake: () => void;
   readonly failed: (failure: Error) => void;
   readonly core: () => RaftCore | undefined;
   readonly clusterId: () => string;
-  readonly mayHear: (peer: NodeId) => boolean;
+  readonly maySendTo: (peer: NodeId) => boolean;
   readonly reportedLevel: (peer: NodeId) => number | undefined;
   readonly levelHeldBy: (peer: NodeId) => number | undefined;
   readonly stateReplaced: () => void;
   readonly leaderMoved: () => void;
-  readonly upkeepDue: () => void;
+  readonly maintenanceDue: () => void;
 }
 
 /** @throws StorageFailure DAMAGED when log and state contradict each other. */
@@ -77,19 +77,19 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
     failed: (failure) => life.fail(failure),
     core: () => membership.core,
     clusterId: () => membership.clusterId,
-    mayHear: (peer) => membership.mayHear(peer),
+    maySendTo: (peer) => membership.maySendTo(peer),
     reportedLevel: (peer) => membership.reportedLevel(peer),
     levelHeldBy: (peer) => membership.levelHeldBy(peer),
     stateReplaced: () => turn.stateReplaced(),
     leaderMoved: () => turn.leaderIs(membership.core?.leader),
-    upkeepDue: () => life.guarded(() => upkeep.run()),
+    maintenanceDue: () => life.guarded(() => maintenance.run()),
   };
   const { wake, failed } = hooks;
   const life = new Lifecycle({ silence: () => silence(), fatal: ports.fatal });
-  const kept = assembleKeeping(options, ports, { ...hooks, life });
+  const kept = assembleStorage(options, ports, { ...hooks, life });
   const { applier, serving, fetching, rows, digests } = kept;
   const appliedIndex = () => applier.appliedIndex;
-  const peers = new PeerStatuses(hooks.mayHear);
+  const peers = new PeerStatuses(hooks.maySendTo);
   const opened = (core: RaftCore) => {
     changes.seen(core.configuration.members);
     wake();
@@ -99,8 +99,8 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const membership = new Membership(options, ports, { peers, appliedIndex, level, isEnding, opened, failed });
   const begun = ports.memberChangeBegun;
   const changes = new MemberChanges({ ...options, membership, peers, clock, level, begun, wake });
-  const { proposals, reads, sessions, dispatch, own } = assembleDesk(options, ports, { ...hooks, level });
-  const { electionTimer, skew, housekeeping } = assembleTimes(options, ports, hooks);
+  const { proposals, reads, sessions, dispatch, own } = assembleRequests(options, ports, { ...hooks, level });
+  const { electionTimer, skew, housekeeping } = assembleTimers(options, ports, hooks);
   const silence = () => {
     electionTimer.cancel();
     housekeeping.cancel();
@@ -110,7 +110,7 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
     proposals.failAll(STOPPING);
     reads.failAll(STOPPING);
   };
-  const time = new TimeAhead({
+  const time = new ClockAhead({
     skewMaxMs: options.maxClockSkewMs,
     stampedAt: () => kept.replicated.time,
     clock,
@@ -128,14 +128,14 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const common = { ...kept, life, membership, changes, peers, dispatch, skew, clock, statuses, nodeStatus, wake };
   const peerInput = new PeerInput({ ...common, transport, leaderIsBack: (leader) => turn.leaderIs(leader) });
   const turn = new ReadyLoop({ ...common, reads, electionTimer, own, timers, observer });
-  const upkeep = new Maintenance({ ...common, disk, time, proposals, reads, timer: housekeeping });
-  return { ...common, proposals, reads, peerInput, turn, upkeep };
+  const maintenance = new Maintenance({ ...common, disk, time, proposals, reads, timer: housekeeping });
+  return { ...common, proposals, reads, peerInput, turn, maintenance };
 }
 
-/** What the node keeps: its log, what apply made of it, and copies of that on their way. */
-function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Hooks & { readonly life: Lifecycle }) {
+/** Assembles the log, the state, and snapshots. */
+function assembleStorage(options: ReplicaOptions, ports: ReplicaPorts, hooks: Hooks & { readonly life: Lifecycle }) {
   const { log, state, machines, transport, clock, observer } = ports;
-  const { core, clusterId, wake, failed, mayHear, life, stateReplaced } = hooks;
+  const { core, clusterId, wake, failed, maySendTo, life, stateReplaced } = hooks;
   const { recovery } = log;
   const { nodeId, version } = options;
   const replicated = new ReplicatedState(state, machines, options.newestLevel);
@@ -166,9 +166,9 @@ function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
   const rateLimiter = new ByteRateLimiter({ bytesPerSecond, ...ports });
   const shared = { nodeId, version, core, life, applier, state, level, clock, observer };
   const logTailEntries = options.logTailEntries ?? DEFAULTS.logTailEntries;
-  const serving = new SnapshotServing({ ...shared, logTailEntries, rateLimiter });
-  const install = new SnapshotInstall({ ...shared, replicated, entries, adopted: stateReplaced, wake });
-  const fetching = new SnapshotFetching({
+  const serving = new SnapshotServer({ ...shared, logTailEntries, rateLimiter });
+  const install = new SnapshotInstaller({ ...shared, replicated, entries, adopted: stateReplaced, wake });
+  const fetching = new SnapshotFetcher({
     ...shared,
     storeId: log.storeId,
     transport,
@@ -188,12 +188,12 @@ function assembleKeeping(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
     compaction.baseWritten(base);
     install.baseWritten(base);
   };
-  const io = new CoreIo({ entries, log, transport, clock, observer, mayHear, baseWritten, written: wake, life });
+  const io = new CoreIo({ entries, log, transport, clock, observer, maySendTo, baseWritten, written: wake, life });
   const stall = new DiskStall(io, observer);
   return { replicated, level, applier, entries, io, stall, compaction, serving, fetching, digests, rows };
 }
 
-/** What compares this node's state with its peers'. */
+/** Assembles the comparison of states between nodes. */
 function assembleDigests(
   options: ReplicaOptions,
   ports: ReplicaPorts,
@@ -214,8 +214,8 @@ function assembleDigests(
   return { digests, rows, applyObserver };
 }
 
-/** What waits for an answer, and how it gets to the log. */
-function assembleDesk(
+/** Assembles the path of commands and reads to the log. */
+function assembleRequests(
   options: ReplicaOptions,
   ports: ReplicaPorts,
   { leaderMoved, level }: Pick<Hooks, "leaderMoved"> & { readonly level: ClusterLevel },
@@ -227,7 +227,7 @@ function assembleDesk(
   const reads = new Reads({ retryMs: electionTimeoutMs, firstId });
   const { storeId } = log;
   const sessions = new SessionKeeper({ nodeId, storeId, nonce: randomness.id(), repeatMs: 2 * electionTimeoutMs });
-  const dispatch = new Dispatch({ nodeId, heartbeatMs, proposals, sessions, transport, clock, observer, level });
+  const dispatch = new Dispatcher({ nodeId, heartbeatMs, proposals, sessions, transport, clock, observer, level });
   const own = sessions.ownOutcomes({
     // Commands sent under a session that this batch of entries closed will never execute.
     opened: leaderMoved,
@@ -237,12 +237,12 @@ function assembleDesk(
 }
 
 /** The parts that run on timers. */
-function assembleTimes(options: ReplicaOptions, ports: ReplicaPorts, { wake, upkeepDue }: Hooks) {
+function assembleTimers(options: ReplicaOptions, ports: ReplicaPorts, { wake, maintenanceDue }: Hooks) {
   const { nodeId, electionTimeoutMs, heartbeatMs, maxClockSkewMs: skewMaxMs } = options;
   const { timers, clock, observer } = ports;
   const electionTimer = new ElectionTimer({ timers, clock, observer, latenessMaxMs: heartbeatMs, due: wake });
   const skew = new SkewGuard({ nodeId, skewMaxMs, windowMs: 8 * electionTimeoutMs, observer });
   const { housekeepingMs: intervalMs, idleHousekeepingMs: idleIntervalMs } = LIMITS;
-  const housekeeping = new RepeatingTimer({ timers, intervalMs, idleIntervalMs, run: upkeepDue });
+  const housekeeping = new RepeatingTimer({ timers, intervalMs, idleIntervalMs, run: maintenanceDue });
   return { electionTimer, skew, housekeeping };
 }

@@ -1,5 +1,5 @@
 import t from "tap";
-import { reminding } from "../../../src/node/join/progress-log.js";
+import { withReminders } from "../../../src/node/join/progress-log.js";
 
 t.test(
   "a node that waits outside says so again and again, with JOIN and the last reason, and then no more",
@@ -22,7 +22,7 @@ t.test(
       warnings.push(message);
       if (warnings.length === 2) letIn();
     };
-    const result = await reminding(joining, { warn, intervalMs: 5 }, async ({ notice }) => {
+    const result = await withReminders(joining, { warn, intervalMs: 5 }, async ({ notice }) => {
       notice("nobody listens there");
       await waits;
       return "in";

@@ -31,7 +31,7 @@ class Ledger {
     return compared;
   }
 
-  /** Returns whether it is the same here; undefined: this node has not been there yet, or long ago. */
+  /** Returns whether the peer's digest matches; undefined if this node has none for that index. */
   heard(peer: NodeId, digest: StateDigest): boolean | undefined {
     const own = this.#own.get(digest.index);
     if (own !== undefined) return isEqual(own, digest.hash);
@@ -67,9 +67,8 @@ function isEqual(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 /**
- * Compares this node's state with its peers', at the same entries: two nodes that applied the same and do not hold the
- * same are an alarm. Two nodes alone can't show which of them is wrong; a node that does not agree with a majority of
- * those it was compared with calls itself not ready.
+ * Compares this node's digests with its peers' at the same entries, and raises an alarm if they differ. Two nodes can't
+ * tell which is wrong, but a node that disagrees with the majority reports itself as not ready.
  */
 export class StateDigests {
   readonly #observer: ReplicaObserver;
@@ -82,7 +81,7 @@ export class StateDigests {
     this.#observer = observer;
   }
 
-  /** What a status tells. */
+  /** The digests to send in a status message. */
   get reported(): { readonly stateDigest?: StateDigest; readonly rowsDigest?: StateDigest } {
     const { newest: stateDigest } = this.#ledgers.entries;
     const { newest: rowsDigest } = this.#ledgers.rows;
@@ -124,7 +123,7 @@ export class StateDigests {
     for (const ledger of Object.values(this.#ledgers)) ledger.retain(kept);
   }
 
-  /** Why this node must be doubted, in a sentence; "" while it agrees with a majority of those it was compared with. */
+  /** Why this node's state can't be trusted; "" while it agrees with the majority of the peers it was compared with. */
   get doubt(): string {
     for (const [what, { verdicts }] of Object.entries(this.#ledgers)) {
       const differing = [...verdicts].filter(([, isSame]) => !isSame).map(([peer]) => peer);

@@ -7,7 +7,7 @@ import type { RowsDigest } from "./rows-digest.js";
 
 const DAY_MS = 86_400_000;
 
-/** Effective times, so it is at the same entry on every node; days in UTC. Before a cluster's first entry there is none. */
+/** Whether an entry starts a new UTC day. It uses entry times, so all nodes agree. A cluster's first entry doesn't. */
 function isNextDay(previousTime: number, time: number): boolean {
   return previousTime > 0 && Math.floor(time / DAY_MS) > Math.floor(previousTime / DAY_MS);
 }

@@ -7,7 +7,7 @@ import type { StateDigest } from "../../transport/transport.js";
 import type { ByteRateLimiter } from "../byte-rate-limiter.js";
 import { LIMITS } from "../options.js";
 
-/** The journal is a chain of hashes, and the digest of what was applied holds its head: no need to read all of it. */
+/** The journal is skipped: it is a hash chain, and the entries digest already covers its head. */
 const JOURNAL = { gte: "j/", lt: "j0" } as const;
 /** Keys are printable ASCII. */
 const [FIRST_KEY, BEHIND_LAST_KEY] = ['"', "\x7f"];
@@ -47,7 +47,7 @@ export class RowsDigest {
   /** The state store holds exactly the state at `index`, with no checkpoint in flight. */
   take(index: LogIndex): void {
     if (this.isBusy || this.#isStopped) return;
-    // Both now: a later checkpoint does not show in either.
+    // Open both views now, so that neither sees a later checkpoint.
     this.#views = [
       this.#options.state.openView({ gte: FIRST_KEY, lt: JOURNAL.gte }),
       this.#options.state.openView({ gte: JOURNAL.lt, lt: BEHIND_LAST_KEY }),

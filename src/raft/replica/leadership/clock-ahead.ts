@@ -2,7 +2,7 @@ import type { Clock, ReplicaObserver } from "../ports.js";
 
 const DAY_MS = 86_400_000;
 
-interface TimeAheadOptions {
+interface ClockAheadOptions {
   /** How far a leader's clock may be from the median; this node's may be as far on the other side. */
   readonly skewMaxMs: number;
   /** Effective time of the newest applied entry, ms since the epoch. */
@@ -15,12 +15,12 @@ interface TimeAheadOptions {
  * Entry time never goes back by itself: after all clocks were ahead, or with a clock that is behind here, numbers get a
  * future date. The node warns its operator and keeps serving.
  */
-export class TimeAhead {
+export class ClockAhead {
   readonly #toleranceMs: number;
-  readonly #options: TimeAheadOptions;
+  readonly #options: ClockAheadOptions;
   #isReported = false;
 
-  constructor(options: TimeAheadOptions) {
+  constructor(options: ClockAheadOptions) {
     this.#options = options;
     this.#toleranceMs = 2 * options.skewMaxMs;
   }
@@ -30,7 +30,7 @@ export class TimeAhead {
     return Math.max(0, this.#options.stampedAt() - this.#options.clock.wall());
   }
 
-  /** What an operator should know and do, in a sentence; "" if the times agree. */
+  /** A warning for operators; "" if the clocks agree. */
   get warning(): string {
     const { aheadMs } = this;
     if (aheadMs <= this.#toleranceMs) return "";
@@ -41,7 +41,7 @@ export class TimeAhead {
     );
   }
 
-  /** Now and then. */
+  /** Called periodically. */
   watch(): void {
     const { warning } = this;
     if (this.#isReported === (warning !== "")) return;

@@ -6,7 +6,7 @@ interface Sample {
   readonly offsetMs: number;
 }
 
-/** One moment by both of this node's clocks, in ms. */
+/** The same instant on this node's monotonic and wall clocks, in ms. */
 export interface Moment {
   readonly now: number;
   readonly wall: number;
@@ -15,12 +15,11 @@ export interface Moment {
 const SAMPLES_PER_PEER_MAX = 16;
 
 /**
- * How far this node's wall clock is from its peers'. Every frame carries its sender's clock. A
- * delay, or a pause of our own, can only make a clock look late, so the greatest of the recent
- * samples of a peer is the truest. Samples are kept by our monotonic clock: a leap of our own wall
- * clock is seen at once, with the samples that are there.
+ * Estimates how far the peers' wall clocks are from this node's. Every frame carries its sender's clock. Delays and
+ * local pauses only make a clock look late, so the highest recent sample is the best. Samples are stored relative to
+ * the monotonic clock, so a jump of the local wall clock shows at once.
  */
-export class ClockWatch {
+export class ClockOffsets {
   readonly #windowMs: number;
   readonly #samples = new Map<NodeId, Sample[]>();
 

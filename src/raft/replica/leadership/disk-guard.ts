@@ -11,13 +11,12 @@ interface DiskGuardOptions {
 }
 
 /**
- * A leader whose own disk is all that its callers wait for hands over. It packs no entry while a write is in flight, and
- * applies only what it holds durably: a disk that takes seconds for a write, but fails none, would hold up all callers, even
- * though a majority already has the entries.
+ * Transfers leadership when the leader's own disk is the bottleneck. A leader packs no entry during a write and only
+ * applies what it holds durably, so a very slow disk would delay all callers although a majority has the entries.
  */
 export class DiskGuard {
   readonly #options: DiskGuardOptions;
-  /** The write that others have overtaken: where this node's durable log ends meanwhile, and since when, monotonic ms. */
+  /** The write that followers have overtaken: the local durable index, and since when in monotonic ms. */
   #overtaken: { readonly durableIndex: LogIndex; since: number } | undefined;
   /** Hand-overs begun since another node led. After a failed one, the next voter gets a turn. */
   #attempts = 0;
@@ -26,7 +25,7 @@ export class DiskGuard {
     this.#options = options;
   }
 
-  /** To be called now and then. */
+  /** Called periodically. */
   watch(core: RaftCore, now: number): void {
     const { durableIndex, commitIndex, leader } = core;
     if (leader !== undefined && leader !== core.id) this.#attempts = 0;

@@ -6,16 +6,16 @@ interface ElectionTimerOptions {
   readonly timers: Timers;
   readonly clock: Clock;
   readonly observer: ReplicaObserver;
-  /** Later than this, a timer is the sign of a stall. */
+  /** A timer that fires later than this indicates a stall. */
   readonly latenessMaxMs: number;
-  /** A turn should come that ticks. */
+  /** Requests a turn, which ticks the core. */
   readonly due: () => void;
 }
 
 /**
- * Ticks the core when its deadline has come. After a stall (the process stood still, a busy loop), what the sockets
- * hold is read before the timer is believed: silence that was this node's own must not start an election. A stall
- * excuses the silence only once, so that a node whose timers are always late still notices a dead leader.
+ * Ticks the core at its deadline. After a stall, buffered input is read first, so that this node's own pause doesn't
+ * start an election. A silence is only excused once, so a node whose timers are always late still notices a dead
+ * leader.
  */
 export class ElectionTimer {
   readonly #options: ElectionTimerOptions;
@@ -24,11 +24,11 @@ export class ElectionTimer {
   /** The core's newest deadline: the timer may be armed for an earlier one. */
   #deadline = Number.POSITIVE_INFINITY;
   #isDue = false;
-  /** When reading began, before the timer was believed. */
+  /** When the read before the tick began. */
   #readSince = 0;
   #hasReadAgain = false;
   #stalled = false;
-  /** Which silence was excused: in which term, and since when. */
+  /** The silence that was last excused: its term and its start. */
   #excused: { readonly term: Term; readonly since: number } | undefined;
 
   constructor(options: ElectionTimerOptions) {
@@ -40,11 +40,10 @@ export class ElectionTimer {
     if (!this.#isDue) return;
     this.#isDue = false;
     if (now - this.#readSince > this.#options.latenessMaxMs && !this.#hasReadAgain) {
-      // The stall came after reading had begun: what arrived in it was not read yet. Once, lest a loop
-      // that is always slow never ticks.
+      // The stall began after the read, so read again. Only once, or a loop that is always slow would never tick.
       this.#hasReadAgain = true;
       this.#stalled = true;
-      this.#readThenBelieve(0);
+      this.#readThenTick(0);
       return;
     }
     this.#hasReadAgain = false;
@@ -82,14 +81,14 @@ export class ElectionTimer {
     const now = this.#options.clock.monotonic();
     const lateMs = now - dueAt;
     if (this.#deadline > now && lateMs <= this.#options.latenessMaxMs) this.arm(this.#deadline);
-    else this.#readThenBelieve(lateMs);
+    else this.#readThenTick(lateMs);
   }
 
   /**
-   * Twice: what the first round of reading unblocked is read in the second. Always, since a stall may
-   * have ended just when the timer was due.
+   * Reads input twice before ticking, because the first round may unblock more. It always does, since a stall may have
+   * ended just as the timer fired.
    */
-  #readThenBelieve(lateMs: number): void {
+  #readThenTick(lateMs: number): void {
     this.#readSince = this.#options.clock.monotonic();
     this.#options.timers.afterInput(() => this.#options.timers.afterInput(() => this.#believe(lateMs)));
   }

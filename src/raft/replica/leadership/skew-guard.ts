@@ -2,7 +2,7 @@ import { voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { NodeId } from "../../core/types.js";
 import type { ReplicaObserver } from "../ports.js";
-import { ClockWatch, type Moment } from "./clock-offsets.js";
+import { ClockOffsets, type Moment } from "./clock-offsets.js";
 
 interface SkewGuardOptions {
   readonly nodeId: NodeId;
@@ -11,23 +11,23 @@ interface SkewGuardOptions {
   readonly observer: ReplicaObserver;
 }
 
-/** A leader whose clock strays from the cluster's hands over, and stamps nothing meanwhile. */
+/** Makes a leader with a skewed clock transfer leadership, and stamp no entries meanwhile. */
 export class SkewGuard {
   readonly #options: SkewGuardOptions;
-  readonly #clocks: ClockWatch;
+  readonly #clocks: ClockOffsets;
   #isSkewed = false;
   /**
-   * How often each voter was handed leadership since another node led. Some take the term and win no votes: then this node
-   * is elected again, and the others have their try.
+   * Transfer attempts per voter since another node last led. If a target starts a term but wins no votes, this node is
+   * re-elected and tries the next one.
    */
   readonly #attempts = new Map<NodeId, number>();
-  /** Of which term, and at which wall clock (less the monotonic one), the clocks were looked at last. */
+  /** The term and the local clock offset (wall minus monotonic) at the last check. */
   #watchedTerm = 0;
   #watchedWallMs = 0;
 
   constructor(options: SkewGuardOptions) {
     this.#options = options;
-    this.#clocks = new ClockWatch({ windowMs: options.windowMs });
+    this.#clocks = new ClockOffsets({ windowMs: options.windowMs });
   }
 
   /** @param peerWall the peer's wall clock as its frame carried it */
@@ -36,8 +36,8 @@ export class SkewGuard {
   }
 
   /**
-   * Whether the leader's clock must not stamp. To be asked before each stamp, since one stamp too far
-   * ahead stays: a term just begun, or a leap of our own clock, is looked at at once.
+   * Whether the leader's clock is too skewed to stamp an entry. Call it before each stamp, because a stamp in the
+   * future is permanent. A new term or a jump of the local clock triggers a check at once.
    */
   forbidsStamp(core: RaftCore, at: Moment): boolean {
     const leapMs = Math.abs(at.wall - at.now - this.#watchedWallMs);
@@ -45,7 +45,7 @@ export class SkewGuard {
     return this.#isSkewed;
   }
 
-  /** Looks at the clocks; to be called now and then. */
+  /** Checks the clocks. Called periodically. */
   watch(core: RaftCore, at: Moment): void {
     this.#watchedTerm = core.term;
     this.#watchedWallMs = at.wall - at.now;

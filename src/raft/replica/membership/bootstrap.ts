@@ -15,7 +15,9 @@ interface BootstrapOptions {
   readonly failed: (failure: StorageFailure) => void;
 }
 
-/** Brings the node into its cluster: founds it with the others, finds itself a member again, or stays out. */
+/**
+ * Brings the node into its cluster: it creates the cluster with the other founders, resumes as a member, or stays out.
+ */
 export class Bootstrap {
   readonly #options: BootstrapOptions;
   #state: "open" | "founding" | "settled" = "open";
@@ -27,7 +29,7 @@ export class Bootstrap {
     this.#options = options;
   }
 
-  /** Why the node is no member, in a sentence; "" while it is. */
+  /** Why the node isn't a member; "" while it is. */
   get reason(): string {
     return this.#state === "settled" && this.#options.identities.membershipState().kind === "member"
       ? ""
@@ -44,8 +46,8 @@ export class Bootstrap {
   }
 
   /**
-   * A configuration is in force; it may give this node's id to another store. Returns whether the core may go on:
-   * it goes by node ids alone, and must not act under an id that is another store's.
+   * Adopts a configuration. Returns false if it gives this node's id to another store: the core only knows ids, and
+   * must not act under one that it has lost.
    */
   adopt(configuration: Configuration): boolean {
     this.#options.identities.adopt(configuration);
@@ -103,7 +105,7 @@ export class Bootstrap {
       reason = `The cluster is starting: ${state.waitingFor.join("; ")}.`;
     } else if (state.kind === "joining") reason = "Waiting until the cluster lets this node in.";
     else if (state.kind === "removed") {
-      reason = `This node was removed from the cluster: it follows no leader and serves no calls. ${this.#options.identities.wayBack}`;
+      reason = `This node was removed from the cluster: it follows no leader and serves no calls. ${this.#options.identities.rejoinAdvice}`;
     } else if (state.kind === "foreign") reason = `This node stays out of the cluster: ${state.why}.`;
     if (reason === this.#reason) return;
     this.#reason = reason;

@@ -4,35 +4,35 @@ import type { LogIndex, NodeId, Position } from "../../core/types.js";
 import { FIRST_LEVEL, NEWEST_LEVEL } from "../../state-machine/feature-levels.js";
 import { SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
 import type { ReplicaObserver } from "../ports.js";
-import { levelSentence } from "./level-message.js";
+import { levelTooOldMessage } from "./level-message.js";
 
-/** Why a newcomer has no seat (yet), because of the level that it knows. */
+/** Why a new node's feature level keeps it from joining. */
 export interface LevelRefusal {
   readonly reason: string;
-  /** This leader will know in a moment. */
-  readonly isPassing: boolean;
+  /** The refusal is temporary: this leader will soon know the level. */
+  readonly isTemporary: boolean;
 }
 
 interface ClusterLevelOptions {
   readonly newest: number | undefined;
-  /** An operator wants to be able to go back. A cluster that is new has nowhere to go back to. */
+  /** An operator holds the level, to allow a downgrade. A new cluster has no version to go back to. */
   readonly isHeld: boolean;
   readonly applied: () => { readonly level: number; readonly index: LogIndex };
   readonly reportedBy: (peer: NodeId) => number | undefined;
-  /** The level that it wants the cluster to stay at; undefined: none. */
+  /** The level that a peer holds the cluster at; undefined: none. */
   readonly heldBy: (peer: NodeId) => number | undefined;
   readonly observer: Pick<ReplicaObserver, "notice">;
 }
 
 /**
- * The level that apply decides by (raft/state-machine/feature-levels.ts), and how a cluster gets to the next one: the leader proposes it once
- * every member, learners included, has said on a stream that is up that it knows it.
+ * Tracks the cluster's feature level (raft/state-machine/feature-levels.ts). The leader proposes a higher one once
+ * every member, including learners, is connected and supports it.
  */
 export class ClusterLevel {
   /** The newest level that this node knows. */
   readonly newest: number;
   readonly #options: ClusterLevelOptions;
-  /** What the store that holds the peer's seat says that it knows; undefined while it is not heard. */
+  /** The newest level that a member supports; undefined while it is disconnected. */
   readonly reportedBy: (peer: NodeId) => number | undefined;
   /** The raise that this leader proposed last. */
   #proposed: (Position & { readonly level: number }) | undefined;
@@ -55,7 +55,7 @@ export class ClusterLevel {
     return this.#options.isHeld ? this.inForce : undefined;
   }
 
-  /** As of the newest applied entry. */
+  /** The level as of the newest applied entry. */
   get inForce(): number {
     return this.#options.applied().level;
   }
@@ -84,15 +84,15 @@ export class ClusterLevel {
     return proposed !== undefined && proposed.term === term && this.#options.applied().index < proposed.index;
   }
 
-  /** Why a newcomer that knows levels up to `known` gets no seat; undefined if it may have one. */
+  /** Why a node that supports levels up to `known` can't join; undefined if it can. */
   refusal(core: RaftCore, known: number): LevelRefusal | undefined {
     if (known >= this.newest) return undefined;
     const level = Math.max(this.inForce, this.#isUnderway(core) ? (this.#proposed?.level ?? 0) : 0);
-    if (known < level) return { reason: `${levelSentence("The newcomer", known, level)}.`, isPassing: false };
+    if (known < level) return { reason: `${levelTooOldMessage("The newcomer", known, level)}.`, isTemporary: false };
     // An earlier leader may have raised the level, in an entry before this term's first.
     const { role } = core.state;
     if (role.name === "leader" && this.#options.applied().index >= role.openingIndex) return undefined;
-    return { reason: "The leader does not know yet which level the cluster goes by.", isPassing: true };
+    return { reason: "The leader does not know yet which level the cluster goes by.", isTemporary: true };
   }
 
   /** Logs for the operator when an applied entry completes an upgrade. */

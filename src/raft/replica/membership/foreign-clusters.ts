@@ -15,16 +15,16 @@ export interface ServiceState {
 
 const OPEN: ServiceState = { service: "open", reason: "" };
 
-interface OtherClustersOptions {
+interface ForeignClustersOptions {
   readonly nodeId: NodeId;
-  /** host:port of whom PEERS or JOIN names beside this node, where the host asks them. */
+  /** The other addresses in PEERS or JOIN, which the host probes. */
   readonly named: readonly string[];
-  /** How long a lone voter waits for their word, and how long any other node goes without its members. */
+  /** How long a lone voter waits for those nodes to answer, and how long any other node tolerates being alone. */
   readonly listenMs: number;
   readonly observer: ReplicaObserver;
-  /** This node's own, of a configuration that has committed; "" before. */
+  /** This node's committed cluster id; "" until it has one. */
   readonly clusterId: () => string;
-  /** Whether the peer's stream speaks for a member. */
+  /** Whether the peer's stream leads to a member's store. */
   readonly counts: (peer: NodeId) => boolean;
 }
 
@@ -34,9 +34,9 @@ interface OtherClustersOptions {
  * evidence of a mix-up. But they may be the wrong ones, for example after an address was reassigned. So a node with a
  * leader or followers only warns, and a node that is alone rejects calls.
  */
-export class OtherClusters {
-  readonly #options: OtherClustersOptions;
-  /** What was last said at each address; "": to belong to none. */
+export class ForeignClusters {
+  readonly #options: ForeignClustersOptions;
+  /** The cluster id last reported at each address; "": none. */
   readonly #clusterIds = new Map<string, string>();
   /** Which peers belong to a cluster other than `than`; "": none. Cached, because every turn needs it. */
   #others = { than: "", text: "" };
@@ -46,7 +46,7 @@ export class OtherClusters {
   #accompaniedAt = Number.NEGATIVE_INFINITY;
   #noticed = "";
 
-  constructor(options: OtherClustersOptions) {
+  constructor(options: ForeignClustersOptions) {
     this.#options = options;
   }
 
@@ -65,11 +65,11 @@ export class OtherClusters {
 
   /** Called periodically: notes whether members answer, and logs each warning once. */
   look(core: RaftCore, now: number): void {
-    const isAccompanied = this.#isAccompanied(core);
-    if (isAccompanied) this.#accompaniedAt = now;
+    const hasCompany = this.#hasCompany(core);
+    if (hasCompany) this.#accompaniedAt = now;
     const { service, reason } = this.serviceState(core, now);
     if (service === "refused") this.#notice("error", reason);
-    else if (isAccompanied) this.#notice("warn", this.#whyAccompanied());
+    else if (hasCompany) this.#notice("warn", this.#warning());
   }
 
   #notice(level: "warn" | "error", message: string): void {
@@ -78,7 +78,7 @@ export class OtherClusters {
     if (message !== "") this.#options.observer.notice(level, message);
   }
 
-  #whyAccompanied(): string {
+  #warning(): string {
     const others = this.#othersThan(this.#options.clusterId());
     if (others === "") return "";
     return (
@@ -92,7 +92,7 @@ export class OtherClusters {
     const others = this.#othersThan(this.#options.clusterId());
     const isListening = now - this.#openedAt < this.#options.listenMs;
     if (others === "" && !isListening) return OPEN;
-    if (this.#isAccompanied(core) || now - this.#accompaniedAt < this.#options.listenMs) return OPEN;
+    if (this.#hasCompany(core) || now - this.#accompaniedAt < this.#options.listenMs) return OPEN;
     const isLone = voterIds(core.configuration).every((id) => id === core.id);
     // With several voters, no call succeeds until the others answer anyway.
     if (isListening && !isLone) return OPEN;
@@ -101,7 +101,7 @@ export class OtherClusters {
   }
 
   /** Whether this node has followers that answer, or a leader. */
-  #isAccompanied(core: RaftCore): boolean {
+  #hasCompany(core: RaftCore): boolean {
     const { leader, configuration, id: self } = core;
     if (leader === undefined || !core.hasQuorum) return false;
     return leader !== self || configuration.members.some(({ id }) => id !== self && this.#options.counts(id));

@@ -1,6 +1,6 @@
 import type { Configuration, NodeId } from "../../core/types.js";
 import type { Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
-import { levelSentence } from "./level-message.js";
+import { levelTooOldMessage } from "./level-message.js";
 
 /** Whether this store is a member of the cluster, as far as this node knows. */
 export type MembershipState =
@@ -21,14 +21,14 @@ function idsOf(stores: readonly SeenStore[]): string {
   return stores.map(({ nodeId }) => nodeId).join(", ");
 }
 
-/** What is counted: it must come from the very store that this node's configuration names. */
+/** Replies that count towards a majority. They must come from the store that this node's configuration names. */
 const COUNTED: ReadonlySet<PeerMessage["type"]> = new Set(["voteReply", "appendReply"]);
 
 const WAITING_TO_REJOIN =
   "its data directory is empty, but the cluster already exists. It rejoins by itself once a majority of the voters is up. " +
   "If a majority has lost its data, run `folio recover --new-cluster` on a survivor, or `folio restore`";
 
-/** Whether this very store is a member there. */
+/** Whether the configuration has this id with this store. */
 export function isMemberStore(
   configuration: Configuration | undefined,
   { nodeId, storeId }: { readonly nodeId: NodeId; readonly storeId: string },
@@ -36,7 +36,7 @@ export function isMemberStore(
   return configuration?.members.some((member) => member.id === nodeId && member.storeId === storeId) === true;
 }
 
-/** Whether the node's id was given to another store there. */
+/** Whether the configuration gives this id to another store. */
 export function isDisplaced(
   configuration: Configuration | undefined,
   { nodeId, storeId }: { readonly nodeId: NodeId; readonly storeId: string },
@@ -54,10 +54,10 @@ interface IdentitiesOptions {
     readonly level: number;
     /** The highest level that this node allows the cluster; undefined: no limit. */
     readonly heldAt?: number | undefined;
-    /** Says which sequences this founder begins with; "" or absent: none. */
+    /** A hash of the sequences that this founder starts with; "" or absent: none. */
     readonly sequencesHash?: string;
   };
-  /** What apply goes by here. */
+  /** The feature level that this node applies entries with. */
   readonly levelInForce: () => number;
   readonly founders: readonly PeerAddress[];
   readonly configuration: Configuration | undefined;
@@ -67,29 +67,29 @@ interface IdentitiesOptions {
 }
 
 /**
- * Who may speak: a member's id belongs to the store that first had it. A voter whose disk was wiped must not vote as if
- * it remembered, so a node with an empty or a foreign directory stays out.
+ * Decides which stores are members and whose messages are accepted (README.md in this folder). An id belongs to one
+ * store at a time: a voter whose disk was wiped has forgotten its votes, so an empty or foreign directory stays out
+ * until the leader adds it.
  *
- * Founding takes two rounds: a node founds the cluster only when every founder says that it is empty, counts the same
- * founders and has heard of exactly the same stores. Two different sets can so never both be founded. A founder that is
- * alone has no peer to ask: it waits for a call, because the cluster that it once founded may have grown since, and its
- * disk may have been wiped.
+ * Creating a cluster takes two rounds. Every founder must report that it is empty, has the same list of founders, and
+ * has seen the same stores, so two different sets of stores can never both create one. A lone founder has no peer to
+ * ask. It listens for a while first, because its cluster may have grown and its disk may have been wiped.
  */
 export class Identities {
   readonly #options: IdentitiesOptions;
-  /** What every peer last said of its software, also while it is not heard. */
+  /** Each peer's last reported version and level, kept while it is disconnected. */
   readonly #software = new Map<NodeId, Pick<Hello, "version" | "level">>();
   /** The newest hello of every stream that is up. */
   readonly #hellos = new Map<NodeId, Hello>();
   #configuration: Configuration | undefined;
-  /** The stores that were members before and are no more: a leader serves them until they know. */
+  /** The stores of former members, which a leader serves until they know of their removal. */
   readonly #departed = new Map<NodeId, string>();
-  /** The configuration's name for the cluster is one that has committed. */
+  /** The configuration's cluster id has committed. */
   #isNamed = false;
   /** Nothing was ever written, and nothing is about to be. */
   #empty: boolean;
-  /** A cluster that this node belongs to would have called by now. */
-  #isUncalled = false;
+  /** The listening period is over, so an existing cluster would have connected by now. */
+  #hasListened = false;
   readonly #autoRejoin: boolean;
   /** This empty node has met a node of an existing cluster, so it must not create one, even if that node goes away. */
   #hasMetCluster = false;
@@ -102,16 +102,16 @@ export class Identities {
   }
 
   /**
-   * The founding configuration is being written: from now on this node is not empty, also while the disk is slow. Peers
-   * get the configuration once it is written.
+   * Marks the node as not empty as soon as the first configuration's write begins, however slow the disk is. Peers get
+   * the configuration once it is written.
    */
   found(): void {
     this.#empty = false;
   }
 
   /** The node has listened for long enough that any peer that knows it would have called. */
-  waitedForCalls(): void {
-    this.#isUncalled = true;
+  finishListening(): void {
+    this.#hasListened = true;
   }
 
   /** Records that a peer belongs to a cluster. @returns whether this changes the node's hello */
@@ -125,21 +125,21 @@ export class Identities {
     return this.#empty && this.#configuration === undefined;
   }
 
-  /** The newest configuration of the core is in force here too. */
+  /** Adopts the core's newest configuration. */
   adopt(configuration: Configuration): void {
     for (const { id, storeId } of this.#configuration?.members ?? []) this.#departed.set(id, storeId);
     for (const { id } of configuration.members) this.#departed.delete(id);
     this.#configuration = configuration;
   }
 
-  /** A configuration that names the cluster has committed; returns whether that is news. */
+  /** Records that the cluster id has committed. Returns whether that is new. */
   named(): boolean {
     const isNews = !this.#isNamed;
     this.#isNamed = true;
     return isNews;
   }
 
-  /** As it stands in a configuration that has committed; "" before. */
+  /** The committed cluster id; "" until there is one. */
   get clusterId(): string {
     return this.#isNamed ? (this.#configuration?.clusterId ?? "") : "";
   }
@@ -149,14 +149,14 @@ export class Identities {
     return isMemberStore(this.#configuration, this.#options.self);
   }
 
-  /** What an operator does about a node that was removed, in a sentence. */
-  get wayBack(): string {
+  /** Advice for the operator of a removed node. */
+  get rejoinAdvice(): string {
     return this.#autoRejoin
       ? "Stop it. It rejoins at its next start."
-      : `Stop it, or let it in again (${this.#lettingIn}).`;
+      : `Stop it, or let it in again (${this.#addCommand}).`;
   }
 
-  get #lettingIn(): string {
+  get #addCommand(): string {
     const { nodeId, address } = this.#options.self;
     return `\`folio members add ${nodeId} ${address} --voter\``;
   }
@@ -173,7 +173,7 @@ export class Identities {
     };
   }
 
-  /** Returns whether what this node has seen has changed: then the others should hear of it. */
+  /** Records a hello. Returns whether this node's own hello has changed and should be sent again. */
   received(hello: Hello): boolean {
     const before = JSON.stringify(this.#seen());
     this.#hellos.set(hello.nodeId, hello);
@@ -203,7 +203,7 @@ export class Identities {
     const waitingFor = this.#options.founders
       .map(({ id }) => this.#objection(id))
       .filter((reason) => reason !== undefined);
-    if ((this.#options.founders.length === 1 || this.#autoRejoin) && !this.#isUncalled)
+    if ((this.#options.founders.length === 1 || this.#autoRejoin) && !this.#hasListened)
       waitingFor.push("this node still listens for the call of a cluster that knows it");
     if (waitingFor.length > 0) return { kind: "founding", waitingFor };
     return { kind: "member", configuration: this.#foundingConfiguration() };
@@ -219,7 +219,7 @@ export class Identities {
     const { nodeId, storeId } = this.#options.self;
     const member = configuration.members.find(({ id }) => id === nodeId);
     if (member === undefined) {
-      return `node ${nodeId} is not a member of the cluster. Let it in (${this.#lettingIn}), or start it with JOIN instead of PEERS`;
+      return `node ${nodeId} is not a member of the cluster. Let it in (${this.#addCommand}), or start it with JOIN instead of PEERS`;
     }
     return (
       `the cluster knows node ${nodeId} by store ${member.storeId}, but this data directory holds store ` +
@@ -230,10 +230,10 @@ export class Identities {
   }
 
   /**
-   * Whether a message of the peer is heard; README.md, Identity, says why that is safe. Answers that count towards a
-   * majority are heard only from the peer's store in this configuration. Requests are heard from any store of the same
-   * committed cluster as well, unless it knows itself displaced: a leader may be outside of this node's configuration,
-   * which may be old (§4.1).
+   * Whether to accept a peer's message; README.md in this folder explains why this is safe. Replies that count towards
+   * a majority must come from the store in this node's configuration. Requests may come from any store of the same
+   * cluster that doesn't know it was replaced, because this node's configuration may be too old to include the leader
+   * (§4.1).
    */
   admits(peer: NodeId, type: PeerMessage["type"]): boolean {
     const hello = this.#hellos.get(peer);
@@ -243,7 +243,7 @@ export class Identities {
     // The cluster id isn't compared until one has committed: either log may still hold an uncommitted founding entry,
     // which only replication can replace.
     if (isMemberStore(this.#configuration, hello)) return true;
-    // It counts nowhere any more, but its leader learns whether it knows of its removal.
+    // A former member counts towards no majority, but its replies tell the leader whether it knows of its removal.
     if (COUNTED.has(type)) return this.#departed.get(peer) === hello.storeId;
     return this.#isOfThisCluster(hello) && !isDisplaced(hello.configuration, hello);
   }
@@ -253,19 +253,21 @@ export class Identities {
     return !this.#departed.has(peer) && this.admits(peer, "appendReply");
   }
 
-  /** Whether what a leader says to that member may go out on the peer's stream: not if another store is at its end. */
-  mayHear(peer: NodeId): boolean {
+  /**
+   * Whether the leader's messages may be sent on the peer's stream: not if it leads to another store than the member's.
+   */
+  maySendTo(peer: NodeId): boolean {
     const hello = this.#hellos.get(peer);
     return hello === undefined || !isDisplaced(this.#configuration, hello);
   }
 
-  /** Whether the peer counts this very store as a member. */
+  /** Whether the peer's configuration includes this store. */
   isCountedBy(peer: NodeId): boolean {
     return isMemberStore(this.#hellos.get(peer)?.configuration, this.#options.self);
   }
 
-  /** Peers of this cluster that go by a membership without this store: it was removed while it was away, or is about to be. */
-  get strangersTo(): readonly NodeId[] {
+  /** The peers whose configuration lacks this store, which suggests that it was removed while it was away. */
+  get peersWithoutThisStore(): readonly NodeId[] {
     if (!this.isMember) return [];
     return [...this.#hellos.values()]
       .filter((hello) => hello.configuration !== undefined && this.#isOfThisCluster(hello))
@@ -279,13 +281,13 @@ export class Identities {
     return this.#hellos.get(peer)?.storeId;
   }
 
-  /** Where the peer says it is reached, if its store is a member; host:port. */
+  /** The host:port that a member advertises; undefined while it is disconnected. */
   addressOf(peer: NodeId): string | undefined {
     const hello = this.#hellos.get(peer);
     return hello !== undefined && isMemberStore(this.#configuration, hello) ? hello.address : undefined;
   }
 
-  /** The newest level that the member's store says that it knows; undefined while it is not heard. */
+  /** The newest level that a member supports; undefined while it is disconnected. */
   reportedLevel(peer: NodeId): number | undefined {
     const hello = this.#hellos.get(peer);
     return hello !== undefined && isMemberStore(this.#configuration, hello) ? hello.level : undefined;
@@ -297,22 +299,22 @@ export class Identities {
     return hello !== undefined && isMemberStore(this.#configuration, hello) ? hello.heldAt : undefined;
   }
 
-  /** What runs at a node, as it last said; undefined where it was never heard. */
-  softwareOf(node: NodeId): Pick<Hello, "version" | "level"> | undefined {
+  /** A node's last reported version and level; undefined if it never connected. */
+  reportedVersion(node: NodeId): Pick<Hello, "version" | "level"> | undefined {
     return node === this.#options.self.nodeId ? this.#options.self : this.#software.get(node);
   }
 
-  /** Whether a stream is up to a node that says that it is reached there. */
+  /** Whether a connected peer advertises this address. */
   isHeard(address: string): boolean {
     return [...this.#hellos.values()].some((hello) => hello.address === address);
   }
 
-  /** Where a peer that may ask this node says that it is reached; host:port. */
-  addressOfAsking(peer: NodeId): string | undefined {
+  /** The host:port that a peer advertises, if its requests are accepted. */
+  requesterAddress(peer: NodeId): string | undefined {
     return this.admits(peer, "appendRequest") ? this.#hellos.get(peer)?.address : undefined;
   }
 
-  /** Why the peer's messages are not heard, for operators; undefined if they are, or if it only asks to be let in. */
+  /** Why the peer's messages are ignored, for the log; undefined if they aren't, or if it is only waiting to join. */
   refusal(peer: NodeId): string | undefined {
     const hello = this.#hellos.get(peer);
     if (hello === undefined || this.#configuration === undefined) return undefined;
@@ -320,7 +322,7 @@ export class Identities {
       return `node ${peer} belongs to cluster ${hello.clusterId}, this node to ${this.clusterId}`;
     }
     const level = this.#options.levelInForce();
-    if (hello.level < level) return levelSentence(`node ${peer}`, hello.level, level);
+    if (hello.level < level) return levelTooOldMessage(`node ${peer}`, hello.level, level);
     if (!isDisplaced(this.#configuration, hello)) return undefined;
     return `node ${peer} holds store ${hello.storeId}, which is no member of this cluster`;
   }
@@ -363,8 +365,8 @@ export class Identities {
   }
 
   /**
-   * Why the founder does not found with this node yet. Undefined: it is empty, counts the same founders
-   * and has heard of the very stores that this node has heard of, all of them.
+   * Why the cluster can't be created with this founder yet; undefined once it is empty, has the same list of founders
+   * and has seen the same stores.
    */
   #objection(founder: NodeId): string | undefined {
     if (founder === this.#options.self.nodeId) return undefined;

@@ -15,24 +15,24 @@ import { LIMITS, type ReplicaOptions } from "../options.js";
 import type { BegunMemberChange, Clock } from "../ports.js";
 import type { PeerStatuses } from "../status/peer-status.js";
 import type { ClusterLevel } from "./cluster-level.js";
-import { freeId, notNowReason, notSilentReason, refusalReason } from "./member-messages.js";
+import { freeId, notSilentReason, refusalReason, retryLaterReason } from "./member-messages.js";
 import type { Membership } from "./membership.js";
 
-/** A request on its way: it waits for its turn, then for its commit. */
+/** A request that is waiting for its turn, or for its entry to commit. */
 interface Pending {
   readonly request: ChangeMembersRequest;
   readonly done: (reply: ChangeMembersReply) => void;
   /** Monotonic ms. */
   readonly deadline: number;
-  /** Since when too few voters answer, monotonic ms: a leader that is new has not heard all of them yet. */
+  /** When the quorum was first at risk, in monotonic ms. A new leader needs a moment to hear from all voters. */
   atRiskSince: number | undefined;
-  /** The node it is about; 0 until it is known. */
+  /** The affected node; 0 until its id is chosen. */
   nodeId: NodeId | 0;
-  /** What must commit. */
+  /** The entry that must commit. */
   appended: Position | undefined;
-  /** Leadership is on its way there. */
+  /** The target of a leadership transfer in progress. */
   successor: NodeId | undefined;
-  /** Why it could not be begun yet. */
+  /** Why the change couldn't start yet. */
   why: string;
 }
 
@@ -54,20 +54,20 @@ interface MemberChangesOptions
 const DONE: Outcome = { outcome: "done" };
 
 /**
- * Changes of membership that this node was asked for. Only a leader carries them out, one at a time
- * (the core sees to that): who comes in between waits, for a bounded time.
+ * Carries out membership changes on the leader. The core accepts one at a time, so later requests wait, for a limited
+ * time.
  */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
   #pending: Pending[] = [];
-  /** No id of a member that this node has seen is given to another one. */
+  /** The highest id seen in any configuration. Assigned ids are above it. */
   #highestId: NodeId = 0;
 
   constructor(options: MemberChangesOptions) {
     this.#options = options;
   }
 
-  /** `done` once, perhaps at once. */
+  /** Queues a request. `done` is called once, possibly synchronously. */
   request(request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void): void {
     const pending: Pending = {
       request,
@@ -89,7 +89,7 @@ export class MemberChanges {
     }
   }
 
-  /** Begins what can begin, and answers what has come to its end. */
+  /** Starts the changes that can start, and answers those that have finished. */
   advance(core: RaftCore, now: number): void {
     if (this.#pending.length === 0) return;
     const settled: { readonly pending: Pending; readonly outcome: Outcome }[] = [];
@@ -105,7 +105,7 @@ export class MemberChanges {
   }
 
   #advance(core: RaftCore, pending: Pending, now: number): Outcome | undefined {
-    if (pending.appended !== undefined) return fateOf(core, pending.appended);
+    if (pending.appended !== undefined) return commitOutcome(core, pending.appended);
     if (core.roleName !== "leader") return this.#without(core, pending);
     const { request } = pending;
     switch (request.kind) {
@@ -127,7 +127,7 @@ export class MemberChanges {
     const refusal = this.#options.level.refusal(core, level);
     if (refusal !== undefined) {
       pending.why = refusal.reason;
-      return refusal.isPassing ? undefined : { outcome: "refused", reason: refusal.reason };
+      return refusal.isTemporary ? undefined : { outcome: "refused", reason: refusal.reason };
     }
     const id = request.nodeId === 0 ? this.#idOf(core, storeId, leastId) : request.nodeId;
     pending.nodeId = id;
@@ -159,7 +159,7 @@ export class MemberChanges {
     return answer;
   }
 
-  /** Another node leads, or none does (yet). */
+  /** The outcome of a request on a node that doesn't lead. */
   #without(core: RaftCore, { request, successor }: Pending): Outcome | undefined {
     if (successor === undefined) return { outcome: "notLeader", reason: "This node does not lead." };
     // A hand-over is in progress: there is no leader to redirect to yet.
@@ -185,7 +185,7 @@ export class MemberChanges {
     if (core.transferLeadership(target, now)) {
       pending.successor = target;
       this.#reportBegun(pending);
-    } else pending.why = notNowReason("transferring");
+    } else pending.why = retryLaterReason("transferring");
     return undefined;
   }
 
@@ -193,7 +193,7 @@ export class MemberChanges {
     const holder = core.configuration.members.find((member) => member.id === id);
     if (holder === undefined || (storeId !== undefined && holder.storeId !== storeId)) {
       if (core.commitIndex >= core.state.log.configurationIndex) return DONE;
-      pending.why = notNowReason("changeUnderway");
+      pending.why = retryLaterReason("changeUnderway");
       return undefined;
     }
     if (id === core.id && this.#handsOverFirst(core, pending, now)) return undefined;
@@ -234,8 +234,8 @@ export class MemberChanges {
     now: number,
   ): Outcome | undefined {
     if (reason === "notLeader") return { outcome: "notLeader", reason: "This node does not lead any more." };
-    if (isPassing(reason)) {
-      pending.why = notNowReason(reason);
+    if (isTemporary(reason)) {
+      pending.why = retryLaterReason(reason);
       return undefined;
     }
     pending.why = refusalReason(core, change, reason);
@@ -251,7 +251,7 @@ export class MemberChanges {
     this.#options.begun?.({ action, nodeId, address: request.kind === "add" ? request.address : "", by });
   }
 
-  /** The same store has the same id, however often it asks; another one gets an id that was never used. */
+  /** Assigns an id. A store that retries gets the same one. */
   #idOf(core: RaftCore, storeId: string, leastId: NodeId | undefined): NodeId {
     const { members } = core.configuration;
     const known = members.find((member) => member.storeId === storeId)?.id;
@@ -265,7 +265,7 @@ export class MemberChanges {
     return freeId(taken, this.#highestId, leastId);
   }
 
-  /** A configuration is in force. */
+  /** Records the ids of a new configuration. */
   seen(members: readonly { readonly id: NodeId }[]): void {
     for (const { id } of members) this.#highestId = Math.max(this.#highestId, id);
   }
@@ -312,14 +312,14 @@ export class MemberChanges {
   #readdress(core: RaftCore, now: number): void {
     for (const { id, address } of core.configuration.members) {
       const reported = this.#options.membership.reportedAddress(id);
-      if (reported === undefined || reported === address || isNowhere(reported)) continue;
+      if (reported === undefined || reported === address || isWildcard(reported)) continue;
       if (core.changeMembers({ kind: "readdress", id, address: reported }, now).kind === "appended")
         this.#options.wake();
       return;
     }
   }
 
-  /** The node ends. What was begun may still come about. */
+  /** Fails all requests because the node is stopping. A change that has started may still commit. */
   failAll(reason: string): void {
     for (const pending of this.#pending.splice(0)) {
       const isBegun = pending.appended !== undefined || pending.successor !== undefined;
@@ -329,24 +329,24 @@ export class MemberChanges {
 }
 
 /**
- * It commits, or another entry commits in its place and it never happens. Until then nothing is known, even where it is
- * gone from this log: another leader may still bring it back (Figure 3.7).
+ * The outcome of an appended change; undefined until an entry commits at its index. Even an entry that is gone from
+ * this log may be brought back by another leader (Figure 3.7).
  */
-function fateOf(core: RaftCore, { index, term }: Position): Outcome | undefined {
+function commitOutcome(core: RaftCore, { index, term }: Position): Outcome | undefined {
   if (core.commitIndex < index) return undefined;
   const found = core.termAt(index);
-  // Cut away meanwhile; while the term lasts, no other leader can have replaced it.
+  // The entry may have been compacted. Within its term, no other leader can have replaced it.
   if (found === term || core.term === term) return DONE;
   if (found === undefined) return { outcome: "unknown", reason: "This node was behind while the change was decided." };
   return { outcome: "notLeader", reason: "Another leader took over before the change could commit." };
 }
 
 /** Whether the refusal is temporary. */
-function isPassing(reason: MemberChangeRefusal): reason is "transferring" | "termNotOpen" | "changeUnderway" {
+function isTemporary(reason: MemberChangeRefusal): reason is "transferring" | "termNotOpen" | "changeUnderway" {
   return reason === "transferring" || reason === "termNotOpen" || reason === "changeUnderway";
 }
 
 /** A wildcard address can be bound to, but not dialled. */
-function isNowhere(address: string): boolean {
+function isWildcard(address: string): boolean {
   return address.startsWith("0.0.0.0:") || address.startsWith("[::]:") || address.startsWith(":::");
 }

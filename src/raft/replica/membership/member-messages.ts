@@ -4,7 +4,10 @@ import { LIMITS } from "../options.js";
 
 const ID_MAX = 65_535;
 
-/** An id above all that were ever seen, so that a name in old logs means one node; else the least that is free. */
+/**
+ * Picks an id above all ids seen so far, so that an id in old logs names one node. If none is left, picks the lowest
+ * free one.
+ */
 export function freeId(taken: readonly (NodeId | 0)[], highestSeen: NodeId, least: NodeId = 1): NodeId {
   const next = Math.max(highestSeen, least - 1, ...taken) + 1;
   if (next <= ID_MAX) return next;
@@ -14,7 +17,7 @@ export function freeId(taken: readonly (NodeId | 0)[], highestSeen: NodeId, leas
 }
 
 /** Why a change has to wait, in a sentence. */
-export function notNowReason(reason: "transferring" | "termNotOpen" | "changeUnderway"): string {
+export function retryLaterReason(reason: "transferring" | "termNotOpen" | "changeUnderway"): string {
   switch (reason) {
     case "transferring":
       return "Leadership is being handed over.";
@@ -32,7 +35,7 @@ export function notSilentReason({ id, address }: Member): string {
   );
 }
 
-/** Why the cluster will not have it, in a sentence. */
+/** Explains why the core refused a change. */
 export function refusalReason(
   core: RaftCore,
   change: MemberChange,

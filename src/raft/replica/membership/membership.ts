@@ -5,13 +5,13 @@ import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "../options.js";
 import type { PeerStatuses } from "../status/peer-status.js";
 import { Bootstrap } from "./bootstrap.js";
 import type { ClusterLevel } from "./cluster-level.js";
-import { OtherClusters, type Service, type ServiceState } from "./foreign-clusters.js";
+import { ForeignClusters, type Service, type ServiceState } from "./foreign-clusters.js";
 import { Identities } from "./identities.js";
 import { openCore } from "./open-core.js";
 import { PeerAddresses } from "./peer-addresses.js";
 import { MemberSilence } from "./silence.js";
 
-/** This node's place among the others: whether it is a member, its core once it is, and whom it keeps streams with. */
+/** This node's membership: whether it is a member, its core once it is, and the peers it connects to. */
 export class Membership {
   readonly silence = new MemberSilence((peer) => this.#identities.connectedStore(peer));
   readonly #options: ReplicaOptions;
@@ -22,11 +22,11 @@ export class Membership {
   readonly #identities: Identities;
   readonly #bootstrap: Bootstrap;
   readonly #addresses: PeerAddresses;
-  readonly #others: OtherClusters;
+  readonly #others: ForeignClusters;
   readonly #listenMs: number;
   #dialled: readonly PeerAddress[] = [];
   #applied: Configuration | undefined;
-  /** Monotonic ms; undefined before, and once the node has listened for long enough. */
+  /** The start of the listening period, in monotonic ms; undefined before and after it. */
   #listensSince: number | undefined;
   #core: RaftCore | undefined;
 
@@ -39,7 +39,7 @@ export class Membership {
       readonly level: Pick<ClusterLevel, "newest" | "heldAt" | "inForce">;
       /** The node is stopping. */
       readonly isEnding: () => boolean;
-      /** The node is a member, and its core is open. */
+      /** Called once the node is a member and its core is open. */
       readonly opened: (core: RaftCore) => void;
       readonly failed: (failure: Error) => void;
     },
@@ -55,7 +55,7 @@ export class Membership {
     const { recovery, storeId } = log;
     this.#addresses = new PeerAddresses({ patienceMs: LIMITS.addressPatienceMs, known: founders });
     this.#listenMs = options.loneFounderMs ?? LIMITS.loneFounderMs;
-    this.#others = new OtherClusters({
+    this.#others = new ForeignClusters({
       nodeId,
       named,
       listenMs: this.#listenMs,
@@ -94,7 +94,7 @@ export class Membership {
     return reason === "" ? this.#serviceState().reason : reason;
   }
 
-  /** Whether callers need wait at all, as far as this node's place decides it. */
+  /** Whether this node's membership lets it serve calls, hold them or refuse them. */
   get service(): Service {
     return this.#serviceState().service;
   }
@@ -104,14 +104,12 @@ export class Membership {
     return { service: this.#bootstrap.isOutside ? "refused" : "held", reason: this.#bootstrap.reason };
   }
 
-  /** Peers that go by a membership without this store, though it is a member in its own. */
-  get strangersTo(): readonly NodeId[] {
-    return this.#identities.strangersTo;
+  get peersWithoutThisStore(): readonly NodeId[] {
+    return this.#identities.peersWithoutThisStore;
   }
 
-  /** What an operator does about a node that was removed, in a sentence. */
-  get wayBack(): string {
-    return this.#identities.wayBack;
+  get rejoinAdvice(): string {
+    return this.#identities.rejoinAdvice;
   }
 
   /** This store is a member in the configuration in force here. */
@@ -126,7 +124,7 @@ export class Membership {
     this.#bootstrap.settle();
   }
 
-  /** Of a configuration that has committed; "" before. */
+  /** The committed cluster id; "" until there is one. */
   get clusterId(): string {
     return this.#identities.clusterId;
   }
@@ -152,37 +150,31 @@ export class Membership {
     return this.#identities.admits(peer, type);
   }
 
-  /** Whether the store at the end of the peer's stream is a member here. */
   counts(peer: NodeId): boolean {
     return this.#identities.counts(peer);
   }
 
-  /** Whether what a leader says to that member may go out on the peer's stream. */
-  mayHear(peer: NodeId): boolean {
-    return this.#identities.mayHear(peer);
+  maySendTo(peer: NodeId): boolean {
+    return this.#identities.maySendTo(peer);
   }
 
-  /** Whether the peer counts this very store as a member. */
   isCountedBy(peer: NodeId): boolean {
     return this.#identities.isCountedBy(peer);
   }
 
-  /** The newest level that the member's store says that it knows; undefined while it is not heard. */
   reportedLevel(peer: NodeId): number | undefined {
     return this.#identities.reportedLevel(peer);
   }
 
-  /** The level that the member wants the cluster to stay at; undefined: none, or it is not heard. */
   levelHeldBy(peer: NodeId): number | undefined {
     return this.#identities.levelHeldBy(peer);
   }
 
-  /** What runs at a node, as it last said. */
-  softwareOf(node: NodeId): Pick<Hello, "version" | "level"> | undefined {
-    return this.#identities.softwareOf(node);
+  reportedVersion(node: NodeId): Pick<Hello, "version" | "level"> | undefined {
+    return this.#identities.reportedVersion(node);
   }
 
-  /** Where a member says that it is reached, host:port; undefined while it is not heard. */
+  /** The host:port that a member advertises; undefined while it is disconnected. */
   reportedAddress(member: NodeId): string | undefined {
     return member === this.#options.nodeId ? this.#options.address : this.#identities.addressOf(member);
   }
@@ -195,7 +187,6 @@ export class Membership {
     this.#sendHelloToAll();
   }
 
-  /** Whether a stream is up to a node that says that it is reached there. */
   isHeard(address: string): boolean {
     return this.#identities.isHeard(address);
   }
@@ -210,16 +201,16 @@ export class Membership {
     this.#identities.disconnected(peer);
   }
 
-  /** A configuration is in force: in the log, committed or not. */
+  /** Adopts the log's newest configuration, committed or not. */
   changed(configuration: Configuration): void {
     if (!this.#bootstrap.adopt(configuration)) this.#core = undefined;
     this.#addresses.adopt(configuration, this.#ports.clock.monotonic());
     this.#setPeers();
-    // What others hear from this node depends on the configuration that it goes by.
+    // The hello includes the configuration.
     this.#sendHelloToAll();
   }
 
-  /** A configuration was applied: it has committed, and names the cluster once and for all. */
+  /** Records an applied configuration. It has committed, so its cluster id is final. */
   applied(configuration: Configuration | undefined): void {
     if (configuration === this.#applied) return;
     this.#applied = configuration;
@@ -227,12 +218,15 @@ export class Membership {
       this.#sendHelloToAll();
   }
 
-  /** Looks for peers that are dialled in vain, and lets those go that the core serves no more. */
+  /**
+   * Called periodically: tries other addresses for unreachable peers, ends the listening period, and drops departed
+   * peers.
+   */
   expire(now: number): void {
     this.#addresses.rotate(now, (peer) => this.#peers.isConnected(peer));
     if (this.#listensSince !== undefined && now - this.#listensSince >= this.#listenMs) {
       this.#listensSince = undefined;
-      this.#identities.waitedForCalls();
+      this.#identities.finishListening();
       this.#bootstrap.settle();
     }
     if (this.#core === undefined) return;
@@ -253,17 +247,17 @@ export class Membership {
     this.#ports.transport.setPeers(dialled);
   }
 
-  /** A leader that joined, or came back with another store, while this node was away: where it says that it is reached. */
+  /** The advertised address of a leader that joined, or was replaced, while this node was away. */
   #leaderUnknown({ leader: id }: RaftCore): PeerAddress | undefined {
     if (id === undefined || id === this.#options.nodeId || this.counts(id)) return undefined;
-    const address = this.#identities.addressOfAsking(id);
+    const address = this.#identities.requesterAddress(id);
     return address === undefined ? undefined : { id, address };
   }
 
-  /** This store is a member: the core opens, on what the log recovered. */
+  /** Opens the core on the recovered log. */
   #openCore(baseConfiguration: Configuration): void {
     const appliedIndex = this.#appliedIndex();
-    // What the log begins after has committed.
+    // The configuration at the log's base has committed.
     if (baseConfiguration.clusterId !== "") this.#identities.named();
     const core = openCore(this.#options, this.#ports, { baseConfiguration, appliedIndex });
     this.#core = core;

@@ -2,7 +2,7 @@ import { RaftCore } from "../../core/raft.js";
 import type { Configuration, LogIndex } from "../../core/types.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "../options.js";
 
-/** The core of a node that is a member, on what its log recovered. */
+/** Creates a member's core from its recovered log. */
 export function openCore(
   options: ReplicaOptions,
   { log, clock, randomness }: ReplicaPorts,

@@ -2,18 +2,17 @@ import type { Configuration, NodeId } from "../../core/types.js";
 import type { PeerAddress } from "../../transport/transport.js";
 
 interface Place {
-  /** Where it may be reached, most likely first; never empty. */
+  /** The peer's addresses, most likely first; never empty. */
   readonly addresses: readonly string[];
-  /** Which of them is tried. */
+  /** The index of the address being dialled. */
   tried: number;
-  /** Monotonic ms since when that has been in vain. */
+  /** Since when that address has failed, in monotonic ms. */
   since: number;
 }
 
 /**
- * Where each peer is dialled. PEERS comes first for whom it names: it is what the operator of this very
- * node says, and may lead through a proxy. What the configuration says is tried in turn with it, as
- * either may be out of date: PEERS after a member moved, the configuration before it could say so.
+ * Chooses the address to dial for each peer. PEERS comes first, because this node's operator set it and it may lead
+ * through a proxy. It alternates with the address in the configuration, since either can be out of date after a move.
  */
 export class PeerAddresses {
   readonly #patienceMs: number;
@@ -26,7 +25,7 @@ export class PeerAddresses {
     this.#known = options.known;
   }
 
-  /** The members' addresses are these now. Who is no member any more keeps the address it had. */
+  /** Adopts the members' addresses. Former members keep theirs. */
   adopt({ members }: Configuration, now: number): void {
     for (const { id, address } of members) {
       const named = this.#known.find((peer) => peer.id === id)?.address ?? address;
@@ -48,7 +47,7 @@ export class PeerAddresses {
     }
   }
 
-  /** Those of whom an address is known. */
+  /** The current addresses of these peers, where known. */
   of(peers: Iterable<NodeId>): PeerAddress[] {
     const addresses: PeerAddress[] = [];
     for (const id of peers) {

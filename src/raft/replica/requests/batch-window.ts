@@ -1,4 +1,4 @@
-/** How many turns of the event loop callers have to ask again: by then their sockets were read. */
+/** The event loop turns to wait for callers' next requests. By then their sockets have been read. */
 const TURNS_MAX = 5;
 /** The longest wait for more callers, however few turns have passed. */
 const WAIT_MAX_MS = 2;

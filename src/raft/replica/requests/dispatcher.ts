@@ -13,12 +13,12 @@ import { type ForwardedGroup, Inbox } from "./inbox.js";
 import type { Proposals } from "./proposals.js";
 import type { SessionKeeper } from "./session.js";
 
-/** Attempts of registrations are not commands of a session: they go by this number. */
+/** The attempt id of session registrations, which belong to no session. */
 const REGISTRATION_ATTEMPT = 0;
 const SKEW_MESSAGE = "The leader's clock is too far from the cluster's; no number is issued until it is corrected.";
 const RETRY_AFTER_MS = 1000;
 
-interface DispatchOptions {
+interface DispatcherOptions {
   readonly nodeId: NodeId;
   readonly heartbeatMs: number;
   readonly proposals: Proposals;
@@ -30,27 +30,27 @@ interface DispatchOptions {
 }
 
 /** Brings commands to the log: into an entry on the leader, to the leader on every other node. */
-export class Dispatch {
-  readonly #options: DispatchOptions;
+export class Dispatcher {
+  readonly #options: DispatcherOptions;
   readonly #inbox = new Inbox();
   readonly #gathering = new BatchWindow();
   #settledCount = 0;
   readonly #writer = new BinaryWriter();
-  /** The registration of each node that this leader packed last, and where it stands. */
+  /** Each node's last registration that this leader packed, with its position. */
   readonly #registrations = new Map<NodeId, Position & Pick<ForwardedGroup, "bytes">>();
   #forwardNotBefore = Number.NEGATIVE_INFINITY;
 
-  constructor(options: DispatchOptions) {
+  constructor(options: DispatcherOptions) {
     this.#options = options;
   }
 
-  /** What was sent to the leader before, or on the stream before, may be lost: it may go at once. */
+  /** Allows an immediate resend, because messages to the previous leader or on the previous stream may be lost. */
   leaderChanged(): void {
     this.#forwardNotBefore = Number.NEGATIVE_INFINITY;
     this.#options.sessions.leaderChanged();
   }
 
-  /** The leader is known, and within reach: all that is not answered goes (again). */
+  /** Resends all unanswered commands, now that the leader is reachable. */
   leaderKnown(): void {
     this.#options.proposals.repeatAll();
   }
@@ -63,13 +63,13 @@ export class Dispatch {
     this.#options.proposals.retagAll();
   }
 
-  /** Entries were passed over: what waits is answered from the state that came in their place, or goes again. */
+  /** After a snapshot replaced entries, answers pending commands from the new state, or resends them. */
   recall(recollect: (session: number, request: number) => SessionLookup): void {
     const { session } = this.#options.sessions;
     if (session !== 0) this.#options.proposals.recall((request) => recollect(session, request));
   }
 
-  /** Without a session, nothing that waits has acted or will: it ends. Returns whether that is so. */
+  /** Fails all pending commands if there is no session, since none of them can execute. Returns whether it did. */
   failWithoutSession(message: string): boolean {
     if (this.#options.sessions.session !== 0) return false;
     this.#options.proposals.failQueued(message);
@@ -93,8 +93,8 @@ export class Dispatch {
   }
 
   /**
-   * Whether this very registration is in this leader's log and has not committed. A repetition would take an entry of its
-   * own all the same, and with a slow disk a long write, before everything that waits. In another term the entry may be gone.
+   * Whether this registration is already in the leader's log, uncommitted and of this term. A duplicate would take its
+   * own entry and write, ahead of all waiting commands.
    */
   #isRegistering(core: RaftCore, { from, bytes }: Pick<ForwardedGroup, "from" | "bytes">): boolean {
     const packed = this.#registrations.get(from);
@@ -180,7 +180,9 @@ export class Dispatch {
     this.#options.observer.entryPacked({ index: position.index, commands, bytes: payload.length });
   }
 
-  /** Before whatever waits: a new cluster begins with the newest level that all its members know. */
+  /**
+   * Proposes a due level before any command, so that a new cluster starts at the newest level that all members support.
+   */
   #raiseLevel(core: RaftCore, now: number): void {
     const raise = this.#options.level.raiseDue(core);
     if (raise === undefined) return;
@@ -198,7 +200,7 @@ export class Dispatch {
       : this.#options.proposals.pack(session, room, now);
   }
 
-  /** What waits at any other node goes to the leader, many commands per message. */
+  /** Forwards waiting commands to the leader, many per message. */
   forward(leader: NodeId, now: number): void {
     const { session } = this.#options.sessions;
     if (session === 0 || now < this.#forwardNotBefore) return;
@@ -211,7 +213,7 @@ export class Dispatch {
     }
   }
 
-  /** This node leads no more: what was forwarded to it was certainly not proposed. */
+  /** Rejects the forwarded commands that this node didn't propose before it lost leadership. */
   rejectInbox(core: RaftCore): void {
     for (const { from: to, forwardId } of this.#inbox.takeAll()) {
       this.#reject(core, { to, forwardId, reason: "notLeader" });

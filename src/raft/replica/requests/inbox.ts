@@ -30,8 +30,8 @@ export class Inbox {
   }
 
   /**
-   * A node repeats its registration until it is answered. Each takes an entry of its own, so with a slow
-   * disk repetitions would pile up before everything else: only the newest of a node waits.
+   * Keeps only a node's newest registration. Nodes repeat theirs until it is answered and each takes its own entry, so
+   * on a slow disk duplicates would delay everything else.
    */
   #replaceRegistration(group: ForwardedGroup): boolean {
     const place = this.#groups.findIndex(({ registersSession, from }) => registersSession && from === group.from);
@@ -41,9 +41,9 @@ export class Inbox {
   }
 
   /**
-   * Takes what fits into one entry: a registration alone where it has waited longest, else the groups that came first, past
-   * all registrations. None of these waits for more than one such entry, and none parts the others into several. The
-   * first group is taken however large it is.
+   * Takes the groups for one entry: a registration alone if it is the oldest, otherwise the oldest groups, skipping
+   * registrations. So a registration waits for at most one such entry, and never splits a batch. The first group is
+   * taken however large it is.
    */
   take(limit: { readonly commands: number; readonly bytes: number }): ForwardedGroup[] {
     const [first] = this.#groups;

@@ -6,14 +6,16 @@ import type { SessionLookup } from "../../state-machine/replicated-state.js";
 import type { CommandPart } from "../../state-machine/state-machine.js";
 import { LIMITS } from "../options.js";
 
-/** Who waits for a command at its origin. Called exactly once. */
+/** Receives a command's outcome on the node that accepted it, exactly once. */
 export interface Waiter {
   settle(result: unknown): void;
   fail(code: FailureCode, message: string, retryAfterMs?: number): void;
 }
 
 export interface ProposedCommand extends CommandPart {
-  /** Each for another machine: all parts act, or none, and the waiter gets JointResults. From JOINT_LEVEL on. */
+  /**
+   * Parts for other machines, from JOINT_LEVEL on. All parts execute or none does, and the waiter gets JointResults.
+   */
   readonly joined?: readonly CommandPart[];
 }
 
@@ -21,14 +23,14 @@ interface Pending {
   readonly request: number;
   /** Cleared once it is finished, like the waiter. */
   command: ProposedCommand;
-  /** Of all parts. */
+  /** The size of all parts. */
   readonly bytes: number;
   readonly deadline: number;
   waiter: Waiter;
-  /** On its way in this attempt; undefined: waits in the queue. */
+  /** The attempt in flight; undefined while the command is queued. */
   attempt: Attempt | undefined;
   sentAt: number;
-  /** Attempts whose fate is not known: at 0 it was certainly not executed. */
+  /** Attempts with an unknown outcome. At 0, the command certainly didn't execute. */
   uncertainAttempts: number;
   /** After how long without an answer an attempt is repeated; doubles. */
   retryMs: number;
@@ -37,11 +39,11 @@ interface Pending {
 const NO_COMMAND: ProposedCommand = { machine: 0, payload: new Uint8Array(0) };
 const NO_WAITER: Waiter = { settle: () => undefined, fail: () => undefined };
 
-/** What went together, once, to one leader. */
+/** A batch of commands sent once, to one leader. */
 interface Attempt {
   readonly id: number;
   readonly pendings: readonly Pending[];
-  /** How many of them are still on their way in this attempt. */
+  /** The number of commands that still wait for this attempt. */
   open: number;
 }
 
@@ -53,24 +55,24 @@ export interface PackedGroup {
 }
 
 /**
- * The commands that this node took and has not answered yet. Each is tagged (session, request)
- * once and keeps its tag through every repetition: the session table makes it act at most once.
+ * The commands that this node accepted and hasn't answered yet. Each is tagged (session, request) once and keeps its
+ * tag across retries, so the session table executes it at most once.
  */
 export class Proposals {
   readonly #retryMs: number;
   readonly #writer = new BinaryWriter();
   readonly #waiting = new Map<number, Pending>();
   readonly #attempts = new Map<number, Attempt>();
-  /** Ascending by request: what has to be proposed or forwarded (again). May hold some that wait no more. */
+  /** The commands to propose or forward, in request order. It may include finished ones. */
   #queue: Pending[] = [];
-  /** Something came back from an attempt, or left: the queue is built anew when it is needed. */
+  /** The queue must be rebuilt before its next use, because a command was requeued or finished. */
   #queueIsStale = false;
   #nextRequest = 1;
   #lowWater = 1;
   #nextAttempt: number;
   #settledCount = 0;
 
-  /** @param options.firstId attempts count up from here; no other life of the node may come near */
+  /** @param options.firstId the first attempt id, far from those of the node's earlier starts */
   constructor(options: { readonly retryMs: number; readonly firstId: number }) {
     this.#retryMs = options.retryMs;
     this.#nextAttempt = options.firstId;
@@ -80,12 +82,12 @@ export class Proposals {
     return this.#waiting.size;
   }
 
-  /** How many were answered with their result, ever. */
+  /** The total number of commands answered with a result. */
   get settledCount(): number {
     return this.#settledCount;
   }
 
-  /** About as many as `pack` would take. */
+  /** Roughly how many commands `pack` would take. */
   get queuedCount(): number {
     return this.#queue.length;
   }
@@ -172,7 +174,7 @@ export class Proposals {
     waiter.settle(result);
   }
 
-  /** The attempt certainly did not happen: its commands are as uncertain as before it. */
+  /** Requeues the commands of an attempt that certainly didn't execute. */
   refused(attemptId: number): void {
     for (const pending of this.#onTheirWayIn(attemptId)) {
       pending.uncertainAttempts--;
@@ -181,14 +183,14 @@ export class Proposals {
     }
   }
 
-  /** Ends the commands of a refused attempt that were not tried otherwise; the rest waits on. */
+  /** Fails the commands of a refused attempt, unless another attempt may have executed them. */
   failRefused(attemptId: number, message: string, retryAfterMs: number): void {
     const neverTried = this.#onTheirWayIn(attemptId).filter(({ uncertainAttempts }) => uncertainAttempts === 1);
     this.refused(attemptId);
     for (const pending of neverTried) this.#fail(pending, message, retryAfterMs);
   }
 
-  /** Ends what waits in the queue and was never tried, or certainly refused each time. */
+  /** Fails the queued commands that certainly never executed. */
   failQueued(message: string): void {
     if (!this.hasQueued) return;
     this.#refreshQueue();
@@ -203,9 +205,8 @@ export class Proposals {
   }
 
   /**
-   * The session was closed, and this node has applied the entry that closed it (or has recalled what
-   * acted in entries that it passed over): what acted was settled, and what still waits never acted and
-   * never will under its old tag. So it is tagged anew, for the next session.
+   * Retags pending commands for the next session. The entry that closed the old one has been applied or recalled, so
+   * executed commands are settled and the rest can never execute under their old tags.
    */
   retagAll(): void {
     const pendings = [...this.#waiting.values()];
@@ -231,7 +232,7 @@ export class Proposals {
     }
   }
 
-  /** Ends what is past its deadline and repeats what was not answered for long. */
+  /** Fails commands past their deadline, and retries those that are long unanswered. */
   expire(now: number, options: { readonly repeatUnanswered: boolean }): void {
     const expired: Pending[] = [];
     for (const pending of this.#waiting.values()) {
@@ -254,7 +255,7 @@ export class Proposals {
     this.#refreshQueue();
   }
 
-  /** Everything still waiting ends, as the node does. */
+  /** Fails all pending commands, because the node is stopping. */
   failAll(message: string): void {
     for (const pending of [...this.#waiting.values()]) this.#fail(pending, message, 1000);
     this.#queue = [];

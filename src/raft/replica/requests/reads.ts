@@ -26,7 +26,7 @@ export class Reads {
   #count = 0;
   #notBefore = 0;
 
-  /** @param options.firstId read ids count up from here; no other life of the node may come near */
+  /** @param options.firstId the first read id, far from those of the node's earlier starts */
   constructor(options: { readonly retryMs: number; readonly firstId: number }) {
     this.#retryMs = options.retryMs;
     this.#nextReadId = options.firstId;
@@ -62,7 +62,7 @@ export class Reads {
       this.#confirmed.push({ readIndex: outcome.readIndex, waiting: asked.waiting });
     } else {
       this.#queued = [...asked.waiting, ...this.#queued];
-      // Refused for want of a leader: asking in every turn would only spin.
+      // There is no leader, so back off instead of retrying in every turn.
       this.#notBefore = now + this.#retryMs / 8;
     }
   }
@@ -73,7 +73,7 @@ export class Reads {
     this.#askAgain(() => true);
   }
 
-  /** Answers what the node has caught up with. */
+  /** Completes the reads whose index has been applied. */
   applied(appliedIndex: LogIndex): void {
     if (this.#confirmed.length === 0) return;
     const ready = this.#confirmed.filter((batch) => batch.readIndex <= appliedIndex);
@@ -85,7 +85,7 @@ export class Reads {
     }
   }
 
-  /** Asks again where the answer was lost, and ends what is past its deadline. */
+  /** Retries reads whose reply was lost, and fails those past their deadline. */
   expire(now: number): void {
     if (this.#count === 0) return;
     this.#askAgain((askedAt) => now - askedAt >= this.#retryMs);

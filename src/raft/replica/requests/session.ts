@@ -30,7 +30,7 @@ export class SessionKeeper {
     return this.#session;
   }
 
-  /** What this node looks for in the entries it applies: its own registration, its own tags. */
+  /** The callbacks through which apply reports this node's registration and the results of its commands. */
   ownOutcomes(callbacks: { readonly opened: () => void; readonly settled: OwnOutcomes["settled"] }): OwnOutcomes {
     const keeper = this;
     return {

@@ -8,29 +8,29 @@ import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
 import { type BuiltSnapshot, SnapshotTransfer } from "./transfer.js";
 
-/** A leader that has not said it for so many heartbeats needs no snapshot for this node any more. */
+/** A snapshot is no longer needed once the leader hasn't asked for it for this many heartbeats. */
 const HEARTBEATS_MISSED_MAX = 3;
 const REPORT_EVERY_MS = 5000;
 /** After this long without a failure, the backoff starts over. */
 const FORGOTTEN_MS = LIMITS.snapshotRetryMs * 2 ** LIMITS.snapshotRetryDoublingsMax;
 
 /**
- * Fetches a snapshot when the leader says that this node needs one: one at a time, built aside while this node's own
- * state goes on, and handed over when all of it is durable. A transfer that fails is begun anew, from the current
- * leader: the leader says again and again what is needed.
+ * Fetches a snapshot when the leader asks for it, one at a time. The new state is built beside the current one and
+ * installed once it is durable. A failed transfer restarts from the current leader, which repeats its request with
+ * every heartbeat.
  */
-export class SnapshotFetching {
-  readonly #options: SnapshotFetchingOptions;
-  /** A state is being built aside, or what was built is being put in force or cleared away. */
+export class SnapshotFetcher {
+  readonly #options: SnapshotFetcherOptions;
+  /** The stage of the state that is being built beside the current one. */
   #state: "idle" | "preparing" | "underway" | "built" | "clearing" = "idle";
   #transfer: SnapshotTransfer | undefined;
   #notBefore = Number.NEGATIVE_INFINITY;
-  /** When the leader last said that it is needed. */
+  /** When the leader last asked for a snapshot. */
   #wantedAt = Number.NEGATIVE_INFINITY;
   #failures = 0;
   #reportedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(options: SnapshotFetchingOptions) {
+  constructor(options: SnapshotFetcherOptions) {
     this.#options = options;
   }
 
@@ -39,12 +39,12 @@ export class SnapshotFetching {
     return this.#state !== "idle" && this.#state !== "clearing";
   }
 
-  /** One is on its way, or the leader says with every heartbeat that one is needed, and the next attempt waits. */
+  /** Whether a snapshot is in transit, or the leader still asks for one while the retry backs off. */
   isNeeded(now: number): boolean {
     return this.isUnderway || now - this.#wantedAt < HEARTBEATS_MISSED_MAX * this.#options.heartbeatMs;
   }
 
-  /** The leader lacks what this node's log needs next. */
+  /** Starts a transfer if none is running, because the leader no longer has this node's next entry. */
   wanted(core: RaftCore, { from, least }: { readonly from: NodeId; readonly least: LogIndex }, now: number): void {
     const { state, life } = this.#options;
     this.#wantedAt = now;
@@ -61,8 +61,8 @@ export class SnapshotFetching {
   }
 
   /**
-   * The sender is no longer the leader and is silent: it may stand still, or be cut off. Without this node the new
-   * leader may have no majority, and would wait for as long as a sender may be silent.
+   * Abandons a transfer from a silent former leader. The new leader may have no majority without this node, and
+   * shouldn't have to wait for the stall timeout.
    */
   #leaveSilentSender(leader: NodeId, now: number): void {
     const transfer = this.#transfer;
@@ -145,7 +145,7 @@ export class SnapshotFetching {
     });
   }
 
-  /** Gives up a transfer of which nothing is heard any more. */
+  /** Abandons a stalled transfer, and logs progress. */
   expire(now: number): void {
     this.#transfer?.endIfStalled(now);
     this.#reportProgress(now);
@@ -166,13 +166,13 @@ export class SnapshotFetching {
     this.#options.observer.notice("info", `fetching the state from node ${from}: ${percent} %${left}`, details);
   }
 
-  /** The node ends: what is only half there goes. What is about to be in force still gets there. */
+  /** Cancels a transfer because the node is stopping. An install that has begun still completes. */
   stop(reason: string): void {
     this.#transfer?.cancel(reason);
   }
 }
 
-export interface SnapshotFetchingOptions {
+export interface SnapshotFetcherOptions {
   readonly storeId: string;
   readonly transport: Transport;
   readonly state: StateStore;
@@ -182,8 +182,8 @@ export interface SnapshotFetchingOptions {
   readonly observer: ReplicaObserver;
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
-  /** The committed name of this node's cluster; "" while it knows none. */
+  /** This node's committed cluster id; "" until it has one. */
   readonly clusterId: () => string;
-  /** Puts what was built in force; `done` once: when it is, or when it turned out to be of no use any more. */
+  /** Installs the built state. `done` is called once, when it is installed or no longer needed. */
   readonly install: (snapshot: BuiltSnapshot, done: (outcome: "inForce" | "overtaken") => void) => void;
 }

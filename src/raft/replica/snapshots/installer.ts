@@ -17,11 +17,11 @@ type Done = (outcome: "inForce" | "overtaken") => void;
  * flight from before that write until the store holds the new state, so a crash leaves the old state with
  * the old log, or the new one with the new.
  */
-export class SnapshotInstall {
-  readonly #options: SnapshotInstallOptions;
+export class SnapshotInstaller {
+  readonly #options: SnapshotInstallerOptions;
   #awaited: { readonly snapshot: BuiltSnapshot; readonly done: Done } | undefined;
 
-  constructor(options: SnapshotInstallOptions) {
+  constructor(options: SnapshotInstallerOptions) {
     this.#options = options;
   }
 
@@ -52,7 +52,7 @@ export class SnapshotInstall {
     return true;
   }
 
-  /** The log on disk begins elsewhere now: perhaps because of the snapshot. */
+  /** Adopts the snapshot if the log's new base, now durable, refers to it. */
   baseWritten({ stateGeneration }: LogCut): void {
     const awaited = this.#awaited;
     if (awaited === undefined || stateGeneration !== awaited.snapshot.builder.generation) return;
@@ -77,7 +77,7 @@ export class SnapshotInstall {
   }
 }
 
-export interface SnapshotInstallOptions {
+export interface SnapshotInstallerOptions {
   readonly core: () => RaftCore | undefined;
   readonly state: StateStore;
   readonly replicated: ReplicatedState;

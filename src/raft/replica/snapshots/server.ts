@@ -8,34 +8,34 @@ import type { Applier } from "../applier.js";
 import type { ByteRateLimiter } from "../byte-rate-limiter.js";
 import type { Lifecycle } from "../lifecycle.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
-import { levelSentence } from "../membership/level-message.js";
+import { levelTooOldMessage } from "../membership/level-message.js";
 import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
 import { PIECES_LEVEL } from "./pieces.js";
 import { CheckpointSource } from "./source.js";
 
 /**
- * The log from here on is kept for a peer that was sent a snapshot of what comes before, until it is no further behind
- * than the tail that is kept in any case: else it would need the next snapshot as soon as it had the first.
+ * Keeps the log after a sent snapshot until its receiver is within the normal tail. Otherwise the receiver would need
+ * another snapshot right away.
  */
 interface Pin {
   readonly peer: NodeId;
-  /** What it holds, as far as is known. */
+  /** The receiver's last known index. */
   index: LogIndex;
-  /** So long, monotonic ms, if its log comes no further. */
+  /** When the pin expires unless the receiver advances, in monotonic ms. */
   until: number;
 }
 
 /** Hands out consistent copies of this node's state, to peers that are behind and for backups. */
-export class SnapshotServing {
-  readonly #options: SnapshotServingOptions;
-  /** Sources that are open, by whom they are for; undefined: a backup. */
+export class SnapshotServer {
+  readonly #options: SnapshotServerOptions;
+  /** The open sources and their receivers; undefined: a backup. */
   readonly #open = new Map<CheckpointSource, NodeId | undefined>();
   /** Requests that wait for their checkpoint, of each kind. */
   readonly #preparing = { peer: 0, backup: 0 };
   #pins: readonly Pin[] = [];
 
-  constructor(options: SnapshotServingOptions) {
+  constructor(options: SnapshotServerOptions) {
     this.#options = options;
   }
 
@@ -70,7 +70,7 @@ export class SnapshotServing {
     const { level } = this.#options;
     const known = peer === undefined ? undefined : level.reportedBy(peer);
     if (known === undefined || known >= level.inForce) return undefined;
-    return levelSentence(`node ${peer}`, known, level.inForce);
+    return levelTooOldMessage(`node ${peer}`, known, level.inForce);
   }
 
   #isVoter(peer: NodeId | undefined): boolean {
@@ -78,7 +78,7 @@ export class SnapshotServing {
     return peer !== undefined && configuration !== undefined && isVoter(configuration, peer);
   }
 
-  /** Nothing may commit before a voter has its snapshot; a learner can wait. */
+  /** Ends a learner's transfer to make room for a voter's, on which commits may depend. */
   #makeRoom(): void {
     const open = [...this.#open].filter(([, peer]) => peer !== undefined);
     if (open.length + this.#preparing.peer < LIMITS.snapshotsServedMax) return;
@@ -137,7 +137,7 @@ export class SnapshotServing {
     observer.snapshotMoved({ direction: "sent", peer, index, bytes, durationMs: now - startedAt, failure });
   }
 
-  /** The least index that the log is still wanted from. */
+  /** The lowest index that a snapshot's receiver still needs. */
   pinnedAt(core: RaftCore): LogIndex | undefined {
     const wanted: LogIndex[] = this.#pins.filter((pin) => this.#isBehind(core, pin)).map(({ index }) => index);
     for (const [source, peer] of this.#open) if (peer !== undefined) wanted.push(source.header.position.index);
@@ -165,13 +165,13 @@ export class SnapshotServing {
     return matchIndex < index || core.lastIndex - matchIndex > this.#options.logTailEntries;
   }
 
-  /** The node ends: so does every copy that is being read. */
+  /** Ends all transfers, because the node is stopping. */
   stop(reason: string): void {
     for (const source of [...this.#open.keys()]) source.end(reason);
   }
 }
 
-export interface SnapshotServingOptions {
+export interface SnapshotServerOptions {
   readonly nodeId: NodeId;
   readonly version: string;
   readonly core: () => RaftCore | undefined;
@@ -179,9 +179,9 @@ export interface SnapshotServingOptions {
   readonly applier: Applier;
   readonly state: StateStore;
   readonly level: ClusterLevel;
-  /** Kept in any case. */
+  /** The entries that compaction always keeps. */
   readonly logTailEntries: number;
-  /** Of all that this node sends. */
+  /** Shared by all snapshots that this node sends. */
   readonly rateLimiter: ByteRateLimiter;
   readonly clock: Clock;
   readonly observer: ReplicaObserver;

@@ -46,7 +46,7 @@ export class CheckpointSource implements SnapshotSource {
     this.#handedOutAt = this.startedAt;
   }
 
-  /** Handed out so far. */
+  /** The bytes sent so far. */
   get bytes(): number {
     return this.#bytes;
   }

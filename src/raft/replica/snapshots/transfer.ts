@@ -6,12 +6,12 @@ import { SnapshotDecoder, type SnapshotPart } from "../../storage/snapshot/strea
 import type { StateBuilder, StateRow } from "../../storage/state-store.js";
 import type { SnapshotFetch, SnapshotSink, Transport } from "../../transport/transport.js";
 import { isDisplaced } from "../membership/identities.js";
-import { levelSentence } from "../membership/level-message.js";
+import { levelTooOldMessage } from "../membership/level-message.js";
 import { LIMITS } from "../options.js";
 import type { Clock } from "../ports.js";
 import { ChunkJoiner } from "./pieces.js";
 
-/** A state that stands beside the one in force: whole and durable. */
+/** A complete and durable state, built beside the current one. */
 export interface BuiltSnapshot {
   readonly header: SnapshotHeader;
   readonly builder: StateBuilder;
@@ -22,15 +22,15 @@ interface SnapshotTransferOptions {
   readonly least: LogIndex;
   readonly self: { readonly nodeId: NodeId; readonly storeId: string };
   readonly builder: StateBuilder;
-  /** The cluster it must come from; "": that of this node's leader. */
+  /** The expected cluster id; "": any that the leader sends. */
   readonly clusterId: string;
   /** The newest level that this node knows (raft/state-machine/feature-levels.ts). */
   readonly newestLevel: number;
-  /** Whether this node knows as much already. */
+  /** Whether this node has already committed up to the index. */
   readonly isOvertaken: (index: LogIndex) => boolean;
   readonly clock: Clock;
   readonly built: (snapshot: BuiltSnapshot) => void;
-  /** In a sentence; the builder is the caller's to clear away. */
+  /** Reports the reason. The caller must discard the builder. */
   readonly failed: (reason: string) => void;
 }
 
@@ -46,7 +46,7 @@ export class SnapshotTransfer implements SnapshotSink {
   #header: SnapshotHeader | undefined;
   #bytes = 0;
   #share = 0;
-  /** Since when the sender is awaited; undefined while this node is at it. */
+  /** Since when this node has waited for the sender; undefined while it processes a chunk. */
   #awaitedSince: number | undefined;
   #isOver = false;
 
@@ -61,12 +61,12 @@ export class SnapshotTransfer implements SnapshotSink {
     return this.#bytes;
   }
 
-  /** 0 to 1. */
+  /** The estimated progress, from 0 to 1. */
   get share(): number {
     return this.#share;
   }
 
-  /** Of the snapshot's last entry; 0 before it is known. */
+  /** The index of the snapshot's last entry; 0 until the header arrives. */
   get index(): LogIndex {
     return this.#header?.position.index ?? 0;
   }
@@ -89,7 +89,7 @@ export class SnapshotTransfer implements SnapshotSink {
     else this.#awaitNext(taken);
   }
 
-  /** Damaged on its way or at its source: either way nothing of it is used. */
+  /** Decodes a message. Any damage fails the whole transfer. */
   #decoded(bytes: Uint8Array): SnapshotPart | { readonly kind: "piece" } | undefined {
     try {
       const chunk = this.#joiner.take(bytes);
@@ -107,7 +107,7 @@ export class SnapshotTransfer implements SnapshotSink {
     if (this.#options.clusterId !== "" && clusterId !== this.#options.clusterId) {
       this.#fail(`it is of cluster ${clusterId}, and this node belongs to ${this.#options.clusterId}`);
     } else if (level > this.#options.newestLevel) {
-      this.#fail(levelSentence("this node", this.#options.newestLevel, level));
+      this.#fail(levelTooOldMessage("this node", this.#options.newestLevel, level));
     } else if (position.index < this.#options.least) {
       this.#fail(`it ends at entry ${position.index}, and ${this.#options.least} is needed`);
     } else if (isDisplaced(header.configuration, this.#options.self)) {
@@ -153,7 +153,7 @@ export class SnapshotTransfer implements SnapshotSink {
     if (this.isSilent(now, LIMITS.snapshotStallMs)) this.#fail("nothing was heard of it for too long");
   }
 
-  /** Whether the sender has been awaited for so long, in ms. */
+  /** Whether the sender has sent nothing for this long. */
   isSilent(now: number, forMs: number): boolean {
     return this.#awaitedSince !== undefined && now - this.#awaitedSince >= forMs;
   }

@@ -21,10 +21,10 @@ export class DiskStall {
     return this.#isStalled ? STALLED : "";
   }
 
-  /** To be called now and then. */
+  /** Called periodically. */
   watch(now: number): void {
     const since = this.#io.writingSince;
-    // By the previous call's time: after a pause of the process, timers run before a finished write is reported.
+    // Use the previous call's time: after a pause, timers fire before a finished write is reported.
     const isStalled = since !== undefined && this.#watchedAt - since >= LIMITS.diskStallMs;
     this.#watchedAt = now;
     if (isStalled === this.#isStalled) return;

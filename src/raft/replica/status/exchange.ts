@@ -11,13 +11,13 @@ interface StatusExchangeOptions {
   readonly peers: PeerStatuses;
   readonly transport: Transport;
   readonly digests: StateDigests;
-  /** Whether the peer is a member here: who is none any more is not compared with. */
+  /** Whether the peer is a member. Digests are only compared with members. */
   readonly isMember: (peer: NodeId) => boolean;
-  /** Whether the peer counts this very store as a member. */
+  /** Whether the peer's configuration includes this store. */
   readonly isCountedBy: (peer: NodeId) => boolean;
 }
 
-/** Tells the peers how this node is doing, and learns from theirs, also what this node has lost. */
+/** Exchanges status messages with the peers. A leader's status can also prove that this node has lost entries. */
 export class StatusExchange {
   readonly #options: StatusExchangeOptions;
   #sentAt = Number.NEGATIVE_INFINITY;
@@ -26,7 +26,7 @@ export class StatusExchange {
     this.#options = options;
   }
 
-  /** At once to a peer that came back: a leader knows what it acknowledged before. */
+  /** Sends the status to one peer. A peer that reconnects gets it at once, to learn what it had acknowledged. */
   sendTo(peer: NodeId, core: RaftCore, self: SelfReport): void {
     this.#options.transport.send(peer, [statusOf(core, self, this.#options.digests.reported)]);
   }
@@ -43,16 +43,15 @@ export class StatusExchange {
   heard(from: NodeId, status: PeerStatus, core: RaftCore): StorageFailure | undefined {
     this.#options.peers.heard(from, status);
     if (this.#options.isMember(from)) this.#options.digests.heard(from, status);
-    // To a leader that goes by an older membership, this node may be another store.
+    // A leader with an older configuration may mean another store by this id.
     return this.#options.isCountedBy(from) ? lostEntries(from, status, core) : undefined;
   }
 }
 
 /**
- * A match that a leader knows of was acknowledged by this very store, in the leader's term, when the
- * entries and the term were durable here. While this node is in that term nothing may shorten
- * the log below it; in a later term another leader may have. A node that is not even in
- * that term has lost the term too, and perhaps the vote that it cast in it.
+ * Detects a log that is shorter than what this store acknowledged. Entries and term were durable when it did, and
+ * nothing may shorten the log below that match within the leader's term. In a later term, another leader may have. A
+ * node in an earlier term has also lost the term, and perhaps its vote.
  */
 function lostEntries(from: NodeId, status: PeerStatus, core: RaftCore): StorageFailure | undefined {
   if (status.role !== "leader" || core.term > status.term) return undefined;

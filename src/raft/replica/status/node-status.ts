@@ -2,16 +2,16 @@ import { isVoter } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex } from "../../core/types.js";
 import type { StateDigests } from "../consistency/checker.js";
-import type { TimeAhead } from "../leadership/clock-ahead.js";
+import type { ClockAhead } from "../leadership/clock-ahead.js";
 import type { Lifecycle } from "../lifecycle.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import type { Membership } from "../membership/membership.js";
 import type { ReplicaOptions } from "../options.js";
 import type { SessionKeeper } from "../requests/session.js";
-import type { SnapshotFetching } from "../snapshots/fetcher.js";
+import type { SnapshotFetcher } from "../snapshots/fetcher.js";
 import type { DiskStall } from "./disk-stall.js";
 import type { PeerStatuses } from "./peer-status.js";
-import { type ReplicaView, type SelfReport, viewOf, viewOutside } from "./report.js";
+import { nonMemberView, type ReplicaView, type SelfReport, viewOf } from "./report.js";
 
 export const STOPPING = "The node is shutting down.";
 
@@ -20,12 +20,12 @@ interface NodeStatusParts {
   readonly membership: Membership;
   readonly peers: PeerStatuses;
   readonly sessions: SessionKeeper;
-  readonly fetching: SnapshotFetching;
+  readonly fetching: SnapshotFetcher;
   readonly digests: StateDigests;
   readonly stall: DiskStall;
   readonly appliedIndex: () => LogIndex;
   readonly level: Pick<ClusterLevel, "inForce">;
-  readonly time: Pick<TimeAhead, "aheadMs" | "warning">;
+  readonly time: Pick<ClockAhead, "aheadMs" | "warning">;
 }
 
 /** This node's status, for its peers and for callers. */
@@ -47,10 +47,10 @@ export class NodeStatus {
     const { aheadMs: timeAheadMs, warning } = this.#parts.time;
     const self = { ...this.selfReport(), level: this.#parts.level.inForce, timeAheadMs, warning };
     const { core } = this.#parts.membership;
-    if (core === undefined) return viewOutside(self);
+    if (core === undefined) return nonMemberView(self);
     return viewOf(core, self, {
       peers: this.#parts.peers,
-      softwareOf: (node) => this.#parts.membership.softwareOf(node),
+      reportedVersion: (node) => this.#parts.membership.reportedVersion(node),
     });
   }
 
@@ -90,12 +90,12 @@ export class NodeStatus {
 
   /** A node that was removed while it was down never hears from a leader again. */
   #reasonLeaderless(): string {
-    const { strangersTo, wayBack } = this.#parts.membership;
-    if (strangersTo.length === 0) return "No leader is known.";
-    const peers = strangersTo.map((peer) => `node ${peer}`).join(" and ");
+    const { peersWithoutThisStore, rejoinAdvice } = this.#parts.membership;
+    if (peersWithoutThisStore.length === 0) return "No leader is known.";
+    const peers = peersWithoutThisStore.map((peer) => `node ${peer}`).join(" and ");
     return (
       `No leader is known, and the membership that ${peers} goes by does not have this node: it was removed while it ` +
-      `was away. ${wayBack}`
+      `was away. ${rejoinAdvice}`
     );
   }
 }

@@ -3,7 +3,7 @@ import type { RaftCore } from "../../core/raft.js";
 import type { NodeId } from "../../core/types.js";
 import type { PeerStatus } from "../../transport/transport.js";
 
-/** What the peers last said of themselves: enough for any node to show the whole cluster. */
+/** The peers' last status messages, which let any node show the whole cluster. */
 export class PeerStatuses {
   readonly #statuses = new Map<NodeId, PeerStatus>();
   readonly #connected = new Set<NodeId>();
@@ -48,7 +48,7 @@ export class PeerStatuses {
     return this.successors(leader)[0];
   }
 
-  /** The voters within reach, those first that hold most of the leader's log. */
+  /** The reachable voters, most up-to-date first. */
   successors(leader: RaftCore): readonly NodeId[] {
     return voterIds(leader.configuration)
       .filter((id) => this.isReachable(id))

@@ -18,9 +18,9 @@ export interface MemberReport {
   readonly appliedIndex: LogIndex | undefined;
   /** As the leader last reported it. */
   readonly matchIndex: LogIndex | undefined;
-  /** Of its software, as it last said; "" where it was never heard. */
+  /** The member's last reported software version; "" if it never connected. */
   readonly version: string;
-  /** The newest level that it knows (raft/state-machine/feature-levels.ts); undefined where it was never heard. */
+  /** The newest feature level that the member supports; undefined if it never connected. */
   readonly newestLevel: number | undefined;
 }
 
@@ -28,17 +28,17 @@ export interface ReplicaView {
   readonly clusterId: string;
   readonly leader: NodeId | undefined;
   readonly term: Term;
-  /** What apply decides by here (raft/state-machine/feature-levels.ts). */
+  /** The feature level that this node applies entries with (raft/state-machine/feature-levels.ts). */
   readonly level: number;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
-  /** Entries that this node's log holds, those below the last cut or snapshot not counted; and their bytes. */
+  /** The number and size of the entries after the log's base. */
   readonly logEntries: number;
   readonly logBytes: number;
   readonly members: readonly MemberReport[];
   readonly healthy: boolean;
   readonly ready: boolean;
-  /** Why not; "" when ready. */
+  /** Why the node isn't ready; "" if it is. */
   readonly reason: string;
   /** How far the cluster's time is ahead of this node's clock. */
   readonly timeAheadMs: number;
@@ -46,7 +46,7 @@ export interface ReplicaView {
   readonly warning: string;
 }
 
-/** What a node knows of itself beside its core. */
+/** The parts of a node's status that its core doesn't know. */
 export interface SelfReport {
   readonly nodeId: NodeId;
   readonly appliedIndex: LogIndex;
@@ -81,11 +81,11 @@ export function statusOf(
   };
 }
 
-/** Beside what it tells its peers. */
+/** The node's own status, with fields that peers don't get. */
 type OwnView = SelfReport & Pick<ReplicaView, "level" | "timeAheadMs" | "warning">;
 
 /** The view of a node that belongs to no cluster yet. */
-export function viewOutside(self: OwnView): ReplicaView {
+export function nonMemberView(self: OwnView): ReplicaView {
   const { appliedIndex, reason, level, timeAheadMs, warning } = self;
   const nothing = { clusterId: "", leader: undefined, term: 0, members: [], healthy: false, ready: false };
   return {
@@ -104,14 +104,14 @@ export function viewOutside(self: OwnView): ReplicaView {
 export function viewOf(
   core: RaftCore,
   self: OwnView,
-  { peers, softwareOf }: { readonly peers: PeerStatuses; readonly softwareOf: Membership["softwareOf"] },
+  { peers, reportedVersion }: { readonly peers: PeerStatuses; readonly reportedVersion: Membership["reportedVersion"] },
 ): ReplicaView {
   const own = statusOf(core, self, {});
   const reportedBy = (id: NodeId) => (id === self.nodeId ? own : peers.statusOf(id));
   const leaderStatus = core.leader === undefined ? undefined : reportedBy(core.leader);
   const report = ({ id, kind, address }: Member): MemberReport => {
     const status = reportedBy(id);
-    const software = softwareOf(id);
+    const software = reportedVersion(id);
     return {
       id,
       kind,

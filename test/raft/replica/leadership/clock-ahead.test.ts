@@ -1,10 +1,10 @@
 import t from "tap";
-import { TimeAhead } from "../../../../src/raft/replica/leadership/clock-ahead.js";
+import { ClockAhead } from "../../../../src/raft/replica/leadership/clock-ahead.js";
 
 t.test("the log says once that the cluster's clock is ahead, and once that it is not any more", (t) => {
   let wall = 1_000_000;
   const notices: string[] = [];
-  const time = new TimeAhead({
+  const time = new ClockAhead({
     skewMaxMs: 2000,
     stampedAt: () => 1_100_000,
     clock: { wall: () => wall },

@@ -1,5 +1,5 @@
 import t from "tap";
-import { ClockWatch } from "../../../../src/raft/replica/leadership/clock-offsets.js";
+import { ClockOffsets } from "../../../../src/raft/replica/leadership/clock-offsets.js";
 import { type Answer, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 const HOUR_MS = 3_600_000;
@@ -50,7 +50,7 @@ t.test("a leader whose clock leaps ahead stamps nothing with it, from the very n
 });
 
 t.test("a peer's clock is known by its truest sample: delays only make it look late", async (t) => {
-  const watch = new ClockWatch({ windowMs: 1600 });
+  const watch = new ClockOffsets({ windowMs: 1600 });
   // The peer is 100 ms ahead; frames take from 1 to 400 ms.
   for (const [now, delay] of [
     [1000, 400],
@@ -65,7 +65,7 @@ t.test("a peer's clock is known by its truest sample: delays only make it look l
 });
 
 t.test("the median says nothing without a majority, and in doubt it speaks for the leader", async (t) => {
-  const watch = new ClockWatch({ windowMs: 1600 });
+  const watch = new ClockOffsets({ windowMs: 1600 });
   const at = { now: 1000, wall: 51_000 };
   t.equal(watch.medianOffset(1, [1, 2, 3], at), 0);
   watch.sample(2, 1000, 51_000 + 9000);

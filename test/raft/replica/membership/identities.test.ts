@@ -3,7 +3,7 @@ import type { Configuration, Member } from "../../../../src/raft/core/types.js";
 import { Identities } from "../../../../src/raft/replica/membership/identities.js";
 import type { Hello, PeerMessage } from "../../../../src/raft/transport/transport.js";
 
-// Who is heard, and with what (src/raft/replica/README.md, Identity).
+// Which messages are accepted from which peers (src/raft/replica/membership/README.md, Identity).
 
 const ASKS: readonly PeerMessage["type"][] = [
   "appendRequest",
@@ -150,13 +150,13 @@ t.test("a cluster that was recovered under a new name does not hear the old one,
 t.test("what is meant for a member does not go out to another store", async (t) => {
   const replaced = configuration([member(1), member(2, "new"), member(3)]);
   const identities = identitiesOf(replaced);
-  t.equal(identities.mayHear(2), true, "who has not said yet who it is may be it");
+  t.equal(identities.maySendTo(2), true, "who has not said yet who it is may be it");
   identities.received(hello(2));
-  t.equal(identities.mayHear(2), false);
+  t.equal(identities.maySendTo(2), false);
   identities.received(hello(2, { storeId: "new" }));
-  t.equal(identities.mayHear(2), true);
+  t.equal(identities.maySendTo(2), true);
   identities.received(hello(4));
-  t.equal(identities.mayHear(4), true, "who departs is told so");
+  t.equal(identities.maySendTo(4), true, "who departs is told so");
 });
 
 t.test("a node finds itself in whichever hello names it, and waits otherwise", async (t) => {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { Dispatch } from "../../../../src/raft/replica/requests/dispatcher.js";
+import { Dispatcher } from "../../../../src/raft/replica/requests/dispatcher.js";
 import { Proposals } from "../../../../src/raft/replica/requests/proposals.js";
 import { SessionKeeper } from "../../../../src/raft/replica/requests/session.js";
 import type { Forward, ForwardRejected } from "../../../../src/raft/transport/transport.js";
@@ -152,12 +152,12 @@ t.test("a refusal that was meant for a node's former life refuses nothing of its
 const HEARTBEAT_MS = 50;
 
 /** A follower's dispatch with one command that a leader was sent before: that attempt may still act. */
-function withUncertainCommand(): { readonly dispatch: Dispatch; readonly forwards: Forward[] } {
+function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwards: Forward[] } {
   const forwards: Forward[] = [];
   const proposals = new Proposals({ retryMs: 10_000, firstId: 1 });
   const sessions = new SessionKeeper({ nodeId: 2, storeId: "s", nonce: "n", repeatMs: 10_000 });
   sessions.ownOutcomes({ opened: () => {}, settled: () => {} }).registered(5);
-  const dispatch = new Dispatch({
+  const dispatch = new Dispatcher({
     nodeId: 2,
     heartbeatMs: HEARTBEAT_MS,
     proposals,
