@@ -15,8 +15,8 @@ const SHRINK_RUNS_MAX = 600;
 /** Asked for at the start: in an hour the checkout may have moved on, what was loaded has not. */
 const COMMIT = commitName();
 
-/** What is told of a run. */
-type Told = Omit<RunOutcome, "trace">;
+/** The parts of a run's outcome that are printed. */
+type Printed = Omit<RunOutcome, "trace">;
 
 exitOnClosedOutput();
 await simulateCommand(async (options) => {
@@ -62,7 +62,7 @@ async function runMany(options: Options, subject: RunModule): Promise<number> {
   const cpuBefore = process.cpuUsage();
   const total = new Total(startedAt);
   let isInterrupted = false;
-  // What is under way ends, and what there was is told; a second one ends it at once.
+  // Ctrl-C finishes the running seeds and prints the totals. A second one exits at once.
   process.once("SIGINT", () => {
     isInterrupted = true;
   });
@@ -87,7 +87,7 @@ async function runMany(options: Options, subject: RunModule): Promise<number> {
   return total.failures === 0 ? 0 : 1;
 }
 
-function report({ plan, violation, simulatedMs, figures }: Told, options: Options): void {
+function report({ plan, violation, simulatedMs, figures }: Printed, options: Options): void {
   const what = violation === undefined ? "holds" : `FAILED at ${violation.atMs.toFixed(3)} ms`;
   print(`seed ${plan.seed} (${built(options)}, ${plan.nodeCount} nodes): ${what}`);
   if (violation === undefined) {
@@ -100,19 +100,19 @@ function report({ plan, violation, simulatedMs, figures }: Told, options: Option
   }
 }
 
-/** What ran: of a planted bug it must be clear that it was one. */
+/** Names the build, so that a mutant's run can't be mistaken for the product's. */
 function built({ mutant }: Options): string {
   return mutant === undefined ? `commit ${COMMIT}` : `commit ${COMMIT}, with bug ${mutant} planted`;
 }
 
-/** What decides over a run. */
+/** The options that reproduce a run. */
 function sameRun(seed: number, { nodes, mutant }: Options): string {
   const founders = nodes === undefined ? "" : ` --nodes ${nodes}`;
   const bug = mutant === undefined ? "" : ` --mutant "${mutant}"`;
   return `--seed ${seed}${founders}${bug}`;
 }
 
-async function printShrunk({ plan, violation }: Told, options: Options, { runPlan }: RunModule): Promise<void> {
+async function printShrunk({ plan, violation }: Printed, options: Options, { runPlan }: RunModule): Promise<void> {
   if (violation === undefined) return;
   const small = await shrink(plan, violation.checker, { runsMax: SHRINK_RUNS_MAX, runPlan });
   const { faults, operations } = small.plan;

@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { JOBS_MAX } from "./seed-runs.js";
 
-/** What `npm run simulate` is asked for. */
+/** The options of `npm run simulate`. */
 export interface Options {
   readonly seed?: number;
   readonly from: number;

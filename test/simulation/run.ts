@@ -44,7 +44,7 @@ export function runSeed(
   return runPlan(planRun({ seed, nodeCount: options.nodeCount }), { isTraced: options.isTraced ?? false });
 }
 
-/** What the clients saw, judged without knowing anything of the cluster. */
+/** Judges the clients' histories, without any knowledge of the cluster. */
 function judgeHistories(simulation: Simulation): void {
   for (const { name, ...history } of simulation.clients.histories.sorted()) {
     const verdict = judge(history);

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import type { RunOutcome } from "./run.js";
 
-/** What a run of many seeds keeps of one. */
+/** The summary that is kept of each seed. */
 export type SeedResult = Omit<RunOutcome, "plan" | "trace"> & {
   /** Only of a failing run: the others are many. */
   readonly plan: RunOutcome["plan"] | undefined;
@@ -15,7 +15,7 @@ export interface SeedRunner {
   close(): Promise<void>;
 }
 
-/** What a thread is asked for; it answers with a SeedResult. */
+/** A task for a worker thread, which answers with a SeedResult. */
 export interface SeedTask {
   readonly seed: number;
   readonly nodeCount: number | undefined;
@@ -41,7 +41,7 @@ export function runnerHere(runSeed: typeof import("./run.js").runSeed): SeedRunn
   };
 }
 
-/** In a thread of its own: a run shares nothing with another, so that where it runs makes no difference to it. */
+/** Runs seeds in a worker thread. Runs share nothing, so the results are the same. */
 export function runnerInThread(): SeedRunner {
   const worker = new Worker(new URL("./seed-worker.js", import.meta.url));
   return {

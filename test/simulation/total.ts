@@ -2,7 +2,7 @@ import type { SeedResult } from "./seed-runs.js";
 
 const PROGRESS_MS = 5000;
 
-/** What many runs add up to. */
+/** The totals of many runs. */
 export class Total {
   readonly #startedAt: number;
   #progressAt: number;

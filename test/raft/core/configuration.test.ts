@@ -19,7 +19,7 @@ t.test("a founding entry that another one replaces at the same index is told too
   const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1 });
   const [first, second] = [cluster.node(1), cluster.node(2)];
   cluster.timeOut(first);
-  // Node 1 wins with node 3, but its founding entry reaches nobody.
+  // Node 1 wins with node 3, but its first entry reaches no peer.
   while (first.core.roleName !== "leader") {
     for (const node of cluster.nodes) cluster.completeWrite(node);
     for (const message of [...cluster.take(1, 3), ...cluster.take(3, 1)]) cluster.deliver(message);
@@ -54,7 +54,7 @@ t.test("a configuration that is truncated is rolled back, and that is told", (t)
   });
   const [first, second] = [cluster.node(1), cluster.node(2)];
   const founding = first.core.configuration;
-  // Of an older leader, never committed: a command before the configuration, as after an import.
+  // An older leader's uncommitted entries: a command before the configuration, as after an import.
   const message = { type: "appendRequest", from: 2, to: 1, term: 3, leaderCommit: 0, round: 1 } as const;
   const command = { kind: "command", payload: new Uint8Array() } as const;
   cluster.deliver({

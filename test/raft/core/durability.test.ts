@@ -73,7 +73,7 @@ t.test("a commit that was heard in a term that is not on disk yet is not applied
   cluster.crash(bystander, "lost");
   cluster.start(bystander);
   t.ok(bystander.core.term < leader.core.term, "the term was lost");
-  // What the deposed leader says now is of a later term than any that node 5 knows.
+  // The deposed leader's next messages have a later term than any that node 5 knows.
   cluster.mail = [];
   timeOut(deposed);
   t.equal(deposed.core.roleName, "leader", "it does not know yet");

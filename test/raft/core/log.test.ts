@@ -34,8 +34,8 @@ function configurationWith(ids: readonly number[], name: string): Configuration 
   return { clusterId: name, members: ids.map((id) => memberOf(id, "voter")) };
 }
 
-/** The same log as plain arrays that are gone through from end to end for every answer. */
-class DumbLog {
+/** A reference log of plain arrays, scanned in full for every query. */
+class ReferenceLog {
   base: Position;
   baseConfiguration = BASE;
   entries: Entry[] = [];
@@ -66,7 +66,7 @@ class DumbLog {
 
 function append(
   log: RaftLog,
-  model: DumbLog,
+  model: ReferenceLog,
   step: { readonly termStep: number; readonly size: number; readonly members: readonly number[] },
 ): void {
   const index = model.base.index + model.entries.length + 1;
@@ -83,9 +83,12 @@ function append(
   model.entries.push(entry);
 }
 
-function play(operations: readonly Operation[], base: Position): { readonly log: RaftLog; readonly model: DumbLog } {
+function play(
+  operations: readonly Operation[],
+  base: Position,
+): { readonly log: RaftLog; readonly model: ReferenceLog } {
   const log = emptyLog(base);
-  const model = new DumbLog(base);
+  const model = new ReferenceLog(base);
   for (const step of operations) {
     const { length } = model.entries;
     if (step.kind === "append") append(log, model, step);

@@ -31,7 +31,7 @@ interface LeaderLog {
 /** Returns whether the event did what it may do. */
 function happen(progress: Progress, leader: LeaderLog, happening: Event): boolean {
   const at = (part: number, limit: number) => Math.floor((part / 100) * limit);
-  // What a leader does at the end of each of its turns.
+  // The leader does this at the end of each turn.
   if (progress.nextIndex <= progress.floor(leader.baseIndex)) progress.awaitSnapshot();
   switch (happening.kind) {
     case "append":
@@ -47,7 +47,7 @@ function happen(progress: Progress, leader: LeaderLog, happening: Event): boolea
     }
     case "match":
       progress.matched(at(happening.part, leader.lastIndex), leader.baseIndex);
-      // Who waits for a snapshot goes on waiting until it is there.
+      // A peer stays in snapshot mode until it has the snapshot.
       return progress.mode !== "snapshot" || progress.nextIndex <= progress.floor(leader.baseIndex);
     case "conflict": {
       const rejected = at(happening.rejected, leader.lastIndex);

@@ -322,7 +322,7 @@ function patienceOfVoter(writeMs: number): number {
   return core.nextDeadline - writeMs;
 }
 
-// Found by the simulator (seed 3826): the candidate was gone, and nobody else could win.
+// Found by the simulator (seed 3826): the candidate was gone, and no other node could win.
 t.test("a voter whose disk hung for once soon stands itself", (t) => {
   const patienceMs = patienceOfVoter(700);
   t.ok(patienceMs >= 100, "the candidate gets the time to say that it leads");

@@ -1,7 +1,7 @@
 import t from "tap";
 import { CoreCluster } from "./harness/cluster.js";
 
-/** Three nodes, founded, and node 1 leads term 1. */
+/** A cluster of three in which node 1 leads term 1. */
 function ledByFirst(): CoreCluster {
   const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
   cluster.timeOut(cluster.node(1));

@@ -75,7 +75,7 @@ function appended(prev: Position, entries: readonly Entry[], request: Partial<Ap
   };
 }
 
-/** What the next write says, and that it is on disk. */
+/** Takes the next write and reports it as durable. */
 function written(core: RaftCore): LogWrite | undefined {
   const write = core.takeWrite();
   if (write !== undefined) core.persisted(write.ticket, 1);

@@ -5,7 +5,7 @@ import type { PeerStatus } from "../../../src/raft/transport/transport.js";
 import { Load } from "./harness/load.js";
 import { VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
-// Two nodes that applied the same hold the same, or somebody hears of it.
+// Nodes that applied the same entries have the same state, or raise an alarm.
 
 const DAY_MS = 86_400_000;
 

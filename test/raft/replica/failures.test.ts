@@ -1,7 +1,7 @@
 import t from "tap";
 import { type Answer, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
-// What ends a node, and that nothing is promised after it.
+// The failures that end a node, after which it must promise nothing.
 
 const FULL = new Error("no space left on device");
 
@@ -23,7 +23,7 @@ t.test(
         sent.push(from);
         return messages;
       };
-      // What left before the failure is still on its way.
+      // Messages sent before the failure are still in flight.
       cluster.time.advance(1);
       sent.length = 0;
       answers.push(leader.propose("after"));
@@ -129,7 +129,7 @@ const breaks: readonly {
       const core = node.replica?.core;
       if (core === undefined) throw new Error("the node has no core");
       const { term, lastIndex, commitIndex } = core;
-      // Nobody but this node leads its term: to hear of another leader breaks Election Safety.
+      // A message from another leader of this node's term violates Election Safety.
       cluster.filter = (from, to, messages) => {
         if (to !== node.id) return messages;
         const prev = { prevLogIndex: lastIndex, prevLogTerm: term };
@@ -219,7 +219,7 @@ for (const { where, happen } of breaks) {
       // A broken invariant leaves the test's `fatal` as it came; anything else is none of its business.
       if (error !== node.failure) throw error;
     }
-    // What left before the failure is still on its way.
+    // Messages sent before the failure are still in flight.
     cluster.time.advance(1);
     const sent: string[] = [];
     cluster.filter = (from, _to, messages) => {

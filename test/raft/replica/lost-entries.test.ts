@@ -4,7 +4,7 @@ import { MemoryStateDisks } from "../../../src/raft/storage/memory/generations.j
 import { clusterOf, SMALL } from "./harness/lagging-node.js";
 import { VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
-/** The disk as it is now: what somebody may put back later. */
+/** A copy of the disk, for rolling it back later. */
 function copyOf(disk: MemoryDisk): MemoryDisk {
   const copy = new MemoryDisk();
   copy.apply(disk.rows({ gte: "", lt: "\x7f" }).map(([key, value]) => ({ type: "put", key, value })));
@@ -49,7 +49,7 @@ t.test(
     const [behind, other] = cluster.followers;
     await behind?.crash();
     drawsOf(cluster, leader, 20);
-    // The old leader writes what nobody else gets, and has to take it back.
+    // The old leader writes entries that no follower gets, and must truncate them.
     for (const node of [behind, other]) if (node !== undefined) cluster.network.cut(leader.id, node.id);
     leader.propose("never committed");
     await behind?.start();

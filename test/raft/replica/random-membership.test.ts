@@ -3,8 +3,8 @@ import type { ChangeMembersRequest } from "../../../src/raft/transport/transport
 import { Load } from "./harness/load.js";
 import { VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
-// The life of a cluster, drawn by lot: members come, go and come back, die and are wiped, logs are cut,
-// transfers break. Whatever happens, what was answered stands in its place, once, and in the end all is well.
+// Random histories: members join, leave, crash and are wiped, logs are compacted, and transfers break. Every answered
+// command must appear once and in its place, and the cluster must recover.
 
 const IDS_MAX = 6;
 
@@ -70,7 +70,7 @@ class Life {
     } else if (this.live.length > 0) this.load.run(this.live, 1 + this.below(30), this.below(20));
   }
 
-  /** An empty node asks to be let in. */
+  /** An empty node asks to join. */
   async join(): Promise<void> {
     if (this.cluster.nodes.length >= IDS_MAX) return;
     const node = this.cluster.joiner(this.cluster.nodes.length + 1);
@@ -78,7 +78,7 @@ class Life {
     this.ask({ kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address });
   }
 
-  /** A node that is no member begins anew. */
+  /** Wipes a node that isn't a member. */
   async replace(node: VirtualNode): Promise<void> {
     await node.crash();
     node.wipe();
@@ -106,7 +106,7 @@ class Life {
     for (const node of this.down) await node.start();
     const members = () => this.live.filter((node) => this.isMember(node));
     this.cluster.time.until(() => this.unanswered === 0);
-    // Wiped just when it was let in: nobody has that store any more.
+    // The node was wiped just as it was added, so that store no longer exists.
     for (const { id, storeId } of this.members) {
       if (this.cluster.node(id).storeId !== storeId) this.cluster.changed({ kind: "remove", nodeId: id });
     }

@@ -263,7 +263,7 @@ t.test("an overtaken leader asks one after the other until one takes over", asyn
   const { leader, followers } = cluster;
   leader.syncMs = 60_000;
   const deaf = new Set<number>();
-  // Whoever is asked first never hears of it.
+  // The first target never gets the request.
   cluster.filter = (from, to, messages) => {
     const isAsked = from === leader.id && messages.some(({ type }) => type === "timeoutNow");
     if (isAsked && deaf.size === 0) deaf.add(to);

@@ -7,7 +7,7 @@ export class CommittedLog {
   readonly #report: ReportViolation;
   /** Term of every committed entry; [0] belongs to entry 1. */
   readonly #terms: Term[] = [];
-  /** In which term each was committed: whoever leads in a later one holds it. */
+  /** The term in which each entry was committed. Leaders of later terms must hold it. */
   readonly #committedIn: Term[] = [];
   /** Everything that was ever on its way to some disk. */
   readonly #entries = new Map<number, Entry>();
@@ -24,12 +24,12 @@ export class CommittedLog {
     return this.#terms.length;
   }
 
-  /** The newest that has committed; before any, the one that the cluster was founded with. */
+  /** The newest committed configuration, or the initial one. */
   get configuration(): Configuration | undefined {
     return this.#configurations.at(-1)?.configuration;
   }
 
-  /** Of all that ever were members. */
+  /** The highest id that any member ever had. */
   get highestId(): NodeId {
     return Math.max(
       0,
@@ -82,7 +82,10 @@ export class CommittedLog {
     return term === undefined ? undefined : this.#entries.get(keyOf(index, term));
   }
 
-  /** Somebody takes the next entry for committed. @param inTerm the leader's, who is the first to say so */
+  /**
+   * Records that a node considers the next entry committed. @param inTerm the term of the leader, which is the first to
+   * know
+   */
   commit(term: Term, inTerm: Term): void {
     this.#terms.push(term);
     this.#committedIn.push(inTerm);

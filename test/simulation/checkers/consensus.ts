@@ -5,7 +5,7 @@ import { quorumOf, type Stores, votersOf } from "./stores.js";
 import type { ReportViolation } from "./violation.js";
 import type { WatchedNode } from "./watched-node.js";
 
-/** What a node was like after its last step. */
+/** A node's state after its last step. */
 interface Seen {
   core: RaftCore | undefined;
   term: Term;
@@ -29,7 +29,7 @@ export class Consensus {
   readonly #report: ReportViolation;
   readonly #seen = new Map<NodeId, Seen>();
   readonly #leaders = new Map<Term, NodeId>();
-  /** What precedes the entry of that index and term, wherever it is. */
+  /** The previous entry's term, for each index and term on any node. */
   readonly #previousTerms = new Map<number, Term>();
 
   constructor(committed: CommittedLog, stores: Stores, report: ReportViolation) {
@@ -119,7 +119,7 @@ export class Consensus {
     const { term, log, role, commitIndex } = core.state;
     if (role.name !== "leader") return;
     const { configuration, configurationIndex: index } = log;
-    // What was in force at a new base is no change.
+    // The configuration at a new base isn't a change.
     if (index === role.openingIndex || index === log.base.index) return;
     if (seen.configurationIndex > commitIndex) {
       const text = `leader n${id} changes the membership at ${index}, though its change at ${seen.configurationIndex} has not committed`;
@@ -162,7 +162,7 @@ export class Consensus {
     }
   }
 
-  /** Committed means durable on a majority of the voters' stores, whatever anybody believes. */
+  /** Checks that a committed entry is durable on a majority of the voters' stores, whatever the nodes believe. */
   #checkMajority(id: NodeId, core: RaftCore, inForce: readonly Configuration[]): void {
     const { log, commitIndex: index } = core.state;
     const term = log.term(index) ?? 0;

@@ -11,8 +11,8 @@ import type {
 import type { LogRecovery } from "../../../src/raft/storage/log-store.js";
 
 /**
- * What one store holds for certain, kept by the simulator beside the real one and never read by the
- * product: what promises and recoveries are judged by. It outlives the store, whose disk may be wiped.
+ * The simulator's own record of what a store holds durably, by which promises and recoveries are judged. The product
+ * never reads it, and it survives a wipe.
  */
 export class DurableLog {
   hardState: HardState = { term: 0, votedFor: undefined };
@@ -20,7 +20,7 @@ export class DurableLog {
   base: Position = { index: 0, term: 0 };
   /** Which of the node's states is in force. */
   stateGeneration = 0;
-  /** Whom it ever voted for. */
+  /** The store's vote in each term. */
   readonly votes = new Map<Term, NodeId>();
   /** The write in flight, which a crash may or may not have made durable. */
   inFlight: LogWrite | undefined;

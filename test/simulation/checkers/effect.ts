@@ -1,7 +1,7 @@
 import type { Command } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 
-/** What one command did, as the first node that applied it saw it. */
+/** The effect of one command, as seen by the first node that applied it. */
 export interface Effect {
   readonly attempt: string;
   readonly command: Command;
@@ -13,6 +13,6 @@ export interface Effect {
   readonly place: string;
   /** The entry's, ms. */
   readonly time: number;
-  /** What the cluster decided by there (src/raft/state-machine/feature-levels.ts). */
+  /** The feature level at that entry (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
 }

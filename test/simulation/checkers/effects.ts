@@ -12,8 +12,8 @@ import { SeriesModel } from "./models/series.js";
 import type { ReportViolation } from "./violation.js";
 
 /**
- * What commands did, over all nodes and lives: everywhere the same, each attempt at most once, and
- * by the rules of numbering as an independent model has them.
+ * Checks the effects of commands across all nodes and restarts: they are the same everywhere, happen at most once, and
+ * match an independent model of the numbering rules.
  */
 export class Effects {
   readonly #report: ReportViolation;

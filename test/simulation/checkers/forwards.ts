@@ -4,13 +4,12 @@ import type { ReportViolation } from "./violation.js";
 import type { WatchedNode } from "./watched-node.js";
 
 /**
- * A node forwards what its own callers asked for, and nothing else: two that pass forwards on, each taking the other for
- * the leader, would send them around for ever. Groups carry the session of the store that packed them,
- * so equal bytes are the same group.
+ * Checks that a node only forwards its own callers' commands. Two nodes that each take the other for the leader would
+ * otherwise pass a group around forever. A group carries its origin's session, so equal bytes mean the same group.
  */
 export class Forwards {
   readonly #report: ReportViolation;
-  /** Who sent the group first. */
+  /** The node that first sent each group. */
   readonly #origins = new Map<string, NodeId>();
 
   constructor(report: ReportViolation) {

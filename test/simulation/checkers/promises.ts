@@ -6,7 +6,7 @@ import type { WatchedNode } from "./watched-node.js";
 /** No message promises what is not on its sender's disk (§3.8); no node votes twice in a term. */
 export class Promises {
   readonly #report: ReportViolation;
-  /** Whom each store was seen voting for, by term, over all lives of its node. */
+  /** Each store's vote by term, across restarts. */
   readonly #votes = new Map<string, Map<Term, NodeId>>();
 
   constructor(report: ReportViolation) {

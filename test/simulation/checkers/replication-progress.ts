@@ -4,7 +4,7 @@ import type { Stores } from "./stores.js";
 import type { ReportViolation } from "./violation.js";
 import type { WatchedNode } from "./watched-node.js";
 
-/** What a leader believes of its peers' logs never shrinks within its term, and is true of their stores. */
+/** Checks that a leader's match indexes never decrease within its term, and are true of the peers' stores. */
 export class ReplicationProgress {
   readonly #stores: Stores;
   readonly #report: ReportViolation;

@@ -14,7 +14,7 @@ export class StateRows {
   readonly #report: ReportViolation;
   /** The header row by its applied index: sessions, time, the journal's head. */
   readonly #headers = new Map<number, Uint8Array>();
-  /** Of all rows, by the applied index of the checkpoint that they are. */
+  /** The hash of all rows, by the checkpoint's applied index. */
   readonly #hashes = new Map<number, string>();
 
   constructor(report: ReportViolation) {
@@ -30,7 +30,7 @@ export class StateRows {
     }
   }
 
-  /** Somebody reads the rows of a checkpoint, or puts such rows in force: at one index they are the same. */
+  /** Checks that all checkpoints at one index have the same rows. */
   checkpoint(id: NodeId, rows: readonly DiskRow[]): void {
     const index = appliedIndexIn(rows);
     const hash = hashOf(rows);
@@ -46,7 +46,7 @@ export class StateRows {
     if (this.#hashes.has(appliedIndexIn(rows))) this.checkpoint(id, rows);
   }
 
-  /** Rows that came with a snapshot: the very rows of somebody's checkpoint. Returns up to where they reach. */
+  /** Checks that a snapshot's rows are exactly those of some node's checkpoint. Returns its index. */
   installed(id: NodeId, rows: readonly DiskRow[]): number {
     const index = appliedIndexIn(rows);
     if (this.#hashes.has(index)) this.checkpoint(id, rows);

@@ -1,7 +1,7 @@
 import type { Configuration, Member, Position } from "../../../src/raft/core/types.js";
 import type { DurableLog } from "./durable-log.js";
 
-/** Every store that there ever was: who counts is a store, and not whoever runs under a node's id now. */
+/** Every store that ever existed. Majorities consist of stores, not of node ids. */
 export class Stores {
   readonly #byId = new Map<string, DurableLog>();
 

@@ -1,6 +1,6 @@
-/** What a checker found; a run ends with the first. */
+/** A checker's finding. The first one ends the run. */
 export interface Violation {
-  /** The checker's name: a mutant is caught by somebody. */
+  /** The checker's name, for the table of mutants. */
   readonly checker: string;
   readonly message: string;
 }

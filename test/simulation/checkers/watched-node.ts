@@ -5,7 +5,7 @@ import type { DurableLog } from "./durable-log.js";
 /** One node as the checkers see it. */
 export interface WatchedNode {
   readonly id: NodeId;
-  /** Of the store that its data directory holds now; "" before it was ever opened. */
+  /** The id of the store in the node's directory; "" until it is first opened. */
   readonly storeId: string;
   /** Undefined while the node is down or no member. */
   readonly core: RaftCore | undefined;

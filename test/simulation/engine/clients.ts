@@ -35,7 +35,7 @@ const PATIENCE_MS = 2500;
 const FIRST_EXTRA_ID = 500_000;
 const EXTRA_CLIENT = 50;
 
-/** What callers do: they call some node, give up now and then, and repeat what may be repeated. */
+/** The simulated clients. They call any node, sometimes give up, and retry where that is safe. */
 export class Clients {
   readonly #world: World;
   readonly #open = new Map<string, Attempt>();
@@ -50,7 +50,7 @@ export class Clients {
   #nextExtraId = FIRST_EXTRA_ID;
   #hasNewAnswer = false;
   #repeats = true;
-  #doors: readonly number[] = [];
+  #targets: readonly number[] = [];
 
   constructor(world: World) {
     this.#world = world;
@@ -66,14 +66,14 @@ export class Clients {
     });
   }
 
-  /** From now on nobody calls again on his own. */
+  /** Stops all retries. */
   stopRepeating(): void {
     this.#repeats = false;
   }
 
-  /** Whoever calls again turns to one of these, ascending; to anybody while there are none. */
-  callAgainAt(doors: readonly number[]): void {
-    this.#doors = doors;
+  /** Sends retries to these nodes, in ascending order; to any node if the list is empty. */
+  callAgainAt(targets: readonly number[]): void {
+    this.#targets = targets;
   }
 
   /** Whether the call did what it asked for, and its client knows. */
@@ -81,7 +81,7 @@ export class Clients {
     return this.#answered.has(id);
   }
 
-  /** Whether the sequence can be drawn from; if not, somebody now sees to it. */
+  /** Whether the sequence is ready for draws. If not, a client starts setting it up. */
   prepares(step: Pick<OperationStep, "prefix" | "node" | "client" | "atMs">): boolean {
     const isReady = this.#setup.isReady(step.prefix);
     if (!isReady) this.#setup.begin(step);
@@ -117,7 +117,7 @@ export class Clients {
     });
   }
 
-  /** @param doorNumber of the node to call, if that is a member */
+  /** @param nodeNumber of the node to call, if that is a member */
   drawAt(node: number): void {
     this.perform({
       id: this.#nextExtraId++,
@@ -133,10 +133,10 @@ export class Clients {
     });
   }
 
-  #attempt(step: OperationStep, number: number, doorNumber: number): void {
+  #attempt(step: OperationStep, number: number, nodeNumber: number): void {
     const { queue, trace, clientRandom } = this.#world;
     const id = `o${step.id}.${number}`;
-    const node = this.#world.door(doorNumber);
+    const node = this.#world.nodeAt(nodeNumber);
     const attempt: Attempt = { id, step, number, node: node.id, invoked: queue.nowMs, isEnded: false, isClosed: false };
     trace?.note(
       `c${step.client}`,
@@ -243,13 +243,13 @@ export class Clients {
 
   #repeatLater({ step, node, number }: Attempt): void {
     const { clientRandom, nodes } = this.#world;
-    const next = this.#doors.find((id) => id > node) ?? this.#doors[0] ?? (node % nodes.length) + 1;
+    const next = this.#targets.find((id) => id > node) ?? this.#targets[0] ?? (node % nodes.length) + 1;
     this.#world.later(clientRandom.between(20, 400), () => {
       if (this.#repeats) this.#attempt(step, number + 1, next);
     });
   }
 
-  /** Connections to it broke: nobody knows what became of the calls. */
+  /** Marks the calls to a crashed node as having an unknown outcome. */
   nodeCrashed(node: number): void {
     this.#reads.nodeCrashed(node);
     for (const attempt of this.#open.values()) {

@@ -2,7 +2,7 @@ import type { DiskOperation, DiskRow } from "../../../src/raft/storage/disk.js";
 import type { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import type { Random } from "./random.js";
 
-/** What became of the write in flight when its process died: all, nothing, or some of its rows. */
+/** How much of the write in flight survives a crash: all, none, or some of its rows. */
 export type CrashOutcome = "durable" | "lost" | "torn";
 
 const ALL = { gte: "", lt: "\uffff" } as const;
@@ -24,7 +24,7 @@ export function crashDisk(disk: MemoryDisk, outcome: CrashOutcome, random: Rando
   return reverted.length > 0;
 }
 
-/** What undoes the difference between the rows before and the rows now. */
+/** The writes that restore the earlier rows. */
 function differences(before: ReadonlyMap<string, Buffer>, disk: MemoryDisk): DiskOperation[] {
   const undo: DiskOperation[] = [];
   const now = new Map(allRows(disk));

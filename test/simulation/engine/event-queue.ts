@@ -1,4 +1,4 @@
-/** What an event is to the node it happens at: after a pause, timers come first, then input. */
+/** The kind of an event. After a pause, timers run first, then input. */
 export type EventKind = "timer" | "input" | "world";
 
 /** Whose event it is: it takes place in the life that it was meant for, or not at all. */

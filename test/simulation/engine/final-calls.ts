@@ -29,7 +29,7 @@ export class FinalCalls {
     this.#simulation.clients.perform(step);
   }
 
-  /** From now on every series is to draw, as soon as it can. */
+  /** Draws from every series as soon as possible. */
   drawFromAll(): void {
     this.#missing = new Set(DRAWING);
     this.drawMissing();
@@ -66,7 +66,7 @@ export class FinalCalls {
     }
   }
 
-  /** Once nothing waits any more: whoever still serves has answered. */
+  /** Checks that every node that still serves has answered its read. */
   checkReads(): void {
     const members = this.#simulation.serving();
     for (const [id, node] of this.#reads) {

@@ -22,13 +22,15 @@ export interface NamedHistory extends SeriesHistory {
   readonly name: string;
 }
 
-/** What clients saw, sorted by series when all is over: where a draw without an answer went is not known before. */
+/**
+ * Collects what clients saw, and sorts it by series at the end. Only then is the series of an unanswered draw known.
+ */
 export class Histories {
   readonly #plan: Plan;
   /** By prefix and then by what makes attempts one draw. */
   readonly #draws = new Map<string, Map<string, Attempt[]>>();
   readonly #others = new Map<string, Located[]>();
-  /** What a series that changes its step had reached before anybody else drew from it. */
+  /** The counter that a series with a changing step had reached after its setup. */
   readonly #bases = new Map<string, number>();
 
   constructor(plan: Plan) {
@@ -41,7 +43,7 @@ export class Histories {
 
   command(step: OperationStep, attemptId: string, outcome: Outcome, times: Times): void {
     const { prefix, kind, settings } = step;
-    // What the domain refused changed nothing.
+    // A rejected command changed nothing.
     const fate = outcome.kind === "refused" ? ({ kind: "notExecuted" } as const) : outcome;
     if (kind === "draw" || kind === "batch") {
       if (fate.kind !== "reset" && fate.kind !== "done") this.#draw({ attemptId, step, outcome: fate, ...times });
@@ -59,7 +61,7 @@ export class Histories {
   #draw(attempt: Attempt): void {
     const { step, attemptId } = attempt;
     const { documentRef, count } = step.settings;
-    // A document has its numbers for ever, whoever asks and whatever its date, if he asks for as many.
+    // A document keeps its numbers forever, for any caller and date, as long as the count is the same.
     const document = documentRef === "" ? "" : `${documentRef} ${count}`;
     const id = document || step.key || attemptId;
     const draws = this.#draws.get(step.prefix) ?? new Map<string, Attempt[]>();
@@ -104,14 +106,14 @@ export class Histories {
     }));
   }
 
-  /** The attempts at one draw as the judge takes them; without a period where nobody can tell. */
+  /** The attempts at one draw, in the judge's format. The period is omitted if it can't be known. */
   #told(id: string, attempts: readonly Attempt[]): (Operation & { readonly period: string | undefined })[] {
     const period = periodOf(attempts);
     const step = attempts[0]?.step;
     // A reset that is forced to repeat numbers ends what keys and documents remember.
     const isForgettable = step?.prefix === FORCED || (this.#plan.keysExpire && step?.settings["documentRef"] === "");
     if (!isForgettable) return attempts.map((attempt) => ({ ...asDraw(id, attempt), period }));
-    // What was forgotten may have drawn again: the draw's own name tells which was which.
+    // A forgotten key may have drawn again. The message id tells the draws apart.
     const invoked = Math.min(...attempts.map((attempt) => attempt.invoked));
     return attempts.map((attempt) => {
       const { outcome, attemptId } = attempt;
@@ -125,7 +127,7 @@ function asDraw(id: string, { step, outcome, invoked, returned }: Attempt): Oper
   return { kind: "draw", id, count: Number(step.settings["count"]), outcome, invoked, returned };
 }
 
-/** Of all attempts at one draw. */
+/** The period of all attempts at one draw. */
 function periodOf(attempts: readonly Attempt[]): string | undefined {
   for (const { outcome } of attempts) if (outcome.kind === "drawn") return outcome.period;
   const [place, ...others] = new Set(attempts.map(placeOf));
@@ -133,7 +135,7 @@ function periodOf(attempts: readonly Attempt[]): string | undefined {
   return others.length === 0 ? place : undefined;
 }
 
-/** Where an attempt went that nobody answered; undefined if only the cluster's clock knows. */
+/** The series of an unanswered attempt; undefined if it depends on the cluster's clock. */
 function placeOf({ step }: Attempt): string | undefined {
   if (!isPeriodic(step.prefix)) return "";
   const date = String(step.settings["documentDate"]);

@@ -9,7 +9,7 @@ import type { Trace } from "./trace/trace.js";
 
 /** How one direction between two nodes behaves now. */
 export interface LinkWeather {
-  /** Nothing gets through, and nobody is told. */
+  /** All messages are dropped silently. */
   blocked: boolean;
   /** Probabilities per frame, or per Raft message where they are reordered. */
   loss: number;
@@ -23,7 +23,7 @@ export interface LinkWeather {
 /** One stream between two nodes. */
 interface Stream {
   open: boolean;
-  /** Who was told of it. */
+  /** The nodes that were notified of the stream. */
   readonly announced: Set<NodeId>;
   /** A hello got lost in it: only a new stream brings another. */
   lostHello: boolean;
@@ -47,7 +47,7 @@ interface Link {
 const RECONNECT_MS = 5;
 /** After so long without a stream the node with the lower id dials, too. */
 const DIAL_PATIENCE_MS = 2000;
-/** All of them: the compiler asks for a new one. */
+/** All Raft message types. The compiler rejects a missing one. */
 const RAFT_MESSAGES: Readonly<Record<RaftMessage["type"], true>> = {
   voteRequest: true,
   voteReply: true,
@@ -90,7 +90,7 @@ export class SimulatedNetwork {
       defer: (callback, from, to) => this.#carryChunk(callback, from, to),
       reaches: (from, to) => {
         const { blocked, loss } = this.weather(from, to);
-        // What a calm link loses, the stream repeats; a rough one breaks it.
+        // A calm link retransmits what it loses. On a rough one, a loss breaks the stream.
         const mayBreak = this.#isBreakingStreams && loss > this.#calm.loss;
         return !blocked && !(mayBreak && this.#random.chance(loss));
       },
@@ -137,7 +137,7 @@ export class SimulatedNetwork {
     return wasUnreliable;
   }
 
-  /** Every direction as it was at first; streams that lost a hello begin anew. */
+  /** Restores the link's initial weather. Streams that lost a hello reconnect. */
   calmDown(from: NodeId, to: NodeId): void {
     Object.assign(this.#link(from, to).weather, this.#calm);
     const stream = this.#streams.get(pairOf(from, to));
@@ -168,7 +168,7 @@ export class SimulatedNetwork {
     this.#connectLater(one, other);
   }
 
-  /** Links that are rough for ever lose messages for ever, but no stream of a snapshot breaks each time that it is tried. */
+  /** Stops breaking snapshot streams, which would never complete on a link that stays rough. */
   breakNoStreams(): void {
     this.#isBreakingStreams = false;
   }
@@ -200,8 +200,7 @@ export class SimulatedNetwork {
   }
 
   /**
-   * The node with the higher id dials those it has as peers; whoever is called answers. Where it does not know the other,
-   * that one dials when it has waited for long.
+   * Connects two nodes. The higher id dials its peers. If it doesn't know the other node, that one dials after a delay.
    */
   #connect(one: NodeId, other: NodeId, hasWaited = false): void {
     const pair = pairOf(one, other);
@@ -322,7 +321,7 @@ export class SimulatedNetwork {
     this.#queue.schedule(delayMs + this.#random.unit() * jitterMs, "input", target?.time, callback);
   }
 
-  /** Another store runs under its id: whoever speaks for a store, speaks on a stream of its own. */
+  /** Whether another store now runs under the id. Each store has its own stream. */
   #isReplaced({ id, storeId }: Endpoint): boolean {
     const now = this.#endpoints.get(id);
     return now !== undefined && now.storeId !== storeId;

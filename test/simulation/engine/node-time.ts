@@ -4,16 +4,15 @@ import type { EventOwner, EventQueue, SimulatedEvent } from "./event-queue.js";
 /** A timer never fires early, whatever its clock's rate does to the last digit. */
 const TIMER_SLACK_MS = 0.001;
 
-/** What all wall clocks of a run go by: they can be set together. */
+/** The shared origin of all wall clocks in a run, so that they can be set together. */
 export interface Calendar {
-  /** Of the beginning of the run, in ms since 1970, as it is thought to have been now. */
+  /** The wall time at the start of the run, in ms since 1970, including later jumps. */
   originMs: number;
 }
 
 /**
- * One node's clocks, timers and event loop. What was scheduled before a crash never runs after it;
- * what happens during a pause waits, and when the node goes on its late timers come first, then
- * what its sockets and its disk hold, then what was put off until input was read.
+ * One node's clocks, timers and event loop. A crash cancels everything that was scheduled. After a pause, late timers
+ * run first, then input from sockets and disk, then the callbacks that waited for input.
  */
 export class NodeTime implements Clock, Timers, EventOwner {
   readonly #queue: EventQueue;
@@ -96,14 +95,14 @@ export class NodeTime implements Clock, Timers, EventOwner {
     this.#afterInput = [];
   }
 
-  /** As SIGSTOP: nothing runs; the kernel goes on taking in what arrives. */
+  /** Like SIGSTOP: nothing runs, but the kernel keeps buffering input. */
   pause(): void {
     this.#waiting ??= [];
   }
 
   /**
-   * Whether a leader of at least that term was heard lately, though its words were not read yet. Late ones of a stream that
-   * has ended do not count: nobody believes them before the peer has said who it is.
+   * Whether a recent heartbeat of at least that term is waiting to be read. Those of a closed stream don't count,
+   * because they are ignored until the next hello.
    */
   isHeartbeatWaiting(term: number, withinMs: number): boolean {
     const oldestMs = this.#queue.nowMs - withinMs / 2;

@@ -5,12 +5,12 @@ import { quorumOf, votersOf } from "../checkers/stores.js";
 import type { SimulatedNode } from "./simulated-node.js";
 import type { ClusterOperators, World, WorldNode } from "./world.js";
 
-/** What operators need of the simulation beside what everybody sees. */
-export interface Grounds extends World {
+/** The parts of the simulation that operators need in addition to the World. */
+export interface OperatorWorld extends World {
   readonly nodes: readonly SimulatedNode[];
   serving(): readonly SimulatedNode[];
   node(id: NodeId): SimulatedNode;
-  door(number: number): SimulatedNode;
+  nodeAt(number: number): SimulatedNode;
   /** Another node, or one that was there before. */
   place(id: NodeId): SimulatedNode;
 }
@@ -18,34 +18,34 @@ export interface Grounds extends World {
 /** Members at one time at most. */
 const MEMBERS_MAX = 7;
 const NODES_MAX = 12;
-/** Nobody waits longer for an answer that may have died with its node. */
+/** The timeout for a reply, which may have been lost in a crash. */
 const ANSWER_MS = 6000;
 const PATIENCE_MS = 9000;
 /** In a cluster that is well all must be had in the end: a node that comes in again fetches megabytes over a slow link first. */
-const PEACE_PATIENCE_MS = 60_000;
+const HEALED_PATIENCE_MS = 60_000;
 
 /** How a request is asked for, again and again. */
 interface Attempt {
   readonly endsAtMs: number;
-  /** Of a cluster that is well; all else is asked in chaos only. */
-  readonly isPeace: boolean;
+  /** The request is made after healing. All others are only made during the chaos. */
+  readonly isHealed: boolean;
   readonly leader: NodeId | undefined;
 }
 
 /**
- * Those who change who belongs to the cluster. They ask some node, follow its word of who leads, ask
- * again when they are refused or hear nothing, and give up after a while. One of them at a time minds a node.
+ * Simulated operators who change the membership. They ask any node, follow redirects, retry after refusals and
+ * timeouts, and eventually give up. Only one works on a node at a time.
  */
 export class Operators implements ClusterOperators {
-  readonly #world: Grounds;
-  readonly #minded = new Set<NodeId>();
-  /** Those whose removal is asked for: they may be gone at any time. */
+  readonly #world: OperatorWorld;
+  readonly #inProgress = new Set<NodeId>();
+  /** Nodes whose removal was requested, and may happen at any time. */
   readonly #leaving = new Set<NodeId>();
-  /** Those whose vote is asked for: they may count at any time. */
-  readonly #rising = new Set<NodeId>();
+  /** Nodes whose promotion was requested, and may happen at any time. */
+  readonly #promoting = new Set<NodeId>();
   #growing = 0;
 
-  constructor(world: Grounds) {
+  constructor(world: OperatorWorld) {
     this.#world = world;
   }
 
@@ -53,8 +53,8 @@ export class Operators implements ClusterOperators {
     return this.#leaving.has(id);
   }
 
-  isRising({ id }: { readonly id: NodeId }): boolean {
-    return this.#rising.has(id);
+  isPromoting({ id }: { readonly id: NodeId }): boolean {
+    return this.#promoting.has(id);
   }
 
   grow(settings: { readonly isVoter: boolean; readonly reusesId: boolean; readonly assignsId: boolean }): void {
@@ -62,20 +62,20 @@ export class Operators implements ClusterOperators {
     if (members === undefined || members.length + this.#growing >= MEMBERS_MAX) return;
     const id = this.#freeId(settings.reusesId);
     if (id === undefined) return;
-    this.#minded.add(id);
+    this.#inProgress.add(id);
     this.#growing++;
     const over = () => {
       this.#growing--;
-      this.#minded.delete(id);
+      this.#inProgress.delete(id);
     };
     this.#join(this.#world.place(id), settings, over);
   }
 
-  /** Of a node that was switched off, or one that never was. */
+  /** The id of a node that was switched off, or a new one. */
   #freeId(reusesId: boolean): NodeId | undefined {
     const { nodes, committed } = this.#world;
     const taken = new Set(committed.possibleConfigurations.flatMap(({ members }) => members.map(({ id }) => id)));
-    const isFree = ({ id, status }: SimulatedNode) => status === "off" && !taken.has(id) && !this.#minded.has(id);
+    const isFree = ({ id, status }: SimulatedNode) => status === "off" && !taken.has(id) && !this.#inProgress.has(id);
     const former = reusesId ? nodes.find(isFree) : undefined;
     if (former !== undefined) return former.id;
     return nodes.length < NODES_MAX ? nodes.length + 1 : nodes.find(isFree)?.id;
@@ -97,11 +97,11 @@ export class Operators implements ClusterOperators {
         return;
       }
       if (reply.nodeId !== id) {
-        // A leader that has seen less: nobody runs under that id, so it goes again.
+        // The leader assigned another id than expected. No node runs under it, so remove it.
         this.#ask({ kind: "remove", nodeId: reply.nodeId }, over);
         return;
       }
-      node.letIn(reply.configuration?.members ?? []);
+      node.admit(reply.configuration?.members ?? []);
       this.#world.start(node);
       if (isVoter) this.#world.later(100, () => this.#promote(node, over));
       else over();
@@ -109,10 +109,10 @@ export class Operators implements ClusterOperators {
   }
 
   #promote(node: SimulatedNode, over: () => void): void {
-    this.#rising.add(node.id);
+    this.#promoting.add(node.id);
     this.#ask({ kind: "promote", nodeId: node.id }, (reply) => {
-      // Who was asked and did not answer may still do it.
-      if (reply !== undefined) this.#rising.delete(node.id);
+      // A request that wasn't answered may still commit.
+      if (reply !== undefined) this.#promoting.delete(node.id);
       over();
     });
   }
@@ -120,7 +120,7 @@ export class Operators implements ClusterOperators {
   shrink({ id }: WorldNode, { staysOn }: { readonly staysOn: boolean }): void {
     const { committed, trace } = this.#world;
     const node = this.#world.node(id);
-    if (this.#minded.has(node.id) || !this.#world.isNamed(node, committed.configuration)) return;
+    if (this.#inProgress.has(node.id) || !this.#world.isNamed(node, committed.configuration)) return;
     if ((committed.configuration?.members.length ?? 0) < 2) return;
     this.#leaving.add(id);
     // Never down to those whose disks are damaged, though they do not know it yet.
@@ -128,16 +128,16 @@ export class Operators implements ClusterOperators {
       this.#leaving.delete(id);
       return;
     }
-    this.#minded.add(node.id);
+    this.#inProgress.add(node.id);
     this.#ask({ kind: "remove", nodeId: node.id }, (reply) => {
       if (reply !== undefined) this.#leaving.delete(id);
       const isGone = reply?.outcome === "done";
       if (!isGone || staysOn) {
-        this.#minded.delete(node.id);
+        this.#inProgress.delete(node.id);
         return;
       }
       this.#world.later(200, () => {
-        this.#minded.delete(node.id);
+        this.#inProgress.delete(node.id);
         if (!this.#world.isChaos) return;
         trace?.note(node.name, "is switched off, as it was removed");
         node.switchOff();
@@ -148,26 +148,26 @@ export class Operators implements ClusterOperators {
   rejoin({ id }: WorldNode, { keepsId }: { readonly keepsId: boolean }): void {
     const { committed, trace } = this.#world;
     const node = this.#world.node(id);
-    if (this.#minded.has(node.id) || committed.configuration === undefined) return;
-    this.#minded.add(node.id);
+    if (this.#inProgress.has(node.id) || committed.configuration === undefined) return;
+    this.#inProgress.add(node.id);
     trace?.note(node.name, `is to come back as a new member${keepsId ? " under its id" : ""}`);
     const comeBack = () => {
-      this.#minded.delete(node.id);
+      this.#inProgress.delete(node.id);
       if (!this.#world.isChaos) return;
       node.switchOff();
       if (!keepsId) {
         this.grow({ isVoter: true, reusesId: false, assignsId: false });
         return;
       }
-      this.#minded.add(node.id);
-      this.#join(node, { isVoter: true, assignsId: false }, () => this.#minded.delete(node.id));
+      this.#inProgress.add(node.id);
+      this.#join(node, { isVoter: true, assignsId: false }, () => this.#inProgress.delete(node.id));
     };
     const isMember = committed.configuration.members.some((member) => member.id === id);
     if (!isMember) comeBack();
     else {
       this.#ask({ kind: "remove", nodeId: node.id }, (reply) => {
         if (reply?.outcome === "done") comeBack();
-        else this.#minded.delete(node.id);
+        else this.#inProgress.delete(node.id);
       });
     }
   }
@@ -176,10 +176,10 @@ export class Operators implements ClusterOperators {
     const { committed } = this.#world;
     const { members } = committed.configuration ?? {};
     const node = this.#world.node(nodeId);
-    if (members === undefined || members.length + this.#growing >= MEMBERS_MAX || this.#minded.has(node.id)) return;
+    if (members === undefined || members.length + this.#growing >= MEMBERS_MAX || this.#inProgress.has(node.id)) return;
     if (members.some((member) => member.id === node.id)) return;
-    this.#minded.add(node.id);
-    const over = () => this.#minded.delete(node.id);
+    this.#inProgress.add(node.id);
+    const over = () => this.#inProgress.delete(node.id);
     const { id, storeId, address } = node;
     this.#ask({ kind: "add", nodeId: id, storeId, address, level: node.newestLevel }, (reply) => {
       if (reply?.outcome === "done") this.#promote(node, over);
@@ -190,8 +190,8 @@ export class Operators implements ClusterOperators {
   loseVolume({ id }: WorldNode, downMs: number): void {
     const { founders, trace } = this.#world;
     const node = this.#world.node(id);
-    if (this.#minded.has(id)) return;
-    this.#minded.add(id);
+    if (this.#inProgress.has(id)) return;
+    this.#inProgress.add(id);
     trace?.note(node.name, "loses its volume");
     node.switchOff();
     node.becomeJoiner();
@@ -209,38 +209,38 @@ export class Operators implements ClusterOperators {
 
   claimId({ id }: WorldNode): void {
     const node = this.#world.node(id);
-    if (this.#minded.has(id) || !this.#world.isNamed(node, this.#world.committed.configuration)) return;
+    if (this.#inProgress.has(id) || !this.#world.isNamed(node, this.#world.committed.configuration)) return;
     // The member may be removed at any time from now on, so the others must be able to do without it.
     if (node.integrity !== "sound" || !this.#world.isSafeWithout(node)) return;
-    this.#minded.add(id);
+    this.#inProgress.add(id);
     this.#leaving.add(id);
     const { address, newestLevel: level } = node;
     const storeId = this.#world.faultRandom.id();
     this.#world.stores.opened(storeId, new DurableLog());
     this.#ask({ kind: "add", nodeId: id, storeId, address, level, replaces: true }, (reply) => {
       if (reply?.outcome === "done") this.#replace(node);
-      else this.#minded.delete(id);
+      else this.#inProgress.delete(id);
     });
   }
 
   /** Asks as a node with AUTO_REJOIN does at its start. */
   #replace(node: SimulatedNode): void {
     const { id, storeId, address, newestLevel: level } = node;
-    const over = () => this.#minded.delete(id);
+    const over = () => this.#inProgress.delete(id);
     this.#ask({ kind: "add", nodeId: id, storeId, address, level, replaces: true }, (reply) => {
       if (reply?.outcome !== "done") {
         over();
         return;
       }
       if (node.status === "off") {
-        node.letIn(reply.configuration?.members ?? []);
+        node.admit(reply.configuration?.members ?? []);
         this.#world.start(node);
       }
       this.#promote(node, over);
     });
   }
 
-  /** One after the other, in a cluster that is well: `done` hears which of them was not to be had, if any. */
+  /** Makes the changes in order, in a healed cluster. `done` gets the one that failed, if any. */
   administer(requests: readonly ChangeMembersRequest[], done: (failed: string | undefined) => void): void {
     const [request, ...others] = requests;
     if (request === undefined) done(undefined);
@@ -249,21 +249,21 @@ export class Operators implements ClusterOperators {
         if (reply?.outcome === "done") this.administer(others, done);
         else done(`${describe(request)}: ${reply?.outcome ?? "no answer"} ${reply?.reason ?? ""}`);
       };
-      const endsAtMs = this.#world.queue.nowMs + PEACE_PATIENCE_MS;
-      this.#attempt(request, { endsAtMs, isPeace: true, leader: undefined }, next);
+      const endsAtMs = this.#world.queue.nowMs + HEALED_PATIENCE_MS;
+      this.#attempt(request, { endsAtMs, isHealed: true, leader: undefined }, next);
     }
   }
 
   /** `done` once: with the last answer, or with none when nothing came of it. Ends with the chaos. */
   #ask(request: ChangeMembersRequest, done: (reply: ChangeMembersReply | undefined) => void): void {
     const endsAtMs = this.#world.queue.nowMs + PATIENCE_MS;
-    this.#attempt(request, { endsAtMs, isPeace: false, leader: undefined }, done);
+    this.#attempt(request, { endsAtMs, isHealed: false, leader: undefined }, done);
   }
 
-  /** Whoever is said to lead, else anybody; in peace they know who is up. */
-  #whomToAsk({ isPeace, leader }: Pick<Attempt, "isPeace" | "leader">): SimulatedNode {
+  /** The reported leader, otherwise a random node. After healing, only running nodes are asked. */
+  #pickNode({ isHealed, leader }: Pick<Attempt, "isHealed" | "leader">): SimulatedNode {
     const { faultRandom } = this.#world;
-    if (!isPeace) return this.#world.door(leader ?? faultRandom.integer(1, MEMBERS_MAX));
+    if (!isHealed) return this.#world.nodeAt(leader ?? faultRandom.integer(1, MEMBERS_MAX));
     const serving = this.#world.serving();
     return serving.find(({ id }) => id === leader) ?? faultRandom.pick(serving);
   }
@@ -274,11 +274,11 @@ export class Operators implements ClusterOperators {
     done: (reply: ChangeMembersReply | undefined) => void,
   ): void {
     const { queue, faultRandom, trace } = this.#world;
-    if (this.#world.isChaos === attempt.isPeace || queue.nowMs >= attempt.endsAtMs) {
+    if (this.#world.isChaos === attempt.isHealed || queue.nowMs >= attempt.endsAtMs) {
       done(undefined);
       return;
     }
-    const node = this.#whomToAsk(attempt);
+    const node = this.#pickNode(attempt);
     let isOver = false;
     const ended = (reply: ChangeMembersReply | undefined) => {
       if (isOver) return;
@@ -308,7 +308,7 @@ function describe(request: ChangeMembersRequest): string {
   return `${request.kind} n${request.nodeId ?? ""}`;
 }
 
-/** Who is not there cannot be removed, nor promoted: somebody else was faster, or it never came in. */
+/** Whether the node to remove or promote isn't a member, so that retrying is pointless. */
 function isHopeless(request: ChangeMembersRequest, reply: ChangeMembersReply | undefined): boolean {
   if (reply?.outcome !== "refused" || request.kind === "add" || request.kind === "transfer") return false;
   return reply.configuration?.members.every(({ id }) => id !== request.nodeId) === true;
@@ -341,16 +341,16 @@ export function withoutAnyOf(configuration: Configuration, isLeaving: (member: M
 /** The configuration, and every one in which some or all of those learners have their vote. */
 export function withVotesForAnyOf(
   configuration: Configuration,
-  isRising: (member: Member) => boolean,
+  isPromoting: (member: Member) => boolean,
 ): Configuration[] {
-  let risen: Configuration[] = [configuration];
-  for (const rising of configuration.members.filter((member) => member.kind === "learner" && isRising(member))) {
-    const voter: Member = { ...rising, kind: "voter" };
-    const withVote = risen.map(({ members, ...rest }) => ({
+  let promoted: Configuration[] = [configuration];
+  for (const promoting of configuration.members.filter((member) => member.kind === "learner" && isPromoting(member))) {
+    const voter: Member = { ...promoting, kind: "voter" };
+    const withVote = promoted.map(({ members, ...rest }) => ({
       ...rest,
-      members: members.map((member) => (member === rising ? voter : member)),
+      members: members.map((member) => (member === promoting ? voter : member)),
     }));
-    risen = [...risen, ...withVote];
+    promoted = [...promoted, ...withVote];
   }
-  return risen;
+  return promoted;
 }

@@ -19,7 +19,7 @@ export interface DrawnOutcome {
   readonly first: number;
   readonly last: number;
   readonly step: number;
-  /** Of the draw that this is, or that it repeats. */
+  /** The id of this draw, or of the draw that it repeats. */
   readonly messageId: string;
 }
 

@@ -19,7 +19,7 @@ import { checkRecovery, watchLog } from "./watch-log.js";
 import { watchMachine, watchState, watchStock } from "./watch-state.js";
 import type { World, WorldNode } from "./world.js";
 
-/** How a node comes to its place: as one of those who found the cluster, or let in by them. */
+/** Whether a node creates the cluster or joins it. */
 export type Origin =
   | { readonly kind: "founder"; readonly autoRejoin?: true }
   | { readonly kind: "joiner"; readonly contacts: readonly PeerAddress[] };
@@ -30,14 +30,14 @@ export interface ProcessOwner extends WorldNode {
   readonly durable: DurableLog;
   readonly origin: Origin;
   readonly isResuming: boolean;
-  /** What the version that it runs knows (src/raft/state-machine/feature-levels.ts). */
+  /** The newest level that the node's version supports (src/raft/state-machine/feature-levels.ts). */
   readonly newestLevel: number;
   storeId: string;
   handoverCount: number;
   preVoteCount: number;
 }
 
-/** What runs of one node between a start and its end: the product's own code on the simulated world. */
+/** One run of a node's process: the production code on the simulated world. */
 export interface Process {
   readonly replica: Replica;
   readonly queries: SequenceQueries;

@@ -6,7 +6,7 @@ import { HOT } from "../operations/prefixes.js";
 import { FinalCalls } from "./final-calls.js";
 import type { SimulatedNode } from "./simulated-node.js";
 import { isSound, type Simulation } from "./simulation.js";
-import { unrestOf } from "./unrest.js";
+import { whyNotConverged } from "./unrest.js";
 
 /** A command must commit within so many of the longest election timeouts once a quorum is healthy. */
 const LIVENESS_TIMEOUTS = 10;
@@ -20,15 +20,15 @@ const SLOW_CHANCE = 0.15;
 const ENDING_MS = 10_000;
 const CALL_EVERY_MS = 60;
 
-/** What the last phases showed. */
+/** Measurements from the final phases. */
 export interface RecoveryFigures {
-  /** From the healing of a quorum to an acknowledged draw, as a share of the time that it may take. */
+  /** The time from healing a quorum to an acknowledged draw, as a share of the limit. */
   readonly livenessShare: number;
 }
 
 /**
- * The end of a run. First a quorum is healed and every other fault stays for ever: it must answer.
- * Then everything is healed that can be: it must converge, answer everything, and agree to the byte.
+ * Ends a run. First only a quorum is healed, and must answer. Then everything is healed, and the nodes must converge,
+ * answer all calls, and have identical states.
  */
 export async function runRecovery(simulation: Simulation): Promise<RecoveryFigures> {
   const { quorum, slowMs } = healQuorum(simulation);
@@ -57,10 +57,9 @@ export async function runRecovery(simulation: Simulation): Promise<RecoveryFigur
 }
 
 /**
- * A majority of the newest committed configuration is well and connected, whatever ails the others goes on for ever. A
- * change that stands in one of their logs and has not committed needs a majority of its own (section 4.1), and so
- * does one that a leader was asked for a moment ago. Now and then all its disks are slow and stay so: a vote is two
- * writes in a row, and may take longer than an election timeout.
+ * Heals a majority of the newest committed configuration, and leaves all other faults in place. Uncommitted and
+ * just-requested changes need their own majorities (section 4.1). Sometimes all healed disks stay slow, so that a
+ * vote's two writes take longer than an election timeout.
  */
 function healQuorum(simulation: Simulation): { readonly quorum: SimulatedNode[]; readonly slowMs: number } {
   const { faultRandom, trace } = simulation;
@@ -70,17 +69,17 @@ function healQuorum(simulation: Simulation): { readonly quorum: SimulatedNode[];
   // With more than a bare majority, some may be done with their votes while others still write theirs.
   const isEverybodyWell = slowMs > 0 && faultRandom.chance(0.5);
   const quorum = isEverybodyWell ? simulation.members().filter(isSound) : chooseQuorum(simulation);
-  if (!isEverybodyWell && faultRandom.chance(0.5)) afflictOutsiders(simulation, quorum);
+  if (!isEverybodyWell && faultRandom.chance(0.5)) partitionOutsiders(simulation, quorum);
   trace?.note("world", `healed for good: ${quorum.map(({ name }) => name).join(" ")}; all else stays as it is`);
   for (const node of quorum) heal(simulation, node, quorum);
-  // Where nobody hears them, calls would wait for the end of all faults.
+  // Retries at unreachable nodes would wait until everything is healed.
   simulation.clients.callAgainAt(quorum.map(({ id }) => id).toSorted((one, other) => one - other));
   for (const node of quorum) node.extraSyncMs = slowMs;
   if (slowMs > 0) trace?.note("world", `their disks take ${slowMs.toFixed(0)} ms more`);
   return { quorum, slowMs };
 }
 
-/** What a draw may have to wait for beside elections. */
+/** The delays that a draw may face in addition to elections. */
 function delaysMs(simulation: Simulation, slowMs: number): number {
   // A leader whose disk stays slow may be needed for the majority that it knows.
   const slowestMs = Math.max(0, ...simulation.nodes.map(({ extraSyncMs }) => extraSyncMs));
@@ -99,7 +98,7 @@ function bytesOf(rows: readonly DiskRow[]): number {
 
 function chooseQuorum(simulation: Simulation): SimulatedNode[] {
   const { nodes, conceivableConfigurations: configurations, faultRandom } = simulation;
-  // Nothing was ever founded: only all of them together can.
+  // The cluster doesn't exist yet, and creating it takes all founders.
   if (configurations.length === 0) return nodes.filter(isSound);
   const start = faultRandom.integer(0, nodes.length - 1);
   const order = [...nodes.slice(start), ...nodes.slice(0, start)].filter(isSound);
@@ -116,8 +115,14 @@ function chooseQuorum(simulation: Simulation): SimulatedNode[] {
   return quorum;
 }
 
-/** Those outside may in the end hear and be heard by anybody or not, one way or both: the worst is a leader that is only deaf. */
-function afflictOutsiders({ nodes, network, faultRandom, trace }: Simulation, quorum: readonly SimulatedNode[]): void {
+/**
+ * Blocks random directions to and from nodes outside the quorum. The worst case is a leader that can send but not
+ * receive.
+ */
+function partitionOutsiders(
+  { nodes, network, faultRandom, trace }: Simulation,
+  quorum: readonly SimulatedNode[],
+): void {
   for (const from of nodes) {
     for (const to of nodes) {
       if (from === to || (quorum.includes(from) && quorum.includes(to)) || faultRandom.chance(0.5)) continue;
@@ -174,8 +179,8 @@ async function drawUntilAnswered(
 }
 
 /**
- * A leader of the healthy quorum is deposed by nobody, whatever those on the outside do. First what is
- * left of the time before settles: an outsider with a higher term is caught up with once (section 9.6).
+ * Checks that no outsider deposes the healthy quorum's leader. An outsider with a higher term may do so once (section
+ * 9.6), so the check first lets that settle.
  */
 async function stayWithLeader(simulation: Simulation, quorum: readonly SimulatedNode[], forMs: number): Promise<void> {
   const { nodes } = simulation;
@@ -195,7 +200,7 @@ async function stayWithLeader(simulation: Simulation, quorum: readonly Simulated
   const watch = async (): Promise<void> => {
     const preVotesBefore = followers.map(({ preVoteCount }) => preVoteCount);
     await simulation.runUntil(simulation.queue.nowMs + forMs);
-    // Its clock was wrong until just now: to hand over is its own will.
+    // A leader whose clock was skewed until now may hand over by itself.
     if (simulation.violation !== undefined || countHandovers(nodes) !== handovers) return;
     const restless = followers.find((node, place) => node.preVoteCount !== preVotesBefore[place] && isServed(node));
     if (!leader.isLeader || leader.core?.term !== term) {
@@ -235,8 +240,8 @@ async function answered(simulation: Simulation, calls: FinalCalls, limitMs: numb
 }
 
 /**
- * What operators ask of a cluster that is well, they get: a voter takes over when it is told to, and now and then it
- * leaves, as the leader, comes in again and gets its vote back.
+ * Checks that a healthy cluster obeys operators: a voter takes over leadership, and is sometimes removed, added and
+ * promoted again.
  */
 async function administer(simulation: Simulation): Promise<void> {
   const { committed, faultRandom, operators } = simulation;
@@ -248,8 +253,8 @@ async function administer(simulation: Simulation): Promise<void> {
   if (others.length === 0) return;
   const { id: nodeId, storeId, address, newestLevel: level } = faultRandom.pick(others);
   const requests: ChangeMembersRequest[] = [{ kind: "transfer", nodeId }];
-  // One whose disk is damaged may end at any time, or has: nobody can be spared beside it (seed 220002452).
-  // Without the one that an upgrade waits for, the cluster goes on to the next level, and does not take it back.
+  // A node with a damaged disk may fail at any time, so no other can be spared (seed 220002452). And removing an old
+  // node lets the level rise, after which it can't return.
   const canSpareOne =
     members.length === configuration.members.length && members.every(isSound) && level === NEWEST_LEVEL;
   if (canSpareOne && faultRandom.chance(0.3)) {
@@ -273,7 +278,7 @@ async function settle(simulation: Simulation, limitMs: number): Promise<void> {
   const endMs = simulation.queue.nowMs + limitMs;
   while (simulation.violation === undefined) {
     await simulation.runUntil(simulation.queue.nowMs + 25);
-    const unrest = unrestOf(simulation.serving(), simulation.plan);
+    const unrest = whyNotConverged(simulation.serving(), simulation.plan);
     if (unrest === undefined) return;
     if (simulation.queue.nowMs >= endMs) simulation.report("convergence", `after ${limitMs} ms of health ${unrest}`);
   }
@@ -281,7 +286,7 @@ async function settle(simulation: Simulation, limitMs: number): Promise<void> {
 
 /** Every node writes its last checkpoint; then the rows must be equal. */
 async function compareStates(simulation: Simulation, nodes: readonly SimulatedNode[]): Promise<void> {
-  // A write from before may take long, and whoever waits for it while the others have stopped elects another leader.
+  // Wait for slow writes first. A node that is still writing when the others stop would start an election.
   const areWritten = () => nodes.every(({ checkpointIndex, appliedIndex }) => checkpointIndex === appliedIndex);
   await simulation.runUntil(simulation.queue.nowMs + ENDING_MS, areWritten);
   if (simulation.violation !== undefined) return;

@@ -6,15 +6,14 @@ const FIRST_ID = 2_000_000;
 const DEADLINE_MS = 1500;
 const ATTEMPTS_MAX = 4;
 
-/** Calls of the setup belong to nobody's history. */
+/** Setup calls are in no client's history. */
 export function isSetup({ id }: OperationStep): boolean {
   return id >= FIRST_ID;
 }
 
 /**
- * Sequences that somebody has to configure before anybody draws: whoever wants to draw does so first,
- * and turns to his own call only when that was answered. A sequence whose step will change
- * has drawn its first number by then, so that its steps count from somewhere.
+ * Configures sequences before their first draw. A client does this first, and makes its own call once that is answered.
+ * A sequence whose step will change also draws its first number, as a base for the steps.
  */
 export class Setup {
   readonly #plan: Plan;

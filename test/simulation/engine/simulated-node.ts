@@ -37,7 +37,7 @@ export class SimulatedNode implements ProcessOwner {
   handoverCount = 0;
   /** How often it asked whether it could win an election. */
   preVoteCount = 0;
-  /** It goes on after a pause, and its leader's heartbeats wait to be read. */
+  /** The node is resuming after a pause, with its leader's heartbeats still unread. */
   isResuming = false;
   newestLevel: number;
   /** Refuses to start until the simulation ends. */
@@ -110,7 +110,7 @@ export class SimulatedNode implements ProcessOwner {
     }
   }
 
-  /** Gives the empty directory its store, before anybody is asked to let it in. @param storeId that it was promised */
+  /** Creates the empty directory's store before the node asks to join. @param storeId the id to give it */
   prepare(storeId?: string): void {
     this.storeId = openStoreId(this.#world, this, storeId);
   }
@@ -183,7 +183,7 @@ export class SimulatedNode implements ProcessOwner {
     this.integrity = "wiped";
   }
 
-  /** Begins anew, with an empty directory, as one that is to be let in: until then it stays off. */
+  /** Wipes the node, which stays off until it is added to the cluster. */
   becomeJoiner(): void {
     this.#empty();
     this.integrity = "sound";
@@ -191,8 +191,8 @@ export class SimulatedNode implements ProcessOwner {
     this.status = "off";
   }
 
-  /** It is a member of the cluster. */
-  letIn(contacts: readonly PeerAddress[]): void {
+  /** Lets the node start, now that it is a member. */
+  admit(contacts: readonly PeerAddress[]): void {
     this.origin = { kind: "joiner", contacts };
     this.status = "down";
   }

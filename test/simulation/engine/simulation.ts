@@ -16,7 +16,7 @@ import { Clients } from "./clients.js";
 import { type EventOwner, EventQueue, type SimulatedEvent } from "./event-queue.js";
 import { SimulatedNetwork } from "./network.js";
 import type { Calendar } from "./node-time.js";
-import { type Grounds, Operators, surviveWith, withoutAnyOf, withVotesForAnyOf } from "./operators.js";
+import { Operators, type OperatorWorld, surviveWith, withoutAnyOf, withVotesForAnyOf } from "./operators.js";
 import type { Plan } from "./plan/plan.js";
 import { Random } from "./random.js";
 import { SimulatedNode } from "./simulated-node.js";
@@ -29,10 +29,10 @@ const ENDING_MS = 9000;
 const LOOK_EVERY_MS = 20;
 
 /**
- * One cluster of real replicas in a world of its own. Single-threaded; nothing in it depends on
- * anything but the plan. After every step the invariants are checked that the step can have broken.
+ * A cluster of real replicas in a simulated world. It is single-threaded and depends only on the plan. After every
+ * step, it checks the invariants that the step could have broken.
  */
-export class Simulation implements Grounds {
+export class Simulation implements OperatorWorld {
   readonly plan: Plan;
   readonly queue = new EventQueue();
   readonly network: SimulatedNetwork;
@@ -66,7 +66,7 @@ export class Simulation implements Grounds {
   /** Commit indices as the trace last told them. */
   readonly #commits = new WeakMap<RaftCore, number>();
   #awaited: Promise<unknown>[] = [];
-  /** What some node has applied. */
+  /** The highest index that any node has applied. */
   #appliedIndex = 0;
 
   constructor(plan: Plan, options: { readonly isTraced: boolean }) {
@@ -134,7 +134,7 @@ export class Simulation implements Grounds {
     return this.members().filter(({ status }) => status === "running");
   }
 
-  door(number: number): SimulatedNode {
+  nodeAt(number: number): SimulatedNode {
     const members = this.members();
     const choice = members.length === 0 ? this.nodes.slice(0, this.founders.length) : members;
     return choice.find(({ id }) => id === number) ?? (choice[(number - 1) % choice.length] as SimulatedNode);
@@ -148,7 +148,7 @@ export class Simulation implements Grounds {
   get conceivableConfigurations(): readonly Configuration[] {
     const { operators } = this;
     return this.committed.possibleConfigurations
-      .flatMap((configuration) => withVotesForAnyOf(configuration, (member) => operators.isRising(member)))
+      .flatMap((configuration) => withVotesForAnyOf(configuration, (member) => operators.isPromoting(member)))
       .flatMap((configuration) => withoutAnyOf(configuration, (member) => operators.isLeaving(member)));
   }
 
@@ -175,7 +175,7 @@ export class Simulation implements Grounds {
     node.isResuming = false;
   }
 
-  /** Its election is overdue by more than what counts as a stall, and a leader's words wait unread. */
+  /** Whether the node's election is overdue by more than a stall while a heartbeat waits unread. */
   #wasDeafForLong({ core, time }: SimulatedNode): boolean {
     const { heartbeatMs, electionTimeoutMs } = this.plan;
     if (core === undefined || time.monotonic() - core.nextDeadline <= heartbeatMs + 1) return false;
@@ -272,7 +272,7 @@ export class Simulation implements Grounds {
     else this.#afterInput(node);
   }
 
-  /** Where apply pauses, what it left for the next turn waits for a moment, too. */
+  /** Runs the callbacks that waited for input. If apply pauses, the next turn is delayed too. */
   #afterInput(node: SimulatedNode): void {
     const { time } = node;
     if (this.plan.applyPauses) time.runOneRound();
@@ -290,7 +290,7 @@ export class Simulation implements Grounds {
     });
   }
 
-  /** What the node throws ends it, as it would end its process; then the node is checked. */
+  /** Runs a step and then checks the node. An exception ends the node, as it would end its process. */
   #guarded(node: SimulatedNode, what: SimulatedEvent | (() => void)): void {
     try {
       if (typeof what === "function") what();
@@ -330,7 +330,7 @@ export class Simulation implements Grounds {
   }
 }
 
-/** What it once promised it still knows, and it will be there. */
+/** Whether the node still has everything that it promised, and will come back. */
 export function isSound({ status, integrity }: Pick<WorldNode, "status" | "integrity">): boolean {
   return integrity === "sound" && (status === "running" || status === "down");
 }

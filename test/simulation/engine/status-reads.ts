@@ -9,7 +9,7 @@ interface Seen {
   readonly current: number;
 }
 
-/** Of a series that nobody drew from: all that are read start at 1 with a step of 1. */
+/** The status of an unused series. All series that are read start at 1 with a step of 1. */
 const NOTHING: Seen = { period: "", epoch: 0, current: 0 };
 
 /** Status calls: linearizable ones go through the replica's reads, local ones look at once. */
@@ -34,7 +34,7 @@ export class StatusReads {
   }
 
   perform(step: OperationStep): void {
-    const node = this.#world.door(step.node);
+    const node = this.#world.nodeAt(step.node);
     if (node.status !== "running") return;
     const invoked = this.#world.queue.nowMs;
     const id = `o${step.id}`;

@@ -4,10 +4,10 @@ import type { Plan } from "./plan/plan.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
 /**
- * What still has to happen in a cluster that is well and that nobody calls, in a sentence; undefined: nothing. One of the
- * members leads and serves nobody else, the others follow it, and all have applied everything and cut their logs.
+ * Why an idle, healthy cluster hasn't converged yet; undefined once one member leads and replicates only to members,
+ * and all have applied everything and compacted their logs.
  */
-export function unrestOf(members: readonly SimulatedNode[], { log }: Pick<Plan, "log">): string | undefined {
+export function whyNotConverged(members: readonly SimulatedNode[], { log }: Pick<Plan, "log">): string | undefined {
   const leader = members.find(({ isLeader }) => isLeader)?.core;
   if (leader === undefined) return "no member leads";
   const stranger = leader.peers.find((peer) => !leader.configuration.members.some(({ id }) => id === peer));

@@ -2,9 +2,9 @@ import type { LogCut, LogWrite } from "../../../src/raft/core/types.js";
 import type { LogRecovery, LogStore } from "../../../src/raft/storage/log-store.js";
 import type { World, WorldNode } from "./world.js";
 
-/** The real log store, with somebody looking on: each method is the product's own, called as it is. */
+/** Wraps the real log store's methods with checks. */
 
-/** What a store recovered must be what was durable, with or without the write that was in flight. */
+/** Checks that a store recovered exactly what was durable, with or without the write in flight. */
 export function checkRecovery(world: World, node: WorldNode, recovery: LogRecovery): void {
   const { durable } = node;
   if (node.integrity === "logRolledBack" || node.integrity === "wiped") return;
@@ -58,7 +58,7 @@ function checkHardState(world: World, { name, durable }: WorldNode, { hardState 
   }
 }
 
-/** Who joins begins with a snapshot: it never goes by memberships from before its own. */
+/** Checks that a new member starts with a snapshot, and never uses a configuration from before it joined. */
 function checkNewcomer(world: World, { name, storeId }: WorldNode, { entries }: LogWrite): void {
   const [first] = entries;
   const joinedAt = world.committed.joinedAt(storeId) ?? 0;

@@ -9,7 +9,7 @@ import { MANUAL_LEVEL } from "../../sequence/model/books.js";
 import { HEADER_KEY } from "../checkers/state-rows.js";
 import type { World, WorldNode } from "./world.js";
 
-/** The real state store and the real machine, with somebody looking on. */
+/** Wraps the real state store and machine with checks. */
 
 export function watchState(world: World, node: WorldNode, state: StateStore): void {
   const put = state.put.bind(state);
@@ -21,7 +21,7 @@ export function watchState(world: World, node: WorldNode, state: StateStore): vo
   state.scan = (range, done) => {
     scan(range, (failure, rows) => {
       done(failure, rows);
-      // Whoever asked waits for a promise: what comes of it belongs to this step.
+      // The caller awaits a promise, whose continuation belongs to this step.
       world.awaited(Promise.resolve());
     });
   };
@@ -46,7 +46,7 @@ function watchCheckpoints(world: World, node: WorldNode, state: StateStore): voi
   };
   const openView = state.openView.bind(state);
   state.openView = (range) => {
-    // All of it: a snapshot. What is read to be compared with others is compared by the product.
+    // A view of all rows is a snapshot. Partial views are digests, which the product compares itself.
     if (range === undefined) watchSnapshot(world, node);
     return openView(range);
   };
@@ -54,7 +54,7 @@ function watchCheckpoints(world: World, node: WorldNode, state: StateStore): voi
 
 function watchSnapshot(world: World, node: WorldNode): void {
   const rows = node.stateRows;
-  // A damaged row may have been written anew meanwhile.
+  // A damaged row may have been rewritten meanwhile.
   if (rows.every(([key, row]) => isSealed(key, row))) world.stateRows.checkpoint(node.id, rows);
 }
 

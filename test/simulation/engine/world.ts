@@ -29,16 +29,16 @@ export type NodeStatus = "running" | "down" | "out" | "off";
 /** How much of what a node once knew its disks may have lost. */
 export type Integrity = "sound" | "logTorn" | "logDamaged" | "stateDamaged" | "logRolledBack" | "wiped";
 
-/** Where a node that installs a snapshot may die: before or during a step, or right behind it. */
+/** The steps of installing a snapshot, at which a node may crash. */
 export type InstallStep = "building" | "filling" | "finishing" | "built" | "switching" | "switched" | "adopted";
 
-/** What becomes of the writes that are under way at a crash. */
+/** The fate of the writes in flight at a crash. */
 export interface CrashFate {
   readonly log: CrashOutcome;
   readonly state: "durable" | "lost";
 }
 
-/** One node, as faults, operations and observers have it. */
+/** A node as faults, operations and checkers see it. */
 export interface WorldNode extends WatchedNode {
   readonly name: string;
   readonly time: NodeTime;
@@ -47,24 +47,24 @@ export interface WorldNode extends WatchedNode {
   readonly stock: InventoryMachine | undefined;
   readonly status: NodeStatus;
   readonly isLeader: boolean;
-  /** What the version that it runs knows (src/raft/state-machine/feature-levels.ts). */
+  /** The newest level that the node's version supports (src/raft/state-machine/feature-levels.ts). */
   readonly newestLevel: number;
   integrity: Integrity;
   logDisk: MemoryDisk;
   readonly stateDisks: MemoryStateDisks;
-  /** Of the state in force, as they are on the disk. */
+  /** The current state's rows on disk. */
   readonly stateRows: readonly DiskRow[];
   /** Up to where the state's last checkpoint reaches. */
   checkpointIndex: number;
   /** Slows every write of this node down. */
   extraSyncMs: number;
-  /** It was told to end in good order. */
+  /** The node was asked to stop gracefully. */
   isEnding: boolean;
-  /** Where it is to die when it installs its next snapshot. */
+  /** The step of its next snapshot install at which the node crashes. */
   dieAt: { readonly step: InstallStep; readonly fate: CrashFate; readonly downMs: number } | undefined;
-  /** It has come to this step of an install. */
+  /** Reports that an install has reached this step. */
   reaches(step: InstallStep): void;
-  /** As kill -9 or a power loss. */
+  /** Like kill -9 or a power loss. */
   crash(fate: CrashFate): void;
   /** Flips or cuts bytes of a stored row while the node is down. */
   damage(which: "log" | "state"): void;
@@ -73,25 +73,25 @@ export interface WorldNode extends WatchedNode {
   thrown(error: unknown): void;
 }
 
-/** Those who call the nodes. */
+/** The simulated clients. */
 export interface Callers {
   /** Connections to it broke. */
   nodeCrashed(node: number): void;
-  /** One more draw, at this very node. */
+  /** Draws once more, at this node. */
   drawAt(node: number): void;
-  /** Somebody has the cluster's clock set back, at whichever node answers. */
+  /** Sets the cluster's clock back, through any node that answers. */
   setClockBack(): void;
 }
 
-/** Those who change who belongs to the cluster. */
+/** The simulated operators, who change the membership. */
 export interface ClusterOperators {
-  /** Starts another node and has it let in, under an id of its own or of one that has gone; and then promoted. */
+  /** Starts a node under a new or a freed id, adds it, and optionally promotes it. */
   grow(settings: { readonly isVoter: boolean; readonly reusesId: boolean; readonly assignsId: boolean }): void;
-  /** Has a member removed, and switches it off afterwards or not. */
+  /** Removes a member, and optionally switches it off. */
   shrink(node: WorldNode, settings: { readonly staysOn: boolean }): void;
-  /** Has a node let in again that was removed and still runs, with what it holds. */
+  /** Adds a removed node that is still running, with its data. */
   readmit(node: WorldNode): void;
-  /** What a node's directory holds is of no use any more: it is removed, and comes back as a new member. */
+  /** Removes a node with unusable data, and adds it again as a new member. */
   rejoin(node: WorldNode, settings: { readonly keepsId: boolean }): void;
   /** Wipes a member's disks. After `downMs` it starts again and asks to replace its old store. */
   loseVolume(node: WorldNode, downMs: number): void;
@@ -99,13 +99,13 @@ export interface ClusterOperators {
   claimId(node: WorldNode): void;
 }
 
-/** What nodes, faults and operations of one run see of it. */
+/** A run as nodes, faults and operations see it. */
 export interface World {
   readonly plan: Plan;
   readonly queue: EventQueue;
   readonly network: SimulatedNetwork;
   readonly calendar: Calendar;
-  /** All that were ever started, whether they belong to the cluster or not. */
+  /** All nodes that were ever started, members or not. */
   readonly nodes: readonly WorldNode[];
   readonly founders: readonly { readonly id: number; readonly address: string }[];
   readonly clients: Callers;
@@ -132,8 +132,8 @@ export interface World {
   node(id: number): WorldNode;
   /** The nodes that the newest committed configuration names, as far as their own store is the one named. */
   members(): readonly WorldNode[];
-  /** Whom a caller reaches who knows of so many: a member, as long as there are any. */
-  door(number: number): WorldNode;
+  /** The node that a client reaches at its nth address: a member, if there are any. */
+  nodeAt(number: number): WorldNode;
   /** Whether every configuration that may be in force, now or soon, keeps a majority of sound stores without this one. */
   isSafeWithout(lost: WorldNode | undefined): boolean;
   /** Whether the node's store is named there. */

@@ -4,8 +4,8 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
 /**
- * Every wall clock is set at once, as a time server would: over the end of an hour, a month, a year, or back. Half of the
- * times that it is days ahead, somebody notices: the clocks are set right, and then the cluster's is set back.
+ * Sets all wall clocks at once, as a time server would: past the end of an hour, month or year, or back. Half of the
+ * jumps of several days are corrected, and the cluster's clock is then set back.
  */
 export const ALL_CLOCKS_LEAP: FaultKind = {
   name: "allClocksLeap",

@@ -17,7 +17,7 @@ export const DAMAGED_DISK: FaultKind = {
   }),
   strike: (world, settings) => {
     const node = targetOf(world, settings);
-    // What was never part of a cluster has nothing to lose.
+    // A node that never joined has nothing to lose.
     if (node?.status !== "running" || node.integrity !== "sound" || node.durable.lastIndex < 2) return;
     if (!world.isSafeWithout(node)) return;
     const end = () => world.later(numberOf(settings, "downMs"), () => world.start(node));

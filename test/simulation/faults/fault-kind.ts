@@ -9,7 +9,7 @@ export interface FaultContext {
 
 export type FaultSettings = Readonly<Record<string, unknown>>;
 
-/** One kind of fault: how it is drawn by lot, and what it does. One file each. */
+/** A kind of fault: how it is planned, and what it does. */
 export interface FaultKind {
   readonly name: string;
   readonly weight: number;
@@ -18,17 +18,17 @@ export interface FaultKind {
   strike(world: World, settings: FaultSettings): void;
 }
 
-/** Whoever leads when the fault strikes, or a member by its number. */
+/** The leader at the time of the fault, or a member by its number. */
 export type Target = "leader" | number;
 
 export function planTarget(random: Random, { nodeCount }: FaultContext): Target {
   return random.chance(0.5) ? "leader" : random.integer(1, nodeCount);
 }
 
-/** Undefined if nobody leads. */
+/** The node that a fault hits; undefined if it targets the leader and there is none. */
 export function targetOf(world: World, settings: FaultSettings): WorldNode | undefined {
   const target = settings["target"];
-  if (typeof target === "number") return world.door(target);
+  if (typeof target === "number") return world.nodeAt(target);
   return world.nodes.find((node) => node.isLeader && !node.time.isPaused);
 }
 

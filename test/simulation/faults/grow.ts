@@ -1,6 +1,6 @@
 import type { FaultKind } from "./fault-kind.js";
 
-/** An operator starts another node and has it let in; mostly it becomes a voter, some stay learners. */
+/** An operator starts and adds a node. Most become voters, and some stay learners. */
 export const GROW: FaultKind = {
   name: "grow",
   weight: 6,

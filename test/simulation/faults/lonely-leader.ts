@@ -1,8 +1,8 @@
 import { type FaultKind, numberOf, targetOf } from "./fault-kind.js";
 
 /**
- * A leader is cut off and goes on taking calls, each an entry of its own: its log grows where nobody follows, and when
- * it is heard again the others have cut theirs behind the place where they part.
+ * A leader is cut off and keeps accepting calls, one entry each. By the time it reconnects, the others have compacted
+ * past the point where the logs diverge.
  */
 export const LONELY_LEADER: FaultKind = {
   name: "lonelyLeader",

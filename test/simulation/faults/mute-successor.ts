@@ -1,8 +1,8 @@
 import { type FaultKind, numberOf, targetOf } from "./fault-kind.js";
 
 /**
- * Leadership is handed to a node that hears everything and is heard by nobody: it stands alone in a
- * term of its own, and must find its way back once it is heard again.
+ * Leadership is transferred to a node that can receive but not send. It campaigns alone in a higher term, and must
+ * rejoin once it is heard again.
  */
 export const MUTE_SUCCESSOR: FaultKind = {
   name: "muteSuccessor",
@@ -15,7 +15,7 @@ export const MUTE_SUCCESSOR: FaultKind = {
   }),
   strike: (world, settings) => {
     const leader = targetOf(world, settings);
-    const successor = world.door(numberOf(settings, "to"));
+    const successor = world.nodeAt(numberOf(settings, "to"));
     if (leader === undefined || leader === successor) return;
     world.queue.schedule(0, "input", leader.time, () => leader.replica?.transferLeadership(successor.id));
     const others = world.nodes.filter((node) => node !== successor);

@@ -1,8 +1,8 @@
 import type { FaultKind } from "./fault-kind.js";
 
 /**
- * A node that was removed and still runs is let in again, with what it holds; not one that knows its id to be
- * another's, which is refused (src/node-administration.ts).
+ * A removed node that is still running is added again with its data, unless it knows that it was replaced
+ * (src/node/administration.ts refuses that).
  */
 export const READMIT: FaultKind = {
   name: "readmit",

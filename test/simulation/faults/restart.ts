@@ -1,6 +1,6 @@
 import { type FaultKind, numberOf, planTarget, targetOf } from "./fault-kind.js";
 
-/** An orderly restart: drain, hand over, write the last checkpoint, end, start again. Now and then nobody waits for the end. */
+/** A graceful restart: drain, transfer leadership, checkpoint, stop, start. Sometimes the node is killed halfway. */
 export const RESTART: FaultKind = {
   name: "restart",
   weight: 3,

@@ -1,6 +1,6 @@
 import { type FaultKind, numberOf, targetOf } from "./fault-kind.js";
 
-/** An operator moves leadership, to a node or to whomever the leader thinks best; he asks the leader, or just anybody. */
+/** An operator transfers leadership to a given node or the leader's choice, by asking the leader or any other node. */
 export const TRANSFER: FaultKind = {
   name: "transfer",
   weight: 5,
@@ -12,8 +12,8 @@ export const TRANSFER: FaultKind = {
   strike: (world, settings) => {
     const to = numberOf(settings, "to");
     const at = numberOf(settings, "at");
-    const successor = to === 0 ? undefined : world.door(to).id;
-    const node = at === 0 ? targetOf(world, settings) : world.door(at);
+    const successor = to === 0 ? undefined : world.nodeAt(to).id;
+    const node = at === 0 ? targetOf(world, settings) : world.nodeAt(at);
     if (node === undefined) return;
     world.trace?.note(
       node.name,

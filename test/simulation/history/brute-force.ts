@@ -1,11 +1,11 @@
 import type { Operation, SeriesHistory } from "../../../bench/history/history.js";
 
-/** One thing that has to find its place in the order. */
+/** An operation that must be placed in the order. */
 interface Task {
   readonly operations: readonly Operation[];
   readonly invoked: number;
   readonly returned: number;
-  /** It may also not have happened at all. */
+  /** The operation may not have happened at all. */
   readonly optional: boolean;
 }
 

@@ -13,7 +13,7 @@ interface Move {
   readonly step: number;
 }
 
-/** What is wrong with the history, if anything. */
+/** The defect planted in a history, if any. */
 interface Slip {
   readonly at: number;
   readonly what: "value" | "epoch" | "returnsEarlier" | "invokedLater" | "swap";
@@ -47,7 +47,7 @@ export const HISTORY: fc.Arbitrary<SeriesHistory> = fc
   .tuple(fc.array(MOVE, { minLength: 1, maxLength: 7 }), SLIPS)
   .map(([moves, slips]) => ({ start: 1, step: 1, operations: slips.reduce(withSlip, play(moves)) }));
 
-/** The same for a series whose step changes. */
+/** Random histories of a series whose step changes. */
 export const STEPPED_HISTORY: fc.Arbitrary<SeriesHistory> = fc
   .tuple(fc.array(STEPPED_MOVE, { minLength: 1, maxLength: 6 }), SLIPS)
   .map(([moves, slips]) => ({

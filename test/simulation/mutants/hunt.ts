@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.js";
 
 export interface Hunt {
   readonly mutant: Mutant;
-  /** Undefined: nobody noticed within the mutant's seeds. */
+  /** Undefined if no checker caught the mutant within its seeds. */
   readonly caught: { readonly seed: number; readonly checker: string; readonly message: string } | undefined;
   readonly seeds: number;
 }

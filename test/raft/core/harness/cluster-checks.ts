@@ -16,21 +16,20 @@ function votersIn({ members }: Configuration): NodeId[] {
   return members.filter(({ kind }) => kind === "voter").map(({ id }) => id);
 }
 
-/** Not one that was removed and set up anew since: what the former store held cannot be seen any more. */
+/** False for a node that was removed and wiped since, because its former store can't be inspected. */
 function isMemberStore({ core }: CoreNode, { id, storeId }: CoreNode): boolean {
   return core.configuration.members.some((member) => member.id === id && member.storeId === storeId);
 }
 
 /**
- * What must hold over the whole cluster, checked after every step (Figure 3.2 of the dissertation,
- * and that nothing is promised before it is on disk). An entry is one object wherever it is, so "the
- * same entry" means the same reference.
+ * Checks the cluster's invariants after every step: Figure 3.2 of the dissertation, and that nothing is promised before
+ * it is durable. All nodes share one object per entry, so entries are compared by reference.
  */
 export class ClusterChecks {
   readonly #nodes: readonly CoreNode[];
   readonly #leaders = new Map<Term, NodeId>();
   readonly #entries = new Map<string, { readonly entry: Entry; before: Entry | undefined }>();
-  /** committed[i] is the entry that somebody has committed at index i + 1. */
+  /** committed[i] is the entry that some node has committed at index i + 1. */
   readonly committed: Entry[] = [];
   /** In which term the entry at index i + 1 was committed first. */
   readonly #committedIn: Term[] = [];
@@ -83,7 +82,7 @@ export class ClusterChecks {
     check(core.commitIndex >= compared, "monotonic commit", () => `node ${node.id} went back to ${core.commitIndex}`);
     for (let index = compared + 1; index <= core.commitIndex; index++) {
       if (index <= log.base.index) {
-        // It was cut away, or came as a snapshot: somebody else has committed it before.
+        // The entry was compacted or came in a snapshot, so another node committed it earlier.
         check(index <= this.committed.length, "a snapshot holds what is committed", () => `node ${node.id}, ${index}`);
         continue;
       }
@@ -157,7 +156,7 @@ export class ClusterChecks {
     check(core.configuration === newest, "a configuration is in force from append to truncation", () => {
       return `node ${node.id} goes by ${JSON.stringify(core.configuration)}`;
     });
-    // A newcomer goes by what it heard, until its first snapshot.
+    // A new member uses the configuration it was sent, until its first snapshot.
     let before: Configuration | undefined = log.base.index === 0 ? undefined : log.baseConfiguration;
     for (const { index, body } of log.entries) {
       if (body.kind !== "configuration") continue;

@@ -21,7 +21,7 @@ export interface ClusterOptions {
   readonly core?: Partial<CoreOptions>;
   /** Disks to start from; absent: empty ones. */
   readonly disks?: ReadonlyMap<NodeId, Partial<CoreDisk>>;
-  /** Already founded: terms open with a no-op. */
+  /** Set if the cluster already exists, so that terms open with a no-op. */
   readonly clusterId?: string;
 }
 
@@ -45,8 +45,8 @@ export function configurationOf(voters: number, learners: number, clusterId = ""
 }
 
 /**
- * Cores on one clock, with a bag of messages between them: whoever drives it decides when anything
- * is delivered, lost, repeated, written or ticked. Every turn is checked.
+ * Cores that share a clock and a pool of messages. The test decides when anything is delivered, lost, repeated, written
+ * or ticked. Every turn is checked.
  */
 export class CoreCluster {
   now = 0;
@@ -97,7 +97,7 @@ export class CoreCluster {
     return node;
   }
 
-  /** The leader of the highest term, if anybody leads. */
+  /** The leader with the highest term, if there is one. */
   get leader(): CoreNode | undefined {
     const leaders = this.nodes.filter((node) => node.isUp && node.core.roleName === "leader");
     return leaders.sort((a, b) => b.core.term - a.core.term)[0];
@@ -135,7 +135,7 @@ export class CoreCluster {
     this.turn(node);
   }
 
-  /** What a host does: an answer counts only from the store that is the member (src/raft/core/README.md). */
+  /** Like a real host, accepts replies only from the member's own store (src/raft/core/README.md). */
   #isAdmitted(message: RaftMessage, { core }: CoreNode): boolean {
     const member = core.configuration.members.find(({ id }) => id === message.from);
     const sender = this.#sentBy.get(message);
@@ -143,7 +143,7 @@ export class CoreCluster {
     return member === undefined || sender === undefined || member.storeId === sender;
   }
 
-  /** What a host does for an empty node: it becomes a member when it hears a configuration that names it. */
+  /** Like a real host, makes an empty node a member once it hears of a configuration that names it. */
   #countsOn(node: CoreNode, from: NodeId): boolean {
     if (node.core.configuration.members.length > 0) return true;
     const sender = this.node(from);
@@ -237,7 +237,7 @@ export class CoreCluster {
     return fetch.taken !== undefined;
   }
 
-  /** What was fetched is built; the core decides whether it comes into force. */
+  /** Completes a fetch. The core decides whether to install the snapshot. */
   endFetch(node: CoreNode): boolean {
     const taken = node.fetch?.taken;
     node.fetch = undefined;

@@ -53,7 +53,7 @@ export function cut(log: LogContent, { position, configuration, keepsTail }: Non
   log.baseConfiguration = configuration;
 }
 
-/** What a disk does: in this order, all or nothing. */
+/** Applies a write as a disk does: atomically, in this order. */
 export function apply(log: LogContent, { truncateFrom, base, entries }: LogWrite): void {
   if (truncateFrom !== undefined) {
     invariant(truncateFrom > log.base.index && truncateFrom <= lastIndexOf(log), `${truncateFrom} can be truncated`);

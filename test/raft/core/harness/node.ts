@@ -21,7 +21,7 @@ export interface StoredState {
   readonly configuration: Configuration;
 }
 
-/** What survives a crash. */
+/** The state that survives a crash. */
 export interface CoreDisk extends LogContent {
   hardState: HardState;
   /** Which state is in force: changed by the log's write alone. */
@@ -42,7 +42,7 @@ export function emptyDisk(baseConfiguration: Configuration): CoreDisk {
 export interface Fetch {
   readonly from: NodeId;
   readonly least: LogIndex;
-  /** What the sender had when its view was opened. */
+  /** The sender's state when its view was opened. */
   taken: { readonly state: StoredState; readonly term: Term } | undefined;
 }
 
@@ -129,7 +129,7 @@ export class CoreNode {
     Object.assign(this.disk, emptyDisk({ clusterId: "", members: [] }));
   }
 
-  /** The first configuration that an empty node goes by: what it heard from a member. */
+  /** Gives an empty node its first configuration, as reported by a member. */
   found(configuration: Configuration, now: number): void {
     this.disk.baseConfiguration = configuration;
     this.start(now);
@@ -170,7 +170,7 @@ export class CoreNode {
     return { state, term: this.core.term };
   }
 
-  /** What was fetched is built and durable; the core may put it in force. */
+  /** Offers a fetched and durable snapshot to the core. */
   install({ state, term }: NonNullable<Fetch["taken"]>, now: number): boolean {
     const { disk } = this;
     const stateGeneration = Math.max(disk.generation, ...disk.states.keys()) + 1;

@@ -18,8 +18,8 @@ export interface UpheavalReport {
   wiped: number;
 }
 
-/** What the life of a cluster does to its logs and its members: compaction, snapshots, members that come and go. */
-export class RandomUpheaval {
+/** Random compactions, snapshots and membership changes. */
+export class RandomReconfiguration {
   readonly #cluster: CoreCluster;
   readonly #dice: Dice;
   readonly #connects: (from: number, to: number) => boolean;
@@ -78,7 +78,7 @@ export class RandomUpheaval {
     return { kind: "readdress", id: member.id, address: `node-${member.id}:${dice.below(9)}` };
   }
 
-  /** A node whose removal has committed, and that nobody is taking in again, may be set up anew with an empty directory. */
+  /** Wipes a node whose removal has committed and that isn't being added again. */
   #wipe(node: CoreNode): void {
     const { committed } = this.#cluster.checks;
     const isMemberStore = ({ body }: Entry) =>
@@ -88,7 +88,7 @@ export class RandomUpheaval {
     const later = this.#cluster.nodes
       .flatMap(({ log, disk }) => [...log.entries, ...disk.entries])
       .filter(({ index }) => index > committed.length);
-    // One that was never a member has nothing to lose.
+    // A node that was never a member has nothing to lose.
     if (node.core.lastIndex === 0 || newest === undefined || isMemberStore(newest) || later.some(isMemberStore)) return;
     this.#cluster.crash(node, "lost");
     node.wipe();

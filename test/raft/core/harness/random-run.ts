@@ -3,7 +3,7 @@ import { CoreCluster } from "./cluster.js";
 import { CheckFailure } from "./cluster-checks.js";
 import type { CoreNode } from "./node.js";
 import { Dice } from "./random.js";
-import { RandomUpheaval, type Upheaval, type UpheavalReport } from "./random-reconfiguration.js";
+import { RandomReconfiguration, type Upheaval, type UpheavalReport } from "./random-reconfiguration.js";
 
 const ELECTION_TIMEOUT_MS = 100;
 const MAIL_MAX = 400;
@@ -47,7 +47,7 @@ export interface RunReport extends UpheavalReport {
 export class RandomRun {
   readonly #dice: Dice;
   readonly #cluster: CoreCluster;
-  readonly #upheaval: RandomUpheaval;
+  readonly #upheaval: RandomReconfiguration;
   /** Without it, members stay and logs are never cut. */
   readonly #hasUpheaval: boolean;
   readonly #cut = new Set<string>();
@@ -81,7 +81,11 @@ export class RandomRun {
       },
     });
     this.#weather = this.#forecast();
-    this.#upheaval = new RandomUpheaval(this.#cluster, this.#dice, (from, to) => !this.#cut.has(`${from}>${to}`));
+    this.#upheaval = new RandomReconfiguration(
+      this.#cluster,
+      this.#dice,
+      (from, to) => !this.#cut.has(`${from}>${to}`),
+    );
   }
 
   run(steps: number): RunReport {

@@ -5,7 +5,7 @@ export interface Draw {
   readonly answer: Answer;
 }
 
-/** Draws at nodes in turn, one after the other, so that each is an entry of its own; lets time pass in between. */
+/** Draws at each node in turn, with pauses, so that each draw gets its own entry. */
 export class Load {
   readonly draws: Draw[] = [];
   readonly #cluster: VirtualCluster;
@@ -46,8 +46,8 @@ export class Load {
   }
 
   /**
-   * What must never be, in a sentence; undefined: every answered draw stands in its place, once, and what
-   * was certainly not executed stands nowhere.
+   * Describes a violation, if any: every answered draw must appear once and in its place, and no draw that failed as
+   * not executed may appear.
    */
   violation(): string | undefined {
     const lines = this.#cluster.settledLines();

@@ -33,7 +33,7 @@ export class TallyMachine implements Machine {
     return { result, record: new TextEncoder().encode(String(result)) };
   }
 
-  /** Changes a row that nobody asked it to change. */
+  /** Corrupts a row without a command. */
   spoil(line: number): void {
     this.#state.put(`m7/line/${indexKey(line)}`, new TextEncoder().encode("spoilt"));
   }

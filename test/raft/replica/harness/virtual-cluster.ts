@@ -28,7 +28,7 @@ const NETWORK_MS = 0.2;
 export interface Answer {
   result: number | undefined;
   failure: FailureCode | undefined;
-  /** Of the failure, in a sentence. */
+  /** The failure's message. */
   reason?: string;
 }
 
@@ -42,26 +42,26 @@ export class VirtualNode {
   machine: TallyMachine | undefined;
   readonly transitions: Transition[] = [];
   readonly notices: string[] = [];
-  /** What ended the node; more than one would be one too many. */
+  /** The fatal errors that the node reported. There should be at most one. */
   readonly failures: Error[] = [];
   packed: number[] = [];
   readonly snapshots: SnapshotMoved[] = [];
   readonly divergences: StateDivergence[] = [];
   storeId = "";
-  /** What the version that it runs from its next start on knows. */
+  /** The newest level that the node supports from its next start on. */
   newestLevel = NEWEST_LEVEL;
   holdsLevel = false;
   sequencesHash = "";
   /** Makes a log write take this long. */
   syncMs = SYNC_MS;
   #transport: Transport | undefined;
-  /** What PEERS says on this node. */
+  /** The node's PEERS. */
   founders: readonly PeerAddress[];
-  /** Whom it asks to be let in, where it joins. */
+  /** The nodes that it contacts to join. */
   contacts: readonly PeerAddress[] = [];
   /** By which others reach it. */
   address: string;
-  /** Whom it keeps streams with. */
+  /** The peers that it dials. */
   dialled: readonly PeerAddress[] = [];
   readonly #cluster: VirtualCluster;
   readonly #waiting = new Set<Answer>();
@@ -131,13 +131,13 @@ export class VirtualNode {
     await this.replica.start();
   }
 
-  /** As kill -9: what was not durable is gone, unless the write in flight made it. */
+  /** Like kill -9: everything that isn't durable is lost, except perhaps the write in flight. */
   async crash(inFlight: "durable" | "lost" = "lost"): Promise<void> {
     this.time.crash();
     this.logDisk.crash(inFlight);
     this.stateDisks.crash(inFlight);
     this.replica = undefined;
-    // As a client has it whose connection breaks.
+    // A client whose connection breaks can't know the outcome.
     for (const answer of this.#waiting) answer.failure = "OUTCOME_UNKNOWN";
     this.#waiting.clear();
     const lost = { outcome: "unknown", reason: "the node died", leaderAddress: "", nodeId: 0 } as const;
@@ -211,13 +211,13 @@ export class VirtualNode {
   }
 }
 
-/** A cluster of real replicas over disks, network, clocks and randomness of its own. */
+/** Real replicas on simulated disks, network, clocks and randomness. */
 export class VirtualCluster {
   readonly time = new VirtualTime();
   readonly nodes: VirtualNode[];
-  /** Of every node that starts from now on. */
+  /** Options for every node that starts from now on. */
   options: Partial<ReplicaOptions> = {};
-  /** What every node that starts from now on mounts beside its tally. */
+  /** Further machines for every node that starts from now on. */
   machines: (state: StateStore) => readonly Machine[] = () => [];
   readonly founders: readonly { readonly id: number; readonly address: string }[];
   readonly network: MemoryNetwork;
@@ -226,7 +226,7 @@ export class VirtualCluster {
     _to,
     messages,
   ) => messages;
-  /** One way. */
+  /** The one-way latency. */
   networkMs: (from: number, to: number) => number = () => NETWORK_MS;
   /** Whether a part of a snapshot or of a call gets lost. */
   loses: (event: NetworkEvent) => boolean = () => false;
@@ -264,7 +264,7 @@ export class VirtualCluster {
     return node;
   }
 
-  /** Asks whoever leads, again and again, until it is done. */
+  /** Retries a change at the current leader until it has committed. */
   changed(request: ChangeMembersRequest, limitMs = 30_000): ChangeMembersReply {
     let asked: { reply: ChangeMembersReply | undefined } | undefined;
     let reply: ChangeMembersReply | undefined;

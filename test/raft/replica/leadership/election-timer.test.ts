@@ -141,7 +141,7 @@ t.test(
     };
     standStill();
     t.equal(core.roleName, "follower", "excused");
-    // Somebody stands by order of the leader, and is not heard of again.
+    // A node campaigns at the leader's request, and then goes silent.
     const [from, term] = [cluster.leader.id, core.term + 1];
     const last = { lastLogIndex: core.lastIndex, lastLogTerm: term - 1, preVote: false, leadershipTransfer: true };
     core.receive({ type: "voteRequest", from, to: core.id, term, ...last }, loop.now);

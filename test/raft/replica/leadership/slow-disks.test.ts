@@ -12,7 +12,7 @@ interface Election {
   readonly winners: number;
 }
 
-/** Runs until somebody leads whose term is open: its first entry has committed. */
+/** Runs until a leader has committed the first entry of its term. */
 function elect(cluster: VirtualCluster, candidates: readonly VirtualNode[], syncMs: number): Election {
   const beganAt = cluster.time.now;
   const wonBefore = candidates.map(({ transitions }) => transitions.length);

@@ -1,11 +1,11 @@
 import t, { type Test } from "tap";
 import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
-// A successor that takes the leader's term and wins nobody's vote leaves the cluster to the same leader again.
+// A successor that starts a term but wins no votes gets the old leader re-elected.
 
 /**
- * Of the two followers the first hears no answer to its requests for votes, and the other one is never asked to stand by its own
- * clock: whoever led is elected again, until it hands over to the other one.
+ * The first follower gets no replies to its vote requests, and the second never times out. So the old leader is
+ * re-elected until it hands over to the second.
  */
 async function handsOverInTheEnd(t: Test, ails: (leader: VirtualNode) => void): Promise<void> {
   const cluster = await new VirtualCluster(3).start();

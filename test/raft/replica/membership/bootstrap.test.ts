@@ -17,7 +17,7 @@ class Founder {
   disk = new MemoryDisk();
   log!: LogStore;
   bootstrap!: Bootstrap;
-  /** What the disk has to do: completions of writes. */
+  /** The disk's pending write completions. */
   deferred: (() => void)[] = [];
   readonly #newId: () => string;
   readonly #tellAll: (from: Founder) => void;
@@ -74,7 +74,7 @@ class Founder {
   }
 }
 
-/** Three founders and their streams; what happens next is drawn by lot. */
+/** Three founders and their streams, driven by random steps. */
 class Founding {
   readonly #founders: readonly Founder[];
   /** Hellos on their way, in order per stream: "from>to". */
@@ -171,7 +171,7 @@ class Founding {
     return this.#wipes;
   }
 
-  /** What must never be; undefined if it is not so. */
+  /** Describes a violation, if there is one. */
   violation(): string | undefined {
     const held = this.#founders.map((founder) => ({ storeId: founder.log.storeId, stores: founder.founded }));
     for (const stores of new Set(held.map((one) => one.stores))) {

@@ -5,7 +5,7 @@ import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js"
 
 // Nodes of two versions in one cluster: nothing that the older ones do not know comes before they know it.
 
-/** Of which the last `old` nodes run a version that knows the first level only. */
+/** A cluster whose last `old` nodes only support the first level. */
 async function mixedCluster(size: number, old: number): Promise<VirtualCluster> {
   const cluster = new VirtualCluster(size, 1);
   for (const node of cluster.nodes.slice(size - old)) node.newestLevel = 1;

@@ -4,7 +4,10 @@ import { LIMITS } from "../../../../src/raft/replica/options.js";
 import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
 import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
-/** What `folio recover` writes; no checkpoint follows, so the node knows the new name as committed only once it leads. */
+/**
+ * Writes what `folio recover` writes. No checkpoint follows, so the node only knows that the new cluster id has
+ * committed once it leads.
+ */
 async function goAlone(node: VirtualNode): Promise<void> {
   const log = openMemoryLogStore({ disk: node.logDisk, nodeId: node.id, randomId: () => "", defer: setImmediate });
   const { hardState, base, terms } = log.recovery;
@@ -34,7 +37,7 @@ t.test("a node that went on alone and the cluster that it left never hear each o
     const alone = cluster.node(1 + (seed % 3));
     const others = cluster.nodes.filter((node) => node !== alone);
     await alone.crash();
-    // It had gone further than the others know, or they further than it: both at once.
+    // Its log has entries that the others lack, and the reverse.
     await goAlone(alone);
     if (seed % 3 === 0) for (const node of others) await node.crash();
     await alone.start();
@@ -96,7 +99,7 @@ t.test("a node that went on alone and the cluster that it left never hear each o
 
 const NAMED = ["node-2:7070", "node-3:7070"];
 
-/** Node 1 of a running cluster of three, which cannot call it, finds a directory of another cluster in the place of its own. */
+/** Replaces the directory of node 1 with another cluster's, while its two peers can't reach it. */
 async function swapped(foreign: VirtualCluster): Promise<{ cluster: VirtualCluster; node: VirtualNode }> {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
@@ -203,7 +206,7 @@ t.test("a lone founder whose directory was lost stands back when those call who 
   cluster.time.until(() => answer?.result !== undefined);
 });
 
-/** Node 5, whose directory is another cluster's, keeps a stream with node 1 and says what it is told to. */
+/** Connects node 5, which has another cluster's directory, to node 1, and lets the test send its messages. */
 async function strangerTo(cluster: VirtualCluster) {
   cluster.joiner(5);
   const stranger = cluster.network.transport(5, "node-5:7070");

@@ -44,7 +44,7 @@ function hello(nodeId: number, over: Partial<Hello> = {}): Hello {
   };
 }
 
-/** Node 1, which goes by a configuration of a cluster whose name has committed, or has not yet. */
+/** Node 1's identities, with a cluster id that has committed or not. */
 function identitiesOf(
   own: Configuration | undefined,
   { isNamed = true, storeId = "store-1", empty = false } = {},

@@ -4,7 +4,7 @@ import { LIMITS } from "../../../../src/raft/replica/options.js";
 import { Load } from "../harness/load.js";
 import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
-// What whoever asks for a change of membership is told.
+// The replies to requests for membership changes.
 
 async function readyCluster(size: number, seed = 1): Promise<VirtualCluster> {
   const cluster = new VirtualCluster(size, seed);
@@ -296,7 +296,7 @@ t.test("a change whose entry was replaced may still commit, so its fate is open 
   const [left, right] = [leader.replica?.core, bystander.replica?.core];
   if (left === undefined || right === undefined) throw new Error("both are members");
   cluster.time.until(() => right.configuration.members.length === 6);
-  // It is on two of five when another leader, whom only the old one hears, replaces it there.
+  // The entry is on two of five nodes when another leader, which only the old one hears, replaces it there.
   cluster.time.until(() => usurper.replica?.isLeader === true);
   hearers = [leader.id];
   cluster.time.until(() => left.configuration.members.length === 5);
@@ -339,7 +339,7 @@ t.test(
       const goes = cluster.leader;
       const request = { kind: "remove", nodeId: goes.id } as const;
       let asked = goes.change(request);
-      // As a caller does that is told who leads now.
+      // Follow the redirect, as a caller would.
       cluster.time.until(() => {
         if (asked.reply?.outcome === "notLeader") asked = cluster.leader.change(request);
         return asked.reply?.outcome === "refused";

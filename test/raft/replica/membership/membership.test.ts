@@ -14,8 +14,8 @@ async function readyCluster(size: number, seed = 1): Promise<VirtualCluster> {
   return cluster;
 }
 
-/** Starts an empty node and has it let in as a learner. */
-async function letIn(cluster: VirtualCluster, id: number): Promise<VirtualNode> {
+/** Starts an empty node and adds it as a learner. */
+async function admit(cluster: VirtualCluster, id: number): Promise<VirtualNode> {
   const node = cluster.joiner(id);
   await node.start();
   const { storeId, address } = node;
@@ -40,7 +40,7 @@ t.test("an empty node joins under load, serves reads and forwards writes, and do
     const load = new Load(cluster);
     load.run(cluster.nodes, 300);
     const founders = [...cluster.nodes];
-    const joiner = await letIn(cluster, 4);
+    const joiner = await admit(cluster, 4);
     load.runUntil(
       () => founders,
       () => joiner.isReady,
@@ -60,7 +60,7 @@ t.test("an empty node joins under load, serves reads and forwards writes, and do
 
 t.test("a learner that hears no leader is not ready, until it hears one again", async (t) => {
   const cluster = await readyCluster(3);
-  const learner = await letIn(cluster, 4);
+  const learner = await admit(cluster, 4);
   cluster.time.until(() => learner.isReady);
   for (const { id } of cluster.founders) cluster.network.cut(4, id);
   cluster.time.advance(1000);
@@ -74,7 +74,7 @@ t.test("a learner that has caught up is promoted, and its vote counts from then 
   const cluster = await readyCluster(3);
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);
-  const joiner = await letIn(cluster, 4);
+  const joiner = await admit(cluster, 4);
   cluster.changed({ kind: "promote", nodeId: 4 });
   t.equal(kindOf(cluster, 4), "voter");
   t.equal(cluster.changed({ kind: "promote", nodeId: 4 }).outcome, "done", "to ask again does no harm");
@@ -269,7 +269,7 @@ t.test("a cluster grows from one to five and shrinks to three: no draw fails, no
   }
 });
 
-// Drawn by lot (random-lives, seed 2282).
+// Found by a random run (random-lives, seed 2282).
 t.test("a founder that lost its state, but not its log, hears a leader that came later", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.options = SMALL;
@@ -281,7 +281,7 @@ t.test("a founder that lost its state, but not its log, hears a leader that came
   const others = cluster.nodes.filter((node) => node !== behind);
   const load = new Load(cluster);
   load.run(others, 150);
-  const joiner = await letIn(cluster, 4);
+  const joiner = await admit(cluster, 4);
   cluster.changed({ kind: "promote", nodeId: 4 });
   cluster.changed({ kind: "transfer", nodeId: 4 });
   load.run(others, 150);
@@ -302,7 +302,7 @@ t.test("a node with an old configuration follows a leader that has a newer store
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);
   cluster.loses = ({ kind, to, from }) => kind === "chunk" && (to === 4 || from === 4);
-  const joiner = await letIn(cluster, 4);
+  const joiner = await admit(cluster, 4);
   cluster.time.until(() => joiner.replica?.core !== undefined);
   const [replaced] = cluster.followers.filter((node) => node !== joiner);
   if (replaced === undefined) throw new Error("there is no follower");

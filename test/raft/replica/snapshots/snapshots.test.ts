@@ -246,7 +246,7 @@ t.test("who is slow to catch up behind its snapshot needs no other: the log wait
   await away.start();
   const lag = () => (cluster.leader.replica?.appliedIndex ?? 0) - (away.replica?.appliedIndex ?? 0);
   let most = 0;
-  // From the first entry behind its snapshot on, its disk takes longer than the leader takes to its next checkpoint, and cut.
+  // After the snapshot, its disk is so slow that the leader checkpoints and compacts during one write.
   cluster.filter = (_from, _to, messages) => {
     if (fetched(away) > 0) away.syncMs = 300;
     return messages;

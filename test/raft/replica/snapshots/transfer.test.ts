@@ -7,7 +7,7 @@ import { SnapshotEncoder } from "../../../../src/raft/storage/snapshot/stream.js
 import type { StateBuilder, StateRow } from "../../../../src/raft/storage/state-store.js";
 import type { SnapshotSink, Transport } from "../../../../src/raft/transport/transport.js";
 
-// What of a snapshot is let in.
+// Which snapshots a node accepts.
 
 const HEADER: SnapshotHeader = {
   clusterId: "c1",

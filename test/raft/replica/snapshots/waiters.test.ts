@@ -2,7 +2,7 @@ import t from "tap";
 import { aFollower, clusterOf, fetched, isFetching, SMALL, setApart } from "../harness/lagging-node.js";
 import { Load } from "../harness/load.js";
 
-// What a node was at when a snapshot took the place of entries: what waited, what was half done.
+// Commands and reads that are pending when a snapshot replaces entries.
 
 t.test(
   "what a node waited for while it was away is answered from the snapshot, or goes again and acts once",

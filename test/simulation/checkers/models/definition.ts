@@ -4,8 +4,8 @@ import type { Effect } from "../effect.js";
 import type { ReportViolation } from "../violation.js";
 
 /**
- * Sequences come to life once, by a draw if settings permit it or by being configured; every change
- * is one more version, and draws go by the newest.
+ * Models definitions. A sequence is created once, by a draw or by being configured. Each change adds a version, and
+ * draws use the newest.
  */
 export class DefinitionModel {
   readonly #report: ReportViolation;

@@ -24,10 +24,9 @@ interface Memo {
 }
 
 /**
- * What a repeated draw has to answer, told again in the simplest way: a key has one range until it
- * expires by the time of entries, a document has one for ever, and as many keys are remembered as may
- * be. From level 2 on a reset that begins a new epoch ends what is remembered of the earlier ones, and from level 4 on single draws and batches
- * share their keys. Whether expired rows are still there must make no difference to anybody.
+ * A simple model of repeated draws. A key keeps its range until it expires by entry time, a document keeps its range
+ * forever, and the number of keys is limited. From level 2, a reset that starts a new epoch forgets earlier ones. From
+ * level 4, single draws and batches share their keys. Expired rows that are still stored must make no difference.
  */
 export class MemoModel {
   readonly #report: ReportViolation;
@@ -139,7 +138,7 @@ export class MemoModel {
   }
 }
 
-/** Where its key may stand: what is remembered now under the first of them. */
+/** The rows that may hold the draw's key. New keys are stored under the first. */
 function rowsOfKey({ idempotencyKey: key, prefix, batch, provenance: { principal } }: Draw, level: number): string[] {
   if (key === "") return [];
   const [own, other] = batch ? (["batch", "draw"] as const) : (["draw", "batch"] as const);

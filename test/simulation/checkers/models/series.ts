@@ -43,7 +43,7 @@ export class SeriesModel {
     else if (result.kind === "refused" && result.code === "EXHAUSTED") this.#exhausted(command, attempt);
   }
 
-  /** What the series showed once everything up to `index` was applied; undefined before its first effect. */
+  /** The series' state after `index` was applied; undefined before its first effect. */
   at(prefix: string, period: string, index: number): { readonly epoch: number; readonly current: number } | undefined {
     return this.#history.get(nameOf(prefix, period))?.findLast((change) => change.index <= index);
   }

@@ -64,7 +64,7 @@ export class SessionModel {
   #check(command: {
     readonly index: number;
     readonly ordinal: number;
-    /** It has another part, which has an effect where this one has none. */
+    /** The command has another part, which may have an effect where this one has none. */
     readonly isJoint: boolean;
     readonly session: number;
     readonly request: number;

@@ -5,13 +5,13 @@ import { CHANGE_KNOWN_MS, KEYED_REQUEST_LEVEL } from "../../../../src/shop/domai
 import type { Effect } from "../effect.js";
 import type { ReportViolation } from "../violation.js";
 
-/** What the part before this one came to, in its machine. */
+/** Looks up the effect of the previous part, in its own machine. */
 type EffectAt = (index: number, ordinal: number) => Effect | undefined;
 
 /** For this long, a key sent with another version is a retry (docs/reference/older-services.md). */
 const ANY_VERSION_MS = 120_000;
 
-/** Of an idempotency key. */
+/** The first use of an idempotency key. */
 interface FirstUse {
   readonly text: string;
   readonly version: number;

@@ -35,7 +35,7 @@ export interface PlanOptions {
   readonly nodeCount?: number | undefined;
 }
 
-/** Draws a whole run by lot: the same seed, the same plan. */
+/** Generates a random run. The same seed gives the same plan. */
 export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
   const random = new Random(seed, "plan");
   const nodeCount = wanted ?? random.weighted(SIZES).nodes;
@@ -91,7 +91,7 @@ export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
 
 const LIFE_CALLS_MAX = 180;
 
-/** From a stream of their own: what else happens in a run does not depend on them. */
+/** Uses its own random stream, so that the rest of the plan doesn't depend on these calls. */
 function planLifeCalls(
   random: Random,
   { nodeCount, chaosMs, epochMs }: { readonly nodeCount: number; readonly chaosMs: number; readonly epochMs: number },
@@ -114,7 +114,7 @@ function planLifeCalls(
 
 const JOINT_CALLS_MAX = 40;
 
-/** From a stream of their own, too. All have keys, so whoever got no answer calls again. */
+/** Uses its own random stream. All these calls have keys, so clients retry unanswered ones. */
 function planJointCalls(
   random: Random,
   { nodeCount, chaosMs, epochMs }: { readonly nodeCount: number; readonly chaosMs: number; readonly epochMs: number },
@@ -164,7 +164,7 @@ type SeedSettings = Readonly<Record<"idempotencyRetentionMs" | "idempotencyKeysM
   readonly autoCreate: boolean;
 };
 
-/** What the nodes' environments say: the same on all of them, mostly the defaults. */
+/** The settings that all nodes share, mostly the defaults. */
 function planSettings(random: Random): SeedSettings {
   return {
     autoCreate: random.chance(0.85),

@@ -50,10 +50,10 @@ export interface Plan {
   readonly disk: { readonly syncMs: number; readonly jitterMs: number };
   /** How likely a node is to be busy when input arrives, so that more of it is handled together. */
   readonly busyChance: number;
-  /** What all wall clocks show at the beginning, but for their offsets; ms since 1970. */
+  /** The initial wall time before each clock's offset, in ms since 1970. */
   readonly epochMs: number;
   readonly clocks: readonly { readonly rate: number; readonly offsetMs: number }[];
-  /** The newest level that each founder's first process knows: whoever starts again runs the newest version. */
+  /** The newest level that each founder supports at first. A restart upgrades it to the newest version. */
   readonly levels: readonly number[];
   /** When a node cuts its log, how fast it sends snapshots, and how often rows are compared. */
   readonly log: Required<

@@ -29,7 +29,7 @@ function describeMembers({ members }: Configuration): string {
   return learners.length === 0 ? voters : `${voters}, learners ${learners.join(" ")}`;
 }
 
-/** Where a node's commit index went, and by what: what a leader counted, or how far a follower's log goes. */
+/** Describes a new commit index with its evidence: a leader's match indexes, or the end of a follower's log. */
 export function describeCommit({ state, configuration }: RaftCore, before: number): string {
   const { commitIndex, role, log } = state;
   if (role.name !== "leader") return `commit ${before} -> ${commitIndex}, its log ends at ${log.lastIndex}`;
@@ -37,7 +37,7 @@ export function describeCommit({ state, configuration }: RaftCore, before: numbe
   return `commit ${before} -> ${commitIndex}, by ${matches.join(" ")} and its own disk; ${describeMembers(configuration)}`;
 }
 
-/** What a store holds: the end of its log, its term, and its vote in that. */
+/** Describes a store's last entry, term and vote. */
 export function describeDurable(durable: DurableLog): string {
   const { lastIndex, hardState } = durable;
   const vote = hardState.votedFor === undefined ? "" : `, vote for n${hardState.votedFor}`;

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 
-/** What happened, line by line, for a reader; kept only where somebody will read it. */
+/** A line-by-line record of a run, kept only on request. */
 export class Trace {
   readonly #lines: string[] = [];
   readonly #nowMs: () => number;
