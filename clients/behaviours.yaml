@@ -6,7 +6,8 @@
 # the answer holds, or `fails`: what the error holds. /text/ is a pattern. `asked` says how many calls came through
 # since the client was made. With `times` a call is made so many times at once, and all of them end in the same way;
 # with `closing` the client is closed as soon as all of them have come through. `kill: leader` kills the node that leads,
-# until the behaviour ends.
+# until the behaviour ends. `firewalls: forget` silences the connections that exist; `firewalls: { refuse_ms }` cuts them and
+# refuses new ones for that long. `http_proxy: nobody` sets that variable in the client's process.
 #
 # `not_in` names a language that leaves it to other means.
 #
@@ -15,6 +16,8 @@
 #
 # A client can be made `at` a written address, or at:
 #   nodes           every node of the cluster
+#   firewalls       every node, each behind a firewall
+#   rest            a node's REST port
 #   nobody          an address where nothing listens
 #   loses-first     a node whose first answer is lost with its connection, after it did what it was asked
 #   loses-all       the same, with every answer
@@ -459,6 +462,55 @@
     - next: { prefix: "${prefix}" }
       gives: { counter: 2 }
 
+- name: connections that a firewall has forgotten are replaced within the deadline
+  steps:
+    - client: { at: [firewalls], deadline_ms: 4500 }
+    - health: {}
+      gives: { serving: true }
+    - health: {}
+      gives: { serving: true }
+    - health: {}
+      gives: { serving: true }
+    - firewalls: forget
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 1 }
+
+- name: a call outlasts an outage that is shorter than its deadline
+  steps:
+    - client: { at: [firewalls] }
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 1 }
+    - firewalls: { refuse_ms: 1500 }
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 2 }
+
+- name: a client that has never reached a node gives up, however long its deadline
+  steps:
+    - client: { at: [nobody, nobody, nobody, nobody], deadline_ms: 86400000 }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /To start one/ }
+
+- name: the error names the cause when the port is the wrong one, or only one side uses TLS
+  steps:
+    - client: { at: [rest], attempts_max: 2 }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /not the gRPC port/ }
+    - client: { at: [tls], attempts_max: 2 }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /requires TLS/ }
+    - client: { at: [nodes], tls: { ca: ours }, attempts_max: 2 }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /does not use TLS/ }
+
+- name: the error names a proxy from the environment
+  # Go reads its environment once, and never uses a proxy for this machine's addresses.
+  not_in: Go
+  steps:
+    - http_proxy: nobody
+    - client: { at: [rest], attempts_max: 2 }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /the proxy in http_proxy.*no_proxy/ }
+
 - name: calls end with their deadline
   steps:
     - client: { at: [hangs], deadline_ms: 1200 }
@@ -581,7 +633,7 @@
       gives: { counter: 1 }
     - client: { at: [tls], tls: {}, attempts_max: 2 }
     - next: { prefix: "${prefix}" }
-      fails: { code: NOT_EXECUTED }
+      fails: { code: NOT_EXECUTED, message: /A certificate was rejected/ }
       asked: 0
 
 - name: a client shows its certificate to nodes that ask for one

@@ -5,17 +5,13 @@ import (
 	"crypto/tls"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
-	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
-
-	"folio-numbers/folio/sequentialid"
 )
 
 // Options of a client; all but the addresses are optional.
@@ -46,19 +42,17 @@ const (
 // safe for it: reads and draws with an idempotency key are repeated until the deadline; resets, changes and draws
 // without a key only where a node said, or the connection shows, that they were not executed.
 type Client struct {
-	rotation *rotation
-	lanes    lanes
-	retry    RetryLimits
-	deadline time.Duration
-	apiKey   string
+	rotation       *rotation
+	connections    *connections
+	lanes          lanes
+	retry          RetryLimits
+	deadline       time.Duration
+	apiKey         string
+	hasReachedNode atomic.Bool
 }
 
 type node struct {
-	address    string
-	connection *grpc.ClientConn
-	client     nodeClient
-	// draws is nil where each draw has to be its own call.
-	draws        *draws
+	address      string
 	restingUntil time.Time
 }
 
@@ -76,35 +70,20 @@ func New(options Options) (*Client, error) {
 	if options.Deadline < 0 {
 		return nil, invalid("deadline", fmt.Sprintf("more than 0, not %v", options.Deadline))
 	}
-	client := &Client{retry: options.Retry.withDefaults(), deadline: options.Deadline, apiKey: options.APIKey}
-	if client.deadline == 0 {
-		client.deadline = defaultDeadline
+	if options.Deadline == 0 {
+		options.Deadline = defaultDeadline
 	}
-	nodes := make([]*node, 0, len(options.Addresses))
-	for _, address := range options.Addresses {
-		// Dial and WithInsecure have successors in later versions of gRPC; these work in all of 1.x.
-		connection, err := grpc.Dial(address, dialOptions(options)...)
-		if err != nil {
-			closeAll(nodes)
-			return nil, &Error{Code: ValidationError, Field: "addresses", Message: address + ": " + err.Error(), cause: err}
-		}
-		nodes = append(nodes, client.newNode(connection, address, options))
+	connections, err := openConnections(options)
+	if err != nil {
+		return nil, err
 	}
-	client.rotation = newRotation(nodes)
-	return client, nil
-}
-
-func (c *Client) newNode(connection *grpc.ClientConn, address string, options Options) *node {
-	made := &node{address: address, connection: connection, client: sequentialid.NewSequentialIDServiceClient(connection)}
-	if len(options.DialOptions) > 0 {
-		return made
-	}
-	headers := metadata.MD{}
-	if c.apiKey != "" {
-		headers.Set(apiKeyHeader, c.apiKey)
-	}
-	made.draws = &draws{client: made.client, address: address, headers: headers, patience: c.deadline}
-	return made
+	return &Client{
+		rotation:    newRotation(each(options.Addresses, func(address string) *node { return &node{address: address} })),
+		connections: connections,
+		retry:       options.Retry.withDefaults(),
+		deadline:    options.Deadline,
+		apiKey:      options.APIKey,
+	}, nil
 }
 
 func dialOptions(options Options) []grpc.DialOption {
@@ -130,15 +109,5 @@ func dialOptions(options Options) []grpc.DialOption {
 // Close ends the connections; calls under way fail. A second one does nothing.
 func (c *Client) Close() error {
 	c.rotation.close()
-	return closeAll(c.rotation.nodes)
-}
-
-func closeAll(nodes []*node) (first error) {
-	for _, node := range nodes {
-		// Canceled: it was closed before.
-		if err := node.connection.Close(); err != nil && status.Code(err) != codes.Canceled && first == nil {
-			first = err
-		}
-	}
-	return first
+	return c.connections.close()
 }

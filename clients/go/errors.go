@@ -3,7 +3,6 @@ package folio
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -90,16 +89,6 @@ func (e *Error) withAdvice(call call) *Error {
 		advised.Message += "; to find out, repeat it with the idempotency key " + *call.key
 	}
 	return &advised
-}
-
-// withStartHint is for a call that reached no node. gRPC's own message becomes the second line.
-func (e *Error) withStartHint(nodes []*node) *Error {
-	addresses := strings.Join(each(nodes, func(node *node) string { return node.address }), ", ")
-	hinted := *e
-	hinted.Message = fmt.Sprintf(
-		"No Folio node answers at %s. To start one, run \"npx folio-numbers cluster\".\n%s", addresses, e.Message,
-	)
-	return &hinted
 }
 
 // isLateTurn: the cluster refused a numbered key as too old. This attempt drew nothing, and no retry will.

@@ -18,6 +18,9 @@ const (
 )
 
 const (
+	// How often a client that has never reached a node tries to connect. Its addresses are more likely wrong than the
+	// cluster down.
+	firstContactAttempts = 12
 	// A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline.
 	repeatableAttemptsInDeadline = 3
 	// A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown. A deadline
@@ -29,7 +32,7 @@ const (
 
 // RetryLimits bound the attempts of a call; a zero stands for the default.
 type RetryLimits struct {
-	// AttemptsMax is 12 by default.
+	// AttemptsMax is unlimited by default: a call is retried until its deadline.
 	AttemptsMax int
 	// BackoffFirst is the pause after every node was tried once, 50 ms by default. It doubles with each round up to
 	// BackoffMax, 1 s by default, and is drawn at random from zero to that.
@@ -37,9 +40,6 @@ type RetryLimits struct {
 }
 
 func (l RetryLimits) withDefaults() RetryLimits {
-	if l.AttemptsMax == 0 {
-		l.AttemptsMax = 12
-	}
 	if l.BackoffFirst == 0 {
 		l.BackoffFirst = 50 * time.Millisecond
 	}
@@ -84,14 +84,18 @@ func (a *attempts) timeout() time.Duration {
 }
 
 // after says how long to wait before the next attempt, and whether there is one.
-func (a *attempts) after(failure *Error) (pause time.Duration, again bool) {
+func (a *attempts) after(failure *Error, hasReachedNode bool) (pause time.Duration, again bool) {
 	a.count++
 	a.reachedNode = a.reachedNode || !failure.unreached
 	if failure.Code == OutcomeUnknown {
 		a.unknown = failure
 	}
 	pause = a.pause(failure)
-	over := a.count >= a.limits.AttemptsMax || !time.Now().Add(pause).Before(a.lastBeginsAt)
+	usedUp := a.count >= a.limits.AttemptsMax
+	if a.limits.AttemptsMax == 0 {
+		usedUp = !hasReachedNode && a.count >= firstContactAttempts && a.count >= a.nodes
+	}
+	over := usedUp || !time.Now().Add(pause).Before(a.lastBeginsAt)
 	return pause, !over && a.mayRepeat(failure)
 }
 

@@ -2,6 +2,9 @@ package folio
 
 import (
 	"context"
+	"net/http"
+	"net/url"
+	"regexp"
 	"strings"
 	"sync/atomic"
 
@@ -100,3 +103,36 @@ func (departures) HandleRPC(ctx context.Context, event stats.RPCStats) {
 func (departures) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
 func (departures) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
 func (departures) HandleConn(context.Context, stats.ConnStats)                       {}
+
+var networkFailure = regexp.MustCompile(`no such host|lookup |resolver|unreachable|no route|timeout|deadline exceeded`)
+
+// explained names the likely cause when no node could be reached. gRPC's own message becomes the second line.
+func (e *Error) explained(options Options) *Error {
+	const wrongPort = "Either this is not the gRPC port (9090 by default; 8080 is REST), or the node "
+	hint := wrongPort + "requires TLS: set the TLS option."
+	switch proxy := proxyVariable(options.Addresses); {
+	case proxy != "":
+		hint = "gRPC uses the proxy in " + proxy + ": to connect directly, add the host to NO_PROXY."
+	case strings.Contains(e.Message, "refused"):
+		hint = `To start one, run "npx folio-numbers cluster".`
+	case networkFailure.MatchString(e.Message):
+		hint = "Check the address and the network."
+	case strings.Contains(e.Message, "certificate"):
+		hint = "A certificate was rejected: check the TLS option."
+	case options.TLS != nil:
+		hint = wrongPort + "does not use TLS: remove the TLS option."
+	}
+	hinted := *e
+	hinted.Message = "No Folio node answers at " + strings.Join(options.Addresses, ", ") + ". " + hint + "\n" + e.Message
+	return &hinted
+}
+
+// proxyVariable is the environment variable that makes gRPC use a proxy for one of the addresses, or "".
+func proxyVariable(addresses []string) string {
+	for _, address := range addresses {
+		if proxy, _ := http.ProxyFromEnvironment(&http.Request{URL: &url.URL{Scheme: "https", Host: address}}); proxy != nil {
+			return "HTTPS_PROXY"
+		}
+	}
+	return ""
+}

@@ -39,7 +39,7 @@ func run[Request proto.Message, Response, Record any](
 		return nothing, fault
 	}
 	single, _ := any(request).(*sequentialid.GetNextRequest)
-	response, err := withFailover(ctx, c, call, func(node *node, timeout time.Duration) (Response, *Error) {
+	response, err := withFailover(ctx, c, call, func(node *connection, timeout time.Duration) (Response, *Error) {
 		deadline := time.Now().Add(timeout)
 		if single != nil && node.draws != nil && !c.rotation.isClosed() {
 			node.draws.underWay.Add(1)
@@ -58,7 +58,7 @@ func run[Request proto.Message, Response, Record any](
 
 // withFailover makes a call with all its attempts, in a lane if it needs one.
 func withFailover[Response any](
-	ctx context.Context, c *Client, call call, attempt func(*node, time.Duration) (Response, *Error),
+	ctx context.Context, c *Client, call call, attempt func(*connection, time.Duration) (Response, *Error),
 ) (Response, error) {
 	attempts := newAttempts(c.retry, c.timeFor(ctx), call.repeatability, len(c.rotation.nodes))
 	var used lane
@@ -84,11 +84,16 @@ func withFailover[Response any](
 
 // goRound attempts a call at one node after the other.
 func goRound[Response any](
-	ctx context.Context, c *Client, call call, attempts attempts, attempt func(*node, time.Duration) (Response, *Error),
+	ctx context.Context, c *Client, call call, attempts attempts, attempt func(*connection, time.Duration) (Response, *Error),
 ) (Response, *Error) {
 	for {
 		node := c.rotation.take(call, attempts.count)
-		response, failure := attempt(node, attempts.timeout())
+		used, began, timeout := c.connections.acquire(node.address), time.Now(), attempts.timeout()
+		response, failure := attempt(used, timeout)
+		c.connections.release(used, began, timeout)
+		if failure == nil || !failure.unreached {
+			c.hasReachedNode.Store(true)
+		}
 		if failure == nil {
 			c.rotation.succeeded(node, response)
 			return response, nil
@@ -99,12 +104,12 @@ func goRound[Response any](
 		if ctx.Err() == nil && failure.isAboutNode() {
 			c.rotation.failed(node)
 		}
-		pause, again := attempts.after(failure)
+		pause, again := attempts.after(failure, c.hasReachedNode.Load())
 		if again && !c.rotation.isClosed() && wait(ctx, pause) {
 			continue
 		}
 		if !attempts.reachedNode && !c.rotation.isClosed() {
-			return response, failure.withStartHint(c.rotation.nodes)
+			return response, failure.explained(c.connections.options)
 		}
 		return response, attempts.outcome(failure)
 	}
@@ -119,7 +124,7 @@ func (c *Client) timeFor(ctx context.Context) time.Duration {
 }
 
 func attempt[Request, Response any](
-	ctx context.Context, node *node, deadline time.Time, request Request, rpc rpc[Request, Response], requestID string,
+	ctx context.Context, node *connection, deadline time.Time, request Request, rpc rpc[Request, Response], requestID string,
 ) (Response, *Error) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

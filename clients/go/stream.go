@@ -95,7 +95,7 @@ func (s *stream[Response, Item]) open() {
 }
 
 // openAt gives the first response, which comes at once where a node can serve.
-func (s *stream[Response, Item]) openAt(node *node, timeout time.Duration) (Response, *Error) {
+func (s *stream[Response, Item]) openAt(node *connection, timeout time.Duration) (Response, *Error) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	ctx, noted := withDeparture(ctx)
 	// gRPC has a limit for a whole stream only.

@@ -1,6 +1,8 @@
 import { calls, options, records, requestFields, wrapped } from "./model.mjs";
 
 const TYPES = { text: "str", flag: "bool", int32: "int", int64: "int", enum: "bool", map: "Mapping[str, str]" };
+/** Options that fields.py converts to text. */
+const WIDER_TYPES = { document_ref: "Union[str, int, UUID]", document_date: "Union[str, date]" };
 const FOLDER = "clients/python/src/folio_numbers";
 
 const remark = (comment) => (comment === undefined ? [] : wrapped(comment, "    #: "));
@@ -75,7 +77,8 @@ function optionLines({ name, base, isPlain, fields }) {
     ...fields
       .filter((field) => !field.isRequired)
       .flatMap((field) => {
-        const type = field.words ? `Literal[${field.words.map((word) => `"${word}"`).join(", ")}]` : TYPES[field.type];
+        const words = field.words && `Literal[${field.words.map((word) => `"${word}"`).join(", ")}]`;
+        const type = words ?? WIDER_TYPES[field.name] ?? TYPES[field.type];
         return [...remark(field.comment), `    ${field.name}: Optional[${type}]`];
       }),
   ];
@@ -167,7 +170,9 @@ export function python() {
       "",
       "from __future__ import annotations",
       "",
-      "from typing import Literal, Optional, TypedDict",
+      "from datetime import date",
+      "from typing import Literal, Optional, TypedDict, Union",
+      "from uuid import UUID",
       "",
       "",
       "class CallOptions(TypedDict, total=False):",

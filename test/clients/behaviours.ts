@@ -56,6 +56,8 @@ t.test("every client does the same", async (t) => {
       for (const [name, driver] of Object.entries(workbench.drivers)) {
         await t.test(`with ${name}`, (t) => behaves(t, language.name, driver(t)));
       }
+      const { ownTests } = workbench;
+      if (ownTests) await t.test("in real programs", (t) => ownTests(t, { guarded: cluster, open }));
       await t.test("its sources and its README", (t) => isInOrder(t, workbench, open));
     });
   }

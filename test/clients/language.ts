@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Test } from "tap";
+import type { LocalCluster } from "../../cluster/launcher.js";
 
 /** Names are those of the protocol, in snake_case. */
 export type Fields = Readonly<Record<string, unknown>>;
@@ -37,6 +38,15 @@ export interface Workbench {
   readonly examples: readonly string[];
   /** What runs one of them. */
   example(source: string): Promise<Command>;
+  /** Tests that concern this language only. */
+  ownTests?(t: Test, clusters: Clusters): Promise<void>;
+}
+
+export interface Clusters {
+  /** Three processes that require a key. */
+  readonly guarded: LocalCluster;
+  /** One node that requires none. */
+  readonly open: LocalCluster;
 }
 
 export interface Language {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Language, outputOf, programsIn } from "./language.js";
 import { processDriver } from "./process-driver.js";
+import { testPythonPrograms } from "./python-programs.js";
 
 const sources = fileURLToPath(new URL("../../../clients/python", import.meta.url));
 
@@ -12,15 +13,16 @@ function interpreter(): string | undefined {
   // setuptools wants to come before pip.
   const modules = "setuptools, wheel, pip, mypy, grpc.aio, google.protobuf";
   const knowsThem = (program: string) =>
-    spawnSync(program, ["-c", `import ${modules}`], { stdio: "ignore" }).status === 0;
-  return ["/usr/bin/python3", "python3"].find(knowsThem);
+    spawnSync(program, ["-c", `import ${modules}, flask, gevent, gunicorn`], { stdio: "ignore" }).status === 0;
+  // FOLIO_TEST_PYTHON names another interpreter, to try another grpcio.
+  return [process.env["FOLIO_TEST_PYTHON"] ?? "/usr/bin/python3", "python3"].find(knowsThem);
 }
 
 export const python: Language = {
   name: "Python",
   missing: () =>
     interpreter() === undefined
-      ? "no Python with what it needs (Debian: python3-grpcio python3-protobuf mypy python3-pip python3-wheel)"
+      ? "no Python with what it needs (Debian: python3-grpcio python3-protobuf mypy python3-pip python3-wheel python3-flask python3-gevent gunicorn)"
       : undefined,
   install: async (folder) => {
     const program = interpreter() ?? "python3";
@@ -53,6 +55,8 @@ export const python: Language = {
       },
       examples: programsIn(readme, "python"),
       example: async (source) => ({ program, parameters: ["-c", source], env }),
+      ownTests: (t, clusters) =>
+        testPythonPrograms(t, { program, parameters: [], cwd: join(sources, "tests"), env }, clusters),
     };
   },
 };

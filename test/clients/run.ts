@@ -1,7 +1,9 @@
+import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { deadAddress } from "../client/scripted-node.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
+import { type Firewall, firewallTo } from "./firewall.js";
 import type { Driver, Fields, Outcome } from "./language.js";
 import { type Certificate, type Way, type WayOptions, wayTo } from "./way.js";
 
@@ -17,6 +19,17 @@ const DRAWS_GATHERED = 40;
 export const CLIENT_KEY = "test-client";
 const apiKeys: Readonly<Record<string, string>> = { client: CLIENT_KEY, administrator: ADMIN_KEY };
 
+export async function leaderOf(cluster: LocalCluster): Promise<number> {
+  for (;;) {
+    const response = await fetch(`${cluster.rest(cluster.ids[0] ?? 1)}/api/v1/cluster`, {
+      headers: { "x-api-key": CLIENT_KEY },
+    });
+    const { leader_id } = (await response.json()) as { readonly leader_id: number | null };
+    if (typeof leader_id === "number") return leader_id;
+    await pause(50);
+  }
+}
+
 /** What a behaviour is tried with. */
 export interface Setting {
   readonly driver: Driver;
@@ -30,6 +43,8 @@ export class Run {
   readonly #t: Test;
   readonly #setting: Setting;
   readonly #ways: Way[] = [];
+  readonly #firewalls: Firewall[] = [];
+  #outage: Promise<unknown> | undefined;
   readonly #texts: Map<string, string>;
   #ofClient: readonly Way[] = [];
 
@@ -41,6 +56,8 @@ export class Run {
       try {
         await setting.driver.run("close", {});
       } finally {
+        await this.#outage;
+        for (const firewall of this.#firewalls) firewall.close();
         await Promise.all(this.#ways.map((way) => way.close()));
       }
     });
@@ -49,6 +66,8 @@ export class Run {
   async step({ gives, fails, asked, times = 1, closing = false, ...calls }: Fields): Promise<void> {
     const [[call, given] = ["", {}]] = Object.entries(calls);
     if (call === "kill") return this.#kill(String(given));
+    if (call === "firewalls") return this.#disturb(given);
+    if (call === "http_proxy") return this.#setProxy();
     const fields = this.#written(given) as Fields;
     const sent = call === "client" ? await this.#clientOptions(fields) : fields;
     const { driver } = this.#setting;
@@ -82,15 +101,24 @@ export class Run {
     return this.#ofClient.reduce((sum, way) => sum + way.asked(), 0);
   }
 
+  #disturb(fault: unknown): void {
+    if (fault === "forget") for (const firewall of this.#firewalls) firewall.forget();
+    else this.#outage = Promise.all(this.#firewalls.map((one) => one.outage(Number(Object(fault).refuse_ms))));
+  }
+
+  async #setProxy(): Promise<void> {
+    const { driver } = this.#setting;
+    const cleared = { grpc_proxy: "", https_proxy: "", no_grpc_proxy: "", no_proxy: "" };
+    this.#t.teardown(() => driver.run("environment", {}));
+    await driver.run("environment", { ...cleared, http_proxy: `http://${await deadAddress()}` });
+  }
+
   async #kill(role: string): Promise<void> {
     const { cluster } = this.#setting;
-    const response = await fetch(`${cluster.rest(cluster.ids[0] ?? 1)}/api/v1/cluster`, {
-      headers: { "x-api-key": CLIENT_KEY },
-    });
-    const { leader_id } = (await response.json()) as { readonly leader_id: number | null };
-    if (role !== "leader" || leader_id === null) throw new Error(`there is no ${role} to kill`);
-    await cluster.kill(leader_id);
-    this.#t.teardown(() => cluster.restart(leader_id));
+    if (role !== "leader") throw new Error(`there is no ${role} to kill`);
+    const leader = await leaderOf(cluster);
+    await cluster.kill(leader);
+    this.#t.teardown(() => cluster.restart(leader));
   }
 
   /** Placeholders filled in, patterns made. */
@@ -123,6 +151,12 @@ export class Run {
   async #addressesOf(place: string): Promise<readonly string[]> {
     const { cluster, certificate } = this.#setting;
     if (place === "nodes") return cluster.ids.map((id) => cluster.grpc(id));
+    if (place === "rest") return [new URL(cluster.rest(cluster.ids[0] ?? 1)).host];
+    if (place === "firewalls") {
+      const firewalls = await Promise.all(cluster.ids.map((id) => firewallTo(cluster.grpc(id))));
+      this.#firewalls.push(...firewalls);
+      return firewalls.map(({ address }) => address);
+    }
     if (place.includes(":")) return [place];
     if (place === "nobody") return [await deadAddress()];
     const options = waysThrough(certificate)[place];

@@ -28,6 +28,13 @@ async function taken<Item>(
   return first;
 }
 
+/** Sets variables on top of the original environment. An empty value removes one. */
+function setEnvironment(original: NodeJS.ProcessEnv, variables: Fields): void {
+  for (const name of Object.keys(process.env)) delete process.env[name];
+  for (const [name, value] of Object.entries({ ...original, ...variables }))
+    if (value) process.env[name] = String(value);
+}
+
 const SETTLING = ["confirm", "release", "void"];
 
 /** Whose numbers are meant is one argument here: the id of a reservation, or what names a number by itself. */
@@ -42,7 +49,9 @@ async function settle(client: FolioClient | undefined, call: string, fields: Fie
 export function typescriptDriver(t: Test): Driver {
   let client: FolioClient | undefined;
   t.teardown(() => client?.close());
+  const environment = { ...process.env };
   const run = async (call: string, fields: Fields): Promise<unknown> => {
+    if (call === "environment") return setEnvironment(environment, fields);
     if (SETTLING.includes(call)) return settle(client, call, renamed(fields, camelCase) as Fields);
     const { prefix, change, new_value, ...rest } = fields;
     const { count, ...others } = call === "reserve" ? { ...rest, count: undefined } : rest;
@@ -64,13 +73,13 @@ export function typescriptDriver(t: Test): Driver {
       return renamed(await client?.checkpoints(renamed(fields, camelCase) as CheckpointOptions), snakeCase);
     }
     if (call === "export_records") return taken(client?.exportRecords(String(prefix), options as ExportOptions));
-    const { numbers } = options;
+    const { numbers, ...named } = options;
     const asked = [prefix, numbers, period, count, renamed(change, camelCase), new_value].filter(
       (value) => value !== undefined,
     );
     const method: unknown = Reflect.get(client ?? {}, camelCase(call));
     if (typeof method !== "function") throw new Error(`there is no call ${call}`);
-    return renamed(await Reflect.apply(method, client, [...asked, options]), snakeCase);
+    return renamed(await Reflect.apply(method, client, [...asked, named]), snakeCase);
   };
   return {
     run: (call, fields) =>

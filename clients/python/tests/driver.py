@@ -5,6 +5,7 @@ Calls run at the same time, so each line has a number. With the parameter `async
 
 import asyncio
 import json
+import os
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, is_dataclass
@@ -13,6 +14,7 @@ from typing import Any
 
 from folio_numbers import AsyncFolioClient, FolioClient, FolioError, RetryLimits, TlsOptions
 
+environment = dict(os.environ)
 with_asyncio = sys.argv[1:] == ["asyncio"]
 
 
@@ -71,7 +73,14 @@ async def main() -> None:
     under_way = set()
     while line := await asyncio.to_thread(sys.stdin.readline):
         number, call, fields = json.loads(line)
-        if call == "client":
+        if call == "environment":
+            for name in {*os.environ, *fields}:
+                if value := {**environment, **fields}.get(name):
+                    os.environ[name] = value
+                else:
+                    os.environ.pop(name, None)
+            tell(number, {"answer": None})
+        elif call == "client":
             try:
                 client = opened(fields)
                 tell(number, {"answer": None})

@@ -53,7 +53,7 @@ class Requests(unittest.TestCase):
         newest = cast(Message, NewestMessage(request))
         fields.fill(newest, {"prefix": "INV", "behind": ["a"], "numbers": [{"full_number": "INV-1"}]})
         self.assertEqual((request.prefix, list(request.behind), request.numbers[0].full_number), ("INV", ["a"], "INV-1"))
-        for field, value, expected in (("prefix", 1, "a str"), ("behind", 1, "a list of texts")):
+        for field, value, expected in (("prefix", 1.5, "a str"), ("behind", 1, "a list of texts")):
             with self.subTest(field), self.assertRaisesRegex(FolioError, f"{field} must be {expected}"):
                 fields.fill(newest, {field: value})
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Optional, Sequence, Type
 
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class AsyncFolioClient(AsyncPlainCalls, BaseClient):
-    """Folio over gRPC, for the tasks of one event loop; close it, or use it in an `async with` statement.
+    """Folio over gRPC, for asyncio; close it, or use it in an `async with` statement.
 
     Every call raises FolioError only, after the retries that are safe for it: reads and draws with an idempotency key
     are repeated until the deadline; resets, changes and draws without a key only where a node said, or the connection
@@ -63,10 +64,10 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
 
     async def close(self) -> None:
         """Ends the connections; calls under way fail."""
-        channels = self._shut()
-        await asyncio.gather(*(stub.GetNext.close() for stub in self._stubs.values()))
-        for channel in channels:
-            await channel.close()
+        connections = self._connections.close()
+        await asyncio.gather(*(connection.stub.GetNext.close() for connection in connections))
+        for connection in connections:
+            await connection.channel.close()
 
     async def __aenter__(self) -> AsyncFolioClient:
         return self
@@ -102,15 +103,20 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
         self, call: calls.Call[calls.Result], ask: Callable[[Course[calls.Result], Any], Any] = Course.send
     ) -> calls.Result:
         course = self._begin(call)
-        while not self._closed:
-            answered = await _settled(ask(course, self._stub(course.address)))
+        while (connection := self._connections.acquire(course.address)) is not None:
+            began, timeout_seconds = time.monotonic(), course.timeout_seconds()
+            try:
+                answered = await _settled(ask(course, connection.stub))
+            finally:
+                for unused in self._connections.release(connection, began, timeout_seconds):
+                    await unused.channel.close()
             if answered.cancelled():
                 raise course.closed(under_way=True)
             try:
                 return course.succeeded(answered.result())
             except grpc.RpcError as failure:
-                pause_seconds = course.failed(failure)
-            if not self._closed:
+                pause_seconds = course.failed(failure, connection)
+            if not self._connections.is_closed:
                 await asyncio.sleep(pause_seconds)
         raise course.closed()
 

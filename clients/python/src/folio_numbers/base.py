@@ -3,34 +3,20 @@
 from __future__ import annotations
 
 import re
-import threading
 from typing import Any, ClassVar, Generic, Optional, Sequence, Type, Union
 
 import grpc
 
 from .calls import Call, Result
+from .connections import Connection, Connections, require_usable_grpc
 from .draws import BaseDraws
 from .errors import FolioError, FolioErrorCode
 from .failover import Attempts, RetryLimits, is_about_node, is_late_turn, require_deadline
-from .grpc_failure import folio_error_of
+from .grpc_failure import explain_unreached, folio_error_of
 from .lanes import Lane, Lanes
 from .rotation import Rotation
 from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 from .tls import TlsOptions, credentials_of
-
-#: Answers may hold 10 000 numbers of a long template.
-ANSWER_BYTES_MAX = 64 * 1024 * 1024
-
-CHANNEL_OPTIONS = (
-    # Only this client knows what may be repeated.
-    ("grpc.enable_retries", 0),
-    ("grpc.service_config_disable_resolution", 1),
-    ("grpc.max_receive_message_length", ANSWER_BYTES_MAX),
-    ("grpc.initial_reconnect_backoff_ms", 100),
-    ("grpc.max_reconnect_backoff_ms", 2000),
-    ("grpc.keepalive_time_ms", 30_000),
-    ("grpc.keepalive_timeout_ms", 5000),
-)
 
 
 class BaseClient:
@@ -68,40 +54,15 @@ class BaseClient:
         self._api_key = api_key
         self._deadline_ms = deadline_ms
         self._retry = retry
-        self._credentials = channel_credentials or credentials_of(tls)
-        self._channels: dict[str, Any] = {}
-        self._stubs: dict[str, SequentialIDServiceStub] = {}
-        self._lock = threading.Lock()
-        self._closed = False
-
-    def _stub(self, address: str) -> SequentialIDServiceStub:
-        """Made on first use: a channel of grpc.aio belongs to the event loop that runs then."""
-        with self._lock:
-            if address not in self._stubs:
-                if self._credentials is None:
-                    channel = self._transport.insecure_channel(address, CHANNEL_OPTIONS)
-                else:
-                    channel = self._transport.secure_channel(address, self._credentials, CHANNEL_OPTIONS)
-                self._channels[address] = channel
-                stub = SequentialIDServiceStub(channel)
-                stub.GetNext = self._draws(address, stub)
-                self._stubs[address] = stub
-            return self._stubs[address]
-
-    def _shut(self) -> list[Any]:
-        """From now on no node is asked.
-
-        Returns:
-            the channels to close
-        """
-        with self._lock:
-            self._closed = True
-            return list(self._channels.values())
+        credentials = channel_credentials or credentials_of(tls)
+        self._uses_tls = credentials is not None
+        self._connections = Connections(self._transport, self._draws, credentials)
 
     def _begin(self, call: Call[Result]) -> Course[Result]:
+        require_usable_grpc()
         deadline_ms = self._deadline_ms if call.deadline_ms is None else call.deadline_ms
         attempts = Attempts(self._retry, deadline_ms, call.repeatability, len(self._rotation.addresses))
-        return Course(call, self._api_key, attempts, self._rotation, self._lanes)
+        return Course(call, self._api_key, attempts, self._rotation, self._lanes, self._uses_tls)
 
 
 def _require_address(address: str) -> None:
@@ -115,9 +76,16 @@ class Course(Generic[Result]):
     """The way of one call from node to node."""
 
     def __init__(
-        self, call: Call[Result], api_key: Optional[str], attempts: Attempts, rotation: Rotation, lanes: Lanes
+        self,
+        call: Call[Result],
+        api_key: Optional[str],
+        attempts: Attempts,
+        rotation: Rotation,
+        lanes: Lanes,
+        uses_tls: bool,
     ) -> None:
         self._call = call
+        self._uses_tls = uses_tls
         self._metadata = call.metadata(api_key)
         self._attempts = attempts
         self._rotation = rotation
@@ -146,12 +114,13 @@ class Course(Generic[Result]):
         return self._attempts.timeout_seconds()
 
     def succeeded(self, answer: Any) -> Result:
+        self._rotation.has_reached_node = True
         self._rotation.succeeded(self.address, answer.at_leader if self._call.is_draw else None)
         if self._lane is not None:
             self._lanes.release(self._lane, None)
         return self._call.read(answer)
 
-    def failed(self, failure: grpc.RpcError) -> float:
+    def failed(self, failure: grpc.RpcError, connection: Connection) -> float:
         """Turns to the next node.
 
         Returns:
@@ -160,6 +129,8 @@ class Course(Generic[Result]):
             FolioError: if the call ends here
         """
         error = folio_error_of(failure, self.address, self._call.request_id)
+        if error.is_unreached:
+            connection.failed_to_connect()
         if self._may_renew and is_late_turn(self._attempts.outcome(error)):
             # No attempt is in doubt, so nothing was drawn.
             self._may_renew = False
@@ -167,9 +138,10 @@ class Course(Generic[Result]):
             return 0.0
         if is_about_node(error):
             self._rotation.failed(self.address)
-        pause_seconds = self._attempts.pause_seconds(error)
+        self._rotation.has_reached_node |= not error.is_unreached
+        pause_seconds = self._attempts.pause_seconds(error, self._rotation.has_reached_node)
         if pause_seconds is None:
-            raise self._ended(error if self._attempts.reached_node else self._with_start_hint(error)) from failure
+            raise self._ended(error if self._attempts.reached_node else self._explained(error)) from failure
         self.address = self._rotation.take(is_draw=self._call.is_draw, is_retry=True)
         return pause_seconds
 
@@ -184,8 +156,7 @@ class Course(Generic[Result]):
             self._lanes.release(self._lane, error)
         return self._call.with_advice(error)
 
-    def _with_start_hint(self, error: FolioError) -> FolioError:
+    def _explained(self, error: FolioError) -> FolioError:
         """For a call that reached no node. gRPC's own message becomes the second line."""
-        addresses = ", ".join(self._rotation.addresses)
-        hint = f'No Folio node answers at {addresses}. To start one, run "npx folio-numbers cluster".'
+        hint = explain_unreached(self._rotation.addresses, self._uses_tls, error.message)
         return FolioError(error.code, f"{hint}\n{error.message}", request_id=error.request_id, is_unreached=True)

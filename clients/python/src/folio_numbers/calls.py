@@ -126,6 +126,8 @@ def _call(
     deadline_ms = fields.pop("deadline_ms", None)
     request_id = fields.pop("request_id", None)
     fill(request, fields)
+    if is_draw or rpc == "Confirm":
+        _require_awaited(request)
     return Call(
         rpc=rpc,
         request=request,
@@ -135,6 +137,13 @@ def _call(
         deadline_ms=deadline_ms,
         is_draw=is_draw,
     )
+
+
+def _require_awaited(request: Any) -> None:
+    """f"{coroutine}" holds a memory address, which the next coroutine reuses: two documents would share a number."""
+    for name in ("document_ref", "idempotency_key"):
+        if "<coroutine object " in getattr(request, name, ""):
+            raise FolioError("VALIDATION_ERROR", f"{name} contains a coroutine. Is an await missing?", field=name)
 
 
 def _printable(name: str, text: str) -> str:

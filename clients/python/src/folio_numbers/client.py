@@ -63,8 +63,8 @@ class FolioClient(PlainCalls, BaseClient):
 
     def close(self) -> None:
         """Ends the connections; calls under way fail."""
-        for channel in self._shut():
-            channel.close()
+        for connection in self._connections.close():
+            connection.channel.close()
 
     def __enter__(self) -> FolioClient:
         return self
@@ -96,19 +96,23 @@ class FolioClient(PlainCalls, BaseClient):
         self, call: calls.Call[calls.Result], ask: Callable[[Course[calls.Result], Any], Any] = Course.send
     ) -> calls.Result:
         course = self._begin(call)
-        while not self._closed:
+        while (connection := self._connections.acquire(course.address)) is not None:
+            began, timeout_seconds = time.monotonic(), course.timeout_seconds()
             try:
-                answer = ask(course, self._stub(course.address))
+                answer = ask(course, connection.stub)
             except grpc.RpcError as failure:
-                pause_seconds = course.failed(failure)
+                pause_seconds = course.failed(failure, connection)
             except ValueError:
                 # So gRPC says that another thread closed the channel meanwhile.
-                if not self._closed:
+                if not self._connections.is_closed:
                     raise
                 break
             else:
                 return course.succeeded(answer)
-            if not self._closed:
+            finally:
+                for unused in self._connections.release(connection, began, timeout_seconds):
+                    unused.channel.close()
+            if not self._connections.is_closed:
                 time.sleep(pause_seconds)
         raise course.closed()
 

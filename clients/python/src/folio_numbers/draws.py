@@ -179,7 +179,7 @@ class BaseDraws:
         self._lock = threading.Lock()
         self._under_way = 0
         self._stream: Optional[DrawStream] = None
-        self._avoided_until = 0.0
+        self.avoided_until = 0.0
 
     @contextmanager
     def _entered(self) -> Iterator[bool]:
@@ -202,7 +202,7 @@ class BaseDraws:
         if request.ByteSize() > DRAW_BYTES_MAX:
             return None
         with self._lock:
-            if time.monotonic() < self._avoided_until:
+            if time.monotonic() < self.avoided_until:
                 return None
             if self._stream is None or self._stream.seconds_left() == 0:
                 self._stream = self._open(tuple(headers.items()))
@@ -215,7 +215,7 @@ class BaseDraws:
         raise NotImplementedError
 
     def _avoid_streams(self) -> None:
-        self._avoided_until = time.monotonic() + AVOIDED_SECONDS
+        self.avoided_until = time.monotonic() + AVOIDED_SECONDS
 
 
 class Draws(BaseDraws):

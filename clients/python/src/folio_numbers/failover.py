@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import random
+import sys
 import time
 from dataclasses import dataclass
 from typing import Literal, Optional
@@ -16,6 +17,9 @@ from .errors import FolioError
 #: "once": repeating could do it twice, so it is repeated only after a certain refusal.
 Repeatability = Literal["read", "keyed", "once"]
 
+#: How often a client that has never reached a node tries to connect. Its addresses are more likely wrong than the
+#: cluster down.
+FIRST_CONTACT_ATTEMPTS = 12
 #: A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline.
 REPEATABLE_ATTEMPTS_IN_DEADLINE = 3
 #: A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown.
@@ -27,7 +31,8 @@ LAST_ATTEMPT_MIN_MS = 1000.0
 
 @dataclass(frozen=True)
 class RetryLimits:
-    attempts_max: int = 12
+    #: Unlimited by default: a call is retried until its deadline.
+    attempts_max: int = sys.maxsize
     #: The pause after every node was tried once; doubles with each round, drawn at random from zero to that.
     backoff_first_ms: float = 50.0
     backoff_max_ms: float = 1000.0
@@ -65,7 +70,7 @@ class Attempts:
         timeout_ms = max(1.0, min(self._ends_at - _now_ms(), self._attempt_ms))
         return None if timeout_ms == math.inf else timeout_ms / 1000
 
-    def pause_seconds(self, error: FolioError) -> Optional[float]:
+    def pause_seconds(self, error: FolioError, has_reached_node: bool) -> Optional[float]:
         """How long to wait after this error before the next attempt; None if there is none."""
         self.reached_node = self.reached_node or not error.is_unreached
         if is_late_turn(error):
@@ -74,7 +79,10 @@ class Attempts:
         if error.code == "OUTCOME_UNKNOWN":
             self._unknown = error
         delay_ms = self._delay_ms(error)
-        over = self._count >= self._limits.attempts_max or _now_ms() + delay_ms >= self._last_begins_at
+        attempts_max = self._limits.attempts_max
+        if attempts_max == sys.maxsize and not has_reached_node:
+            attempts_max = max(self._nodes, FIRST_CONTACT_ATTEMPTS)
+        over = self._count >= attempts_max or _now_ms() + delay_ms >= self._last_begins_at
         return None if over or not self._may_repeat(error) else delay_ms / 1000
 
     def _may_repeat(self, error: FolioError) -> bool:
@@ -86,7 +94,7 @@ class Attempts:
         """Zero while there are nodes that this round has not asked yet."""
         if self._count % self._nodes != 0:
             return 0.0
-        doublings = self._count // self._nodes - 1
+        doublings = min(self._count // self._nodes - 1, 30)
         ceiling_ms = min(self._limits.backoff_max_ms, self._limits.backoff_first_ms * 2**doublings)
         asked_ms = min(error.retry_after_ms or 0.0, self._limits.backoff_max_ms)
         return max(asked_ms, random.uniform(0, ceiling_ms))

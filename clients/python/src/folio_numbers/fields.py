@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from datetime import date, datetime
 from typing import Any, Mapping
+from uuid import UUID
 
 from google.protobuf.descriptor import FieldDescriptor
 from google.protobuf.message import Message
@@ -45,16 +47,25 @@ def fill(message: Message, given: Mapping[str, Any]) -> None:
             elif repeated:
                 messages = [dict(one) for one in value]
             else:
-                setattr(message, name, value)
+                setattr(message, name, _as_text(value) if field.cpp_type == _TEXT else value)
         except (TypeError, ValueError) as error:
-            raise FolioError("VALIDATION_ERROR", f"{name} must be {_expected(field, repeated)}", field=name) from error
+            problem = f"{name} must be {_expected(field, repeated, value)}"
+            raise FolioError("VALIDATION_ERROR", problem, field=name) from error
         for one in messages:
             fill(getattr(message, name).add(), one)
 
 
-def _expected(field: FieldDescriptor, repeated: bool) -> str:
+def _as_text(value: Any) -> Any:
+    """Converts ids and dates, whose text is unambiguous. The day of a datetime depends on a time zone, so it is rejected."""
+    is_date = isinstance(value, date) and not isinstance(value, datetime)
+    return str(value) if is_date or isinstance(value, UUID) or type(value) is int else value
+
+
+def _expected(field: FieldDescriptor, repeated: bool, value: Any) -> str:
     if repeated:
         return "a list of texts" if field.message_type is None else "a list of dicts"
+    if field.cpp_type == _TEXT and not isinstance(value, str):
+        return f"a str, int, UUID or date, not {type(value).__name__}"
     if field.cpp_type == _TEXT:
         return "a str of Unicode text, without half surrogate pairs"
     if field.cpp_type == _FLAG:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import re
-from typing import Any, Mapping, Optional, cast
+from typing import Any, Mapping, Optional, Sequence, cast
 
 import grpc
 from google.protobuf.message import DecodeError
@@ -15,7 +16,7 @@ from .stubs.folio_client.status_details_pb2 import ErrorInfo, RetryInfo, Status
 #: of a connection leaves the fate of the call open.
 _NEVER_SENT = re.compile(
     r"failed to connect to all addresses|empty address list|(DNS|Name) resolution failed|errors resolving "
-    r"|.*RST_STREAM with error code 7\b"
+    r"|connections to all backends failing|.*RST_STREAM with error code 7\b"
 )
 
 #: Statuses without ErrorInfo: from gRPC itself, a proxy, or a server that is not Folio. All others leave the fate of
@@ -84,3 +85,28 @@ def _status_details(trailers: Any) -> Optional[tuple[ErrorInfo, Optional[float]]
     except DecodeError:
         return None
     return (info, retry_after_ms) if info.domain == "folio" and info.reason in FOLIO_ERROR_CODES else None
+
+
+def explain_unreached(addresses: Sequence[str], uses_tls: bool, message: str) -> str:
+    """Names the likely cause when no node could be reached, from what gRPC said of the last attempt."""
+    nobody = f"No Folio node answers at {', '.join(addresses)}."
+    proxy = _proxy_variable(addresses)
+    if proxy is not None:
+        return f"{nobody} gRPC uses the proxy in {proxy}: to connect directly, add the host to no_proxy."
+    if re.search("connection refused", message, re.IGNORECASE):
+        return f'{nobody} To start one, run "npx folio-numbers cluster".'
+    if re.search("resol|address list|unreachable|no route|timed out|timeout", message, re.IGNORECASE):
+        return f"{nobody} Check the address and the network."
+    if re.search("certificate|peer name|hostname", message, re.IGNORECASE):
+        return f"{nobody} A certificate was rejected: check the tls option."
+    cause = "does not use TLS: remove the tls option" if uses_tls else "requires TLS: set the tls option"
+    return f"{nobody} Either this is not the gRPC port (9090 by default; 8080 is REST), or the node {cause}."
+
+
+def _proxy_variable(addresses: Sequence[str]) -> Optional[str]:
+    """The environment variable that makes gRPC use a proxy for one of the addresses, if any."""
+    listed = os.environ.get("no_grpc_proxy") or os.environ.get("no_proxy") or ""
+    exempt = tuple(host.strip() for host in listed.split(",") if host.strip())
+    if all(address.rpartition(":")[0].endswith(exempt) for address in addresses):
+        return None
+    return next((name for name in ("grpc_proxy", "https_proxy", "http_proxy") if os.environ.get(name)), None)

@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
-from typing import Literal, Optional, TypedDict
+from datetime import date
+from typing import Literal, Optional, TypedDict, Union
+from uuid import UUID
 
 
 class CallOptions(TypedDict, total=False):
@@ -32,9 +34,9 @@ class DrawOptions(CallOptions, total=False):
     correlation_id: Optional[str]
     generated_by: Optional[str]
     #: Calendar date of the document, YYYY-MM-DD; chooses the period.
-    document_date: Optional[str]
+    document_date: Optional[Union[str, date]]
     #: The same document gets the same number, however often it is asked for.
-    document_ref: Optional[str]
+    document_ref: Optional[Union[str, int, UUID]]
     #: The same key and request give the same answer. Without a key or a document, clients generate a key so that they
     #: can retry.
     idempotency_key: Optional[str]
@@ -72,7 +74,7 @@ class ReserveOptions(CallOptions, total=False):
     count: Optional[int]
     #: "early" (default): the numbers are drawn now. "late": when they are confirmed.
     binding: Optional[Literal["early", "late"]]
-    document_date: Optional[str]
+    document_date: Optional[Union[str, date]]
     site: Optional[str]
     partition: Optional[str]
     document_type: Optional[str]
@@ -97,7 +99,7 @@ class NumberOptions(CallOptions, total=False):
 
 class ConfirmOptions(CallOptions, total=False):
     #: The document that gets the reserved numbers, as if they had been drawn for it.
-    document_ref: Optional[str]
+    document_ref: Optional[Union[str, int, UUID]]
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
@@ -172,7 +174,7 @@ class DeleteOptions(CallOptions, total=False):
 
 class ExplainOptions(CallOptions, total=False):
     #: The document that it is about; empty: the sequence as a whole.
-    document_ref: Optional[str]
+    document_ref: Optional[Union[str, int, UUID]]
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
@@ -201,9 +203,9 @@ class _OldNumber(TypedDict):
 class OldNumber(_OldNumber, total=False):
     #: 1 to 1 000 000; 1 if absent.
     count: Optional[int]
-    document_ref: Optional[str]
+    document_ref: Optional[Union[str, int, UUID]]
     #: YYYY-MM-DD.
-    document_date: Optional[str]
+    document_date: Optional[Union[str, date]]
 
 
 class ImportOptions(CallOptions, total=False):
@@ -234,7 +236,7 @@ class AuditOptions(CallOptions, total=False):
     #: Only such records; empty: all.
     kind: Optional[str]
     site: Optional[str]
-    document_ref: Optional[str]
+    document_ref: Optional[Union[str, int, UUID]]
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
@@ -251,7 +253,7 @@ class EventsOptions(CallOptions, total=False):
     prefix: Optional[str]
     kind: Optional[str]
     site: Optional[str]
-    document_ref: Optional[str]
+    document_ref: Optional[Union[str, int, UUID]]
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]

@@ -19,6 +19,7 @@ class Rotation:
 
     def __init__(self, addresses: Sequence[str]) -> None:
         self.addresses = tuple(addresses)
+        self.has_reached_node = False
         self._resting_until = [0.0] * len(self.addresses)
         #: Draws go round separately: between other calls they might never reach the leader.
         self._positions = dict.fromkeys(("draws", "others"), random.randrange(len(self.addresses)))

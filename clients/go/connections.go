@@ -1,0 +1,168 @@
+package folio
+
+import (
+	"net"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
+	"folio-numbers/folio/sequentialid"
+)
+
+// connectTime is how long a replacement may take to connect before it is replaced in turn.
+const connectTime = 3 * time.Second
+
+// connection is one gRPC connection to an address.
+type connection struct {
+	address string
+	channel *grpc.ClientConn
+	client  nodeClient
+	// draws is nil if each draw has to be its own call.
+	draws         *draws
+	isReplacement bool
+	openedAt      time.Time
+
+	// The mutex of connections guards the rest.
+	heardAt         time.Time
+	attemptsRunning int
+}
+
+// connections holds a client's connection to each address, and replaces those that go silent.
+type connections struct {
+	options Options
+
+	mutex   sync.Mutex
+	current map[string]*connection
+	// retired connections take no new attempts. Each is closed when its last one ends.
+	retired map[*connection]bool
+	closed  bool
+}
+
+func openConnections(options Options) (*connections, error) {
+	all := &connections{options: options, current: map[string]*connection{}, retired: map[*connection]bool{}}
+	for _, address := range options.Addresses {
+		if all.current[address] != nil {
+			continue
+		}
+		opened, err := all.dial(address, address)
+		if err != nil {
+			all.close()
+			return nil, &Error{Code: ValidationError, Field: "addresses", Message: address + ": " + err.Error(), cause: err}
+		}
+		all.current[address] = opened
+	}
+	return all, nil
+}
+
+func (c *connections) dial(address, target string, extra ...grpc.DialOption) (*connection, error) {
+	// Dial and WithInsecure have successors in later versions of gRPC; these work in all of 1.x.
+	channel, err := grpc.Dial(target, append(dialOptions(c.options), extra...)...)
+	if err != nil {
+		return nil, err
+	}
+	client := sequentialid.NewSequentialIDServiceClient(channel)
+	opened := &connection{address: address, channel: channel, client: client, openedAt: time.Now()}
+	if len(c.options.DialOptions) == 0 {
+		headers := metadata.MD{}
+		if c.options.APIKey != "" {
+			headers.Set(apiKeyHeader, c.options.APIKey)
+		}
+		opened.draws = &draws{client: client, address: address, headers: headers, patience: c.options.Deadline}
+	}
+	return opened, nil
+}
+
+// acquire returns the connection for an attempt, which must end in release.
+func (c *connections) acquire(address string) *connection {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	used := c.current[address]
+	used.attemptsRunning++
+	return used
+}
+
+// release ends an attempt. A working node responds before the timeout, if only to say that it has no leader.
+func (c *connections) release(used *connection, began time.Time, timeout time.Duration) {
+	now := time.Now()
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	used.attemptsRunning--
+	if now.Sub(began) < timeout-timeout/50 {
+		used.heardAt = now
+	} else if !c.closed && !c.retired[used] && used.isSuspect(began) {
+		// A firewall that forgot one connection has usually forgotten all, and a deadline is too short to find out one by one.
+		for _, other := range c.current {
+			if other == used || (other.heardAt.Before(began) && other.openedAt.Before(began)) {
+				c.replace(other)
+			}
+		}
+	}
+	for old := range c.retired {
+		if old.attemptsRunning == 0 {
+			delete(c.retired, old)
+			// Closing a dead connection can block.
+			go old.channel.Close()
+		}
+	}
+}
+
+// isSuspect reports whether to replace the connection after an attempt that timed out.
+func (c *connection) isSuspect(silentSince time.Time) bool {
+	if !c.isReplacement {
+		return c.heardAt.Before(silentSince)
+	}
+	// It may lead to several nodes, so responses to other calls prove nothing.
+	return !c.heardAt.IsZero() || time.Since(c.openedAt) >= connectTime
+}
+
+func (c *connections) replace(old *connection) {
+	target := old.address
+	var extra []grpc.DialOption
+	if host, port, err := net.SplitHostPort(target); err == nil && isPlainHost(host, port) && c.dialsDirectly() {
+		// Connect to every address of a DNS name. By default gRPC takes the first that accepts, which may be the frozen node.
+		target = "dns:///" + target
+		extra = append(extra, grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"round_robin"}`))
+	}
+	opened, err := c.dial(old.address, target, extra...)
+	if err != nil {
+		return
+	}
+	opened.isReplacement = true
+	if old.draws != nil {
+		old.draws.mutex.Lock()
+		opened.draws.avoidedUntil = old.draws.avoidedUntil
+		old.draws.mutex.Unlock()
+	}
+	c.current[old.address], c.retired[old] = opened, true
+}
+
+// isPlainHost is false for targets with a scheme, such as unix:/path.
+func isPlainHost(host, port string) bool {
+	return host != "unix" && port != "" && port[0] != '/'
+}
+
+// dialsDirectly is false if a proxy or the caller's dialer may be the only one that can resolve the name.
+func (c *connections) dialsDirectly() bool {
+	return len(c.options.DialOptions) == 0 && proxyVariable(c.options.Addresses) == ""
+}
+
+func (c *connections) close() (first error) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if c.closed {
+		return nil
+	}
+	c.closed = true
+	for old := range c.retired {
+		delete(c.retired, old)
+		old.channel.Close()
+	}
+	for _, open := range c.current {
+		if err := open.channel.Close(); first == nil {
+			first = err
+		}
+	}
+	return first
+}
