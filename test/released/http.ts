@@ -49,6 +49,8 @@ export function httpSurface(port: string, { paths }: OpenApiDocument): Surface {
       }
       for (const [status, { content = {} }] of Object.entries(responses)) {
         surface.set(`${operation} ${status}`, []);
+        // An explicit status keeps the promise of its range.
+        if (/^[45]/.test(status)) surface.set(`${operation} ${status[0]}XX`, []);
         if (!status.startsWith("2")) continue;
         for (const [type, { schema = {} }] of Object.entries(content)) {
           addAnswered(surface, `${operation} ${status}:${type}`, schema, true);

@@ -6,10 +6,11 @@ import type { FastifyRequest } from "fastify";
 import { mayActAs, type Role } from "../auth/roles.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
 import { explained } from "./describe.js";
+import { portable } from "./portable.js";
 
 const INTRODUCTION =
-  "Sequential document numbers from a replicated log. Draw with POST; send an Idempotency-Key to make a draw " +
-  "safe to repeat. Errors are application/problem+json with a stable `code`.";
+  "Sequential document numbers from a replicated log. Draw with POST; send a document_ref or an Idempotency-Key to make a draw " +
+  "safe to retry. Errors are application/problem+json with a stable `code`.";
 
 const TAGS = [
   { name: "numbers", description: "Draw numbers" },
@@ -44,13 +45,15 @@ export async function collectSchemas(app: RestApp, { version, access, plugins = 
   // OpenAPI 3.1 has a place for the roles that a call needs.
   const locks = (needed: Role | undefined) => {
     if (needed !== undefined && !mayActAs("drawer", needed)) return [{ administratorKey: [needed] }];
-    return needed === undefined || isOpen ? [] : [{ key: [needed] }];
+    if (needed === undefined) return [];
+    // A node without keys declares the key too, as optional: a client generated from it must also work in production.
+    return isOpen ? [{ key: [needed] }, {}] : [{ key: [needed] }];
   };
   await app.register(swagger, {
     openapi: {
       openapi: "3.1.0",
       info: { title: "Folio", description: INTRODUCTION, version, license: { name: "MIT", identifier: "MIT" } },
-      components: { securitySchemes: isOpen ? ADMINISTRATOR_KEY : { ...KEY, ...ADMINISTRATOR_KEY } },
+      components: { securitySchemes: { ...KEY, ...ADMINISTRATOR_KEY } },
       servers: [{ url: "/", description: "The node that shows this page" }],
       tags: [...TAGS, ...plugins.flatMap(({ tags }) => tags)],
     },
@@ -59,7 +62,7 @@ export async function collectSchemas(app: RestApp, { version, access, plugins = 
       return { schema: { ...schema, security: locks(needed) }, url };
     },
     transformObject: (document) =>
-      "openapiObject" in document ? explained(document.openapiObject) : document.swaggerObject,
+      "openapiObject" in document ? portable(explained(document.openapiObject)) : document.swaggerObject,
   });
 }
 

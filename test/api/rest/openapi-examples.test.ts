@@ -87,7 +87,11 @@ t.test("locks show which calls need which key", async (t) => {
     );
   }
   const open = await callsOf((await startTestServer(t)).app);
-  t.same(open.find(({ operationId }) => operationId === "drawNumber")?.security, [], "where nobody needs one");
+  t.same(
+    open.find(({ operationId }) => operationId === "drawNumber")?.security,
+    [{ key: ["drawer"] }, {}],
+    "optional where nobody needs one",
+  );
 });
 
 /** Nobody can know the id of a reservation beforehand. */

@@ -100,13 +100,22 @@ t.test("the OpenAPI document holds every route, and nothing that is not one", as
       t.ok(operation.summary, `${method} ${path} has a summary`);
       t.ok(operation.responses?.["200"] ?? operation.responses?.["201"], `${method} ${path} describes its answer`);
       if (path.startsWith("/api/")) {
-        t.ok(
-          operation.responses?.["4XX"]?.content?.["application/problem+json"],
-          `${method} ${path} describes its errors`,
-        );
+        t.ok(operation.responses?.["400"] && operation.responses?.["503"], `${method} ${path} describes its errors`);
       }
     }
   }
+});
+
+t.test("the document avoids what breaks code generators", async (t) => {
+  const { text } = await call((await startTestServer(t)).app, { url: "/openapi.json" });
+  t.notMatch(text, /"[45]XX"/, "no ranges of statuses");
+  const patterns = [...text.matchAll(/"pattern":("(?:[^"\\]|\\.)*")/g)].map(([, pattern = ""]) => JSON.parse(pattern));
+  t.not(patterns.length, 0);
+  t.same(
+    patterns.filter((pattern) => /\\[up]|\(\?</.test(pattern)),
+    [],
+    "no patterns that only JavaScript reads",
+  );
 });
 
 t.test("limits of the contract stand in the document", async (t) => {
