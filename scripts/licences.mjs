@@ -1,21 +1,40 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./paths.mjs";
 
 const line = "-".repeat(80);
 const title = "folio contains these libraries.";
 
-function licenceOf(home) {
-  const { name, version, license } = JSON.parse(readFileSync(join(root, home, "package.json"), "utf8"));
+/** Some packages come without their licence's text. scripts/licences has their notices. */
+function suppliedTexts(name, license) {
+  const paths = [name.replace("/", "-"), ...(license.includes("Apache-2.0") ? ["Apache-2.0"] : [])].map((file) =>
+    join(root, `scripts/licences/${file}.txt`),
+  );
+  if (!existsSync(paths[0])) throw new Error(`${name} is bundled but has no licence file: add ${paths[0]}`);
+  return paths.map((path) => readFileSync(path, "utf8").trim());
+}
+
+/** @fastify/swagger-ui carries a copy of Swagger UI, without its licence. */
+function swaggerUiLicence(version) {
+  return [`swagger-ui-dist ${version} (Apache-2.0)`, ...suppliedTexts("swagger-ui-dist", "Apache-2.0")].join("\n\n");
+}
+
+function licencesIn(home) {
+  const { name, version, license, devDependencies } = JSON.parse(
+    readFileSync(join(root, home, "package.json"), "utf8"),
+  );
   const files = readdirSync(join(root, home)).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
   const texts = files.sort().map((file) => readFileSync(join(root, home, file), "utf8").trim());
-  return [`${name} ${version} (${license})`, ...texts].join("\n\n");
+  const own = [`${name} ${version} (${license})`, ...(texts.length > 0 ? texts : suppliedTexts(name, license))].join(
+    "\n\n",
+  );
+  return name === "@fastify/swagger-ui" ? [own, swaggerUiLicence(devDependencies["swagger-ui-dist"])] : [own];
 }
 
 /** @returns the licences of the libraries that these files, named from the checkout's root on, belong to: they ask to go with copies */
 export function licencesOf(paths) {
   const homes = paths.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
-  const texts = new Set([...new Set(homes)].sort().map(licenceOf));
+  const texts = new Set([...new Set(homes)].sort().flatMap(licencesIn));
   return `${title}\n\n${[...texts].join(`\n\n${line}\n\n`)}\n`;
 }
 

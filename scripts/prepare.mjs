@@ -18,7 +18,7 @@ const parts = {
 
 const targets = {
   "--folio": { workspaces: [], parts: ["bundle", "console"] },
-  "--package": { workspaces: [], parts: ["bundle", "console", "client"] },
+  "--package": { workspaces: [], parts: ["bundle", "console", "client"], listsLibraries: true },
   "--tests": { workspaces: ["test", "bench"], parts: Object.keys(parts) },
   "--dependencies": { workspaces: ["test", "bench", ".ci"], parts: [] },
   // Generated code is committed, so no other target needs the generators.
@@ -69,6 +69,9 @@ async function prepare(option = "--all") {
   const changed = target.generates ? generate() : [];
   if (changed.length > 0) say(`generated ${changed.join(", ")} from proto/`);
   await Promise.all(target.parts.map(build));
+  if (!target.listsLibraries) return;
+  const { billOfMaterials } = await import("./sbom.mjs");
+  writeFileSync(join(root, "dist/package/sbom.cdx.json"), `${JSON.stringify(billOfMaterials(), undefined, 2)}\n`);
 }
 
 try {

@@ -24,6 +24,12 @@ export function billOfMaterials() {
     !properties.some((property) => property.name === "cdx:npm:package:development") &&
     existsSync(join(root, "node_modules", name));
   const shipped = components.filter((one) => isInstalled(one) || bundled.has(`${one.name}@${one.version}`));
+  // Swagger UI is a copy inside another package, so npm doesn't list it.
+  for (const ref of [...bundled].filter((one) => one.startsWith("swagger-ui-dist@"))) {
+    const [name, version] = ref.split("@");
+    const licenses = [{ license: { id: "Apache-2.0" } }];
+    shipped.push({ "bom-ref": ref, type: "library", name, version, purl: `pkg:npm/${ref}`, licenses });
+  }
   const known = new Set([head.metadata.component, ...shipped].map((one) => one["bom-ref"]));
   const among = dependencies.filter(({ ref }) => known.has(ref));
   // npm names it after the folder.

@@ -69,6 +69,19 @@ t.test("Folio runs in a project of one's own", async (t) => {
     t.ok(listed.length <= 300, `${listed.length} files`);
 
     await own.install(tarball);
+    const shipped = (path: string) => readFile(join(own.folder, "node_modules/folio-numbers/dist", path), "utf8");
+    const licences = (await shipped("bin/folio/LICENSES.txt")).split("-".repeat(80));
+    t.same(
+      licences.filter((text) => text.length < 500),
+      [],
+      "every bundled library comes with its licence's text",
+    );
+    const { components } = JSON.parse(await shipped("package/sbom.cdx.json")) as { components: { name: string }[] };
+    t.has(
+      Object.fromEntries(components.map(({ name }) => [name, true])),
+      { fastify: true, "swagger-ui-dist": true },
+      "an SBOM",
+    );
     t.match((await own.firstNumber(t)).number, aNumber, "three commands draw a number");
   });
 
