@@ -5,6 +5,7 @@ import t, { type Test } from "tap";
 import { parse } from "yaml";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { clusterHere, realCluster } from "../cluster/harness/real-cluster.js";
+import { testAnyLanguage } from "./any-language.js";
 import { go } from "./go.js";
 import { drawsInLanes } from "./lanes.js";
 import { type Driver, folderFor, outputOf, type Workbench } from "./language.js";
@@ -61,6 +62,7 @@ t.test("every client does the same", async (t) => {
       await t.test("its sources and its README", (t) => isInOrder(t, workbench, open));
     });
   }
+  await t.test("any language over REST", (t) => testAnyLanguage(t, cluster, mustHaveAll));
 });
 
 async function isInOrder(t: Test, workbench: Workbench, cluster: LocalCluster): Promise<void> {

@@ -1,12 +1,12 @@
 import { useState } from "preact/hooks";
+import { snippetsOf } from "../../admin/snippets.js";
 import { useShared } from "../state.js";
-import { snippetsOf } from "./snippet-text.js";
 
 /** The draw call, for a developer to copy. */
 export function Snippets({ prefix, scope }: { readonly prefix: string; readonly scope: string }) {
   const { tell } = useShared();
   const [language, setLanguage] = useState("curl");
-  const snippets = snippetsOf({ base: new URL("..", location.href).href, prefix, scope });
+  const snippets = snippetsOf({ bases: [new URL("..", location.href).href], prefix, scope });
   const text = snippets.find((one) => one.language === language)?.text ?? "";
   const copy = async (): Promise<void> => {
     try {
@@ -22,6 +22,7 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
       <h2>Draw from your program</h2>
       <p class="hint">
         Send the id of your document. If you send it again, you get the same number: a retry never uses up a second one.
+        Add the addresses of your other nodes, and the program switches when one fails.
       </p>
       <fieldset class="tokens">
         <legend class="unseen">Language</legend>

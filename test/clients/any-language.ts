@@ -1,0 +1,120 @@
+import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Test } from "tap";
+import type { LocalCluster } from "../../cluster/launcher.js";
+import { snippetsOf } from "../../src/admin/snippets.js";
+import { FolioRestClient } from "../../src/client/rest/client.js";
+import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
+import { codeIn, folderFor, outputOf } from "./language.js";
+import { CLIENT_KEY, leaderOf } from "./run.js";
+
+interface Toolchain {
+  readonly file: string;
+  /** An expression that reads the variable DOCUMENT. It replaces the id in the program. */
+  readonly document: string;
+  readonly build?: string;
+  readonly run: string;
+  /** The language of its block in docs/any-language.md. */
+  readonly fence?: string;
+}
+
+const TOOLCHAINS: Readonly<Record<string, Toolchain>> = {
+  Java: {
+    file: "Draw.java",
+    document: 'java.net.URLDecoder.decode(System.getenv("DOCUMENT"), "UTF-8")',
+    build: "javac --release 11 Draw.java",
+    run: "java -XX:TieredStopAtLevel=1 Draw",
+    fence: "java",
+  },
+  PHP: { file: "draw.php", document: 'urldecode(getenv("DOCUMENT"))', run: "php -n draw.php", fence: "php" },
+  "C#": {
+    file: "Draw.cs",
+    document: 'Uri.UnescapeDataString(Environment.GetEnvironmentVariable("DOCUMENT"))',
+    build: "mcs -r:System.Net.Http Draw.cs",
+    run: "mono Draw.exe",
+    fence: "csharp",
+  },
+  TypeScript: { file: "draw.mjs", document: "decodeURIComponent(process.env.DOCUMENT)", run: "node draw.mjs" },
+  Python: { file: "draw.py", document: 'urllib.parse.unquote(os.environ["DOCUMENT"])', run: "python3 draw.py" },
+  Go: {
+    file: "draw.go",
+    document: 'strings.NewReplacer("%22", `"`, "%5C", `\\`, "%C3%A9", "é").Replace(os.Getenv("DOCUMENT"))',
+    build: "go build -o draw draw.go",
+    run: "./draw",
+  },
+};
+
+interface Program {
+  readonly language: string;
+  readonly prefix: string;
+  draw(document: string): Promise<string>;
+}
+
+/** The console's snippets, which are also the programs of docs/any-language.md. Each is left out where its compiler is missing. */
+export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAll: boolean): Promise<void> {
+  const page = readFileSync(new URL("../../../docs/any-language.md", import.meta.url), "utf8");
+  const bases = [8080, 8081, 8082].map((port) => `http://127.0.0.1:${port}`);
+  for (const { language, text } of snippetsOf({ bases, prefix: "INV", scope: "global" })) {
+    const fence = TOOLCHAINS[language]?.fence;
+    if (fence !== undefined) t.same(codeIn(page, fence), [`${text}\n`], `the page has the console's ${language}`);
+  }
+
+  const programs = await buildPrograms(t, cluster, mustHaveAll);
+  const admin = new FolioRestClient({ servers: cluster.ids.map((id) => cluster.rest(id)), apiKey: ADMIN_KEY });
+  const first = cluster.ids[0] ?? 1;
+  for (const [index, signal] of (["SIGSTOP", "SIGKILL"] as const).entries()) {
+    // The programs try the nodes in order.
+    while ((await leaderOf(cluster)) !== first) {
+      const transfer = { method: "POST", path: "/cluster/leader", body: { id: first }, repeatability: "read" } as const;
+      await admin.call(transfer);
+    }
+    await cluster.kill(first, signal);
+    const document = `é"\\${signal}`;
+    const printed = await Promise.allSettled(programs.map((program) => program.draw(document)));
+    await (signal === "SIGSTOP" ? cluster.kill(first, "SIGCONT") : cluster.restart(first));
+    for (const [at, { language, prefix }] of programs.entries()) {
+      const number = `${prefix}00000${index + 1}`;
+      t.same(
+        printed[at],
+        { status: "fulfilled", value: `${number}\n` },
+        `${language} draws after ${signal} to the leader`,
+      );
+      const body = { prefix, document_ref: document };
+      const again = await admin.call({ method: "POST", path: "/next", body, repeatability: "keyed" });
+      t.match(again, { full_number: number, replayed: true }, "for exactly that document");
+    }
+  }
+  for (const { language, draw } of programs) {
+    await t.rejects(draw("x".repeat(1000)), { message: /document_ref must be/ }, `${language} shows the text of a 400`);
+  }
+
+  const [curl] = snippetsOf({ bases: [cluster.rest(first)], prefix: "CURL", scope: "global" });
+  const env = { FOLIO_API_KEY: CLIENT_KEY };
+  t.match(await outputOf({ program: "sh", parameters: ["-c", curl?.text ?? ""], env }), '"full_number":"CURL000001"');
+}
+
+async function buildPrograms(t: Test, cluster: LocalCluster, mustHaveAll: boolean): Promise<readonly Program[]> {
+  const folder = await folderFor(t);
+  const bases = cluster.ids.map((id) => cluster.rest(id));
+  const programs: Program[] = [];
+  for (const [language, { file, document, build, run }] of Object.entries(TOOLCHAINS)) {
+    const [compiler] = (build ?? run).split(" ");
+    if (spawnSync("sh", ["-c", `command -v ${compiler}`]).status !== 0) {
+      t.fail(`${language} needs ${compiler}`, { skip: !mustHaveAll });
+      continue;
+    }
+    const prefix = `ANY-${"ABCDEF"[programs.length]}`;
+    const cwd = join(folder, prefix);
+    const source = snippetsOf({ bases, prefix, scope: "global" }).find((one) => one.language === language)?.text ?? "";
+    await mkdir(cwd);
+    await writeFile(join(cwd, file), source.replace('"invoice-4711"', document));
+    const shell = (line: string, env = {}) => outputOf({ program: "sh", parameters: ["-c", line], cwd, env });
+    if (build !== undefined) await shell(build);
+    // Encoded, so that the locale doesn't matter.
+    const draw = (id: string) => shell(run, { FOLIO_API_KEY: CLIENT_KEY, DOCUMENT: encodeURIComponent(id) });
+    programs.push({ language, prefix, draw });
+  }
+  return programs;
+}
