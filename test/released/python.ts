@@ -87,7 +87,9 @@ function parametersOf(text: string): ReadonlyMap<string, readonly Trait[]> {
 }
 
 function alternatives(type: string): string {
-  return type.replace(/^Optional\[(.*)\]$/, "$1 | None");
+  return type
+    .replace(/^Optional\[(.*)\]$/, "$1 | None")
+    .replace(/Union\[(.*?)\]/, (_, types: string) => types.replaceAll(", ", " | "));
 }
 
 /** Strips the module from a type's name. */
