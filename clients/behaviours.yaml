@@ -232,6 +232,26 @@
     - validate: { prefix: "${prefix}" }
       gives: { valid: true, series: [{ first_counter: 1, last_counter: 3, issued: 2, void: 1 }] }
 
+- name: numbers that were never confirmed are listed, and a document's number is found without a draw
+  steps:
+    - client: {}
+    - next: { prefix: "${prefix}", document_ref: booked }
+      gives: { counter: 1 }
+    - next: { prefix: "${prefix}", document_ref: dropped }
+      gives: { counter: 2 }
+    - confirm: { prefix: "${prefix}", counter: 1 }
+      gives: { state: confirmed }
+    - unconfirmed: { prefix: "${prefix}", drawn_before: "2999-01-01T00:00:00Z" }
+      gives: { numbers: [{ first_full_number: "${prefix}000002", document_ref: dropped, count: 1 }], next: null }
+    - find: { prefix: "${prefix}", document_ref: dropped }
+      gives: { full_numbers: ["${prefix}000002"], batch_id: /./ }
+    - release: { prefix: "${prefix}", counter: 2, reason: dropped }
+      gives: { state: released }
+    - find: { prefix: "${prefix}", document_ref: dropped }
+      gives: null
+    - find: { prefix: "${prefix}-never-used", document_ref: dropped }
+      gives: null
+
 - name: periods are closed, softly and for good
   steps:
     - client: { api_key: administrator }

@@ -55,6 +55,8 @@ records:
   SettledNumbers: { of: SettledResponse, later: note }
   Gap: { of: Gap }
   GapPage: { of: ListGapsResponse }
+  UnconfirmedNumbers: { of: UnconfirmedNumbers }
+  UnconfirmedPage: { of: ListUnconfirmedResponse }
   SeriesCount: { of: SeriesCount }
   Validation: { of: ValidateResponse }
   ResetOutcome: { of: ResetCounterResponse, fields: old_value new_value message }
@@ -111,6 +113,7 @@ options:
   VoidOptions: { of: VoidRequest, fields: reason! who, in: typescript go }
   PageOptions: { of: ListGapsRequest, fields: after limit, go: state after limit issued_twice, in: typescript go }
   GapOptions: { of: ListGapsRequest, fields: state after limit, in: typescript python }
+  UnconfirmedOptions: { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit }
   ValidateOptions:
     of: ValidateRequest
     fields: after limit issued_twice
@@ -174,6 +177,8 @@ calls:
       gives: GapPage,
       send: read,
     }
+  unconfirmed: { rpc: ListUnconfirmed, takes: prefix, options: UnconfirmedOptions, gives: UnconfirmedPage, send: read }
+  find: { rpc: FindDocument, takes: prefix document_ref, part: numbers, gives: DrawnBatch, send: read }
   validate:
     {
       rpc: Validate,

@@ -125,6 +125,18 @@ type PageOptions struct {
 	IssuedTwice bool
 }
 
+// UnconfirmedOptions are all optional but DrawnBefore. See Ptr.
+type UnconfirmedOptions struct {
+	// RFC 3339, exclusive. Leave out the last minutes: those documents may still be committing.
+	DrawnBefore string
+	// RFC 3339, inclusive: when your system began to confirm its numbers. Empty: from the first draw on.
+	DrawnSince string
+	// The `next` of an earlier page.
+	After string
+	// 1 to 1000; 100 if absent.
+	Limit *int64
+}
+
 // DeleteOptions are all optional but Reason. See Ptr.
 type DeleteOptions struct {
 	Reason string

@@ -50,6 +50,22 @@ func (c *Client) Gaps(ctx context.Context, prefix string, options PageOptions) (
 	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ListGaps, gapPageOf)
 }
 
+// Unconfirmed lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty
+// and still have a `next`.
+func (c *Client) Unconfirmed(ctx context.Context, prefix string, options UnconfirmedOptions) (UnconfirmedPage, error) {
+	request := unconfirmedRequest(prefix, options)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ListUnconfirmed, unconfirmedPageOf)
+}
+
+// Find looks up a document's numbers without drawing any. There are none if it never had any, or they were released or
+// voided.
+func (c *Client) Find(ctx context.Context, prefix string, documentRef string) (*DrawnBatch, error) {
+	request := findRequest(prefix, documentRef)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.FindDocument, func(answer *sequentialid.FindDocumentResponse) *DrawnBatch {
+		return pointed(answer.Numbers, drawnBatchOf)
+	})
+}
+
 // Validate checks that every number from first to last is accounted for, of one sequence or of all.
 func (c *Client) Validate(ctx context.Context, prefix string, options PageOptions) (Validation, error) {
 	request := validateRequest(prefix, options)
@@ -70,7 +86,7 @@ func (c *Client) GetConfig(ctx context.Context, prefix string) (*SequenceConfig,
 	})
 }
 
-// UpdateConfig creates or changes a definition (administrators). What is absent stays as it is.
+// UpdateConfig creates or changes a definition (operators). What is absent stays as it is.
 func (c *Client) UpdateConfig(ctx context.Context, prefix string, change ConfigChange, options UpdateOptions) (SequenceConfig, error) {
 	request := updateConfigRequest(prefix, change, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.UpdateConfig, func(answer *sequentialid.UpdateConfigResponse) SequenceConfig {
@@ -78,19 +94,19 @@ func (c *Client) UpdateConfig(ctx context.Context, prefix string, change ConfigC
 	})
 }
 
-// Reset moves a counter (administrators). The next number is new_value + step.
+// Reset moves a counter (operators). The next number is new_value + step.
 func (c *Client) Reset(ctx context.Context, prefix string, newValue int64, options ResetOptions) (ResetOutcome, error) {
 	request := resetRequest(prefix, newValue, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ResetCounter, resetOutcomeOf)
 }
 
-// DeleteSequence deletes a sequence that was created by mistake (administrators). What it did stays readable.
+// DeleteSequence deletes a sequence that was created by mistake (operators). What it did stays readable.
 func (c *Client) DeleteSequence(ctx context.Context, prefix string, options DeleteOptions) (DeletedSequence, error) {
 	request := deleteSequenceRequest(prefix, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.DeleteSequence, deletedSequenceOf)
 }
 
-// ClosePeriod closes a period, so that its documents take no more numbers, or opens it again (administrators).
+// ClosePeriod closes a period, so that its documents take no more numbers, or opens it again (operators).
 func (c *Client) ClosePeriod(ctx context.Context, prefix string, period string, options ClosingOptions) (ClosedPeriod, error) {
 	request := closePeriodRequest(prefix, period, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ClosePeriod, closedPeriodOf)

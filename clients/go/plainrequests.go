@@ -114,6 +114,23 @@ func gapsRequest(prefix string, options PageOptions) *sequentialid.ListGapsReque
 	}
 }
 
+func unconfirmedRequest(prefix string, options UnconfirmedOptions) *sequentialid.ListUnconfirmedRequest {
+	return &sequentialid.ListUnconfirmedRequest{
+		Prefix:      prefix,
+		DrawnBefore: options.DrawnBefore,
+		DrawnSince:  options.DrawnSince,
+		After:       options.After,
+		Limit:       options.Limit,
+	}
+}
+
+func findRequest(prefix string, documentRef string) *sequentialid.FindDocumentRequest {
+	return &sequentialid.FindDocumentRequest{
+		Prefix:      prefix,
+		DocumentRef: documentRef,
+	}
+}
+
 func validateRequest(prefix string, options PageOptions) *sequentialid.ValidateRequest {
 	return &sequentialid.ValidateRequest{
 		Prefix:      prefix,

@@ -55,7 +55,7 @@ func drawnRangeOf(message *sequentialid.NumberRange) DrawnRange {
 	}
 }
 
-// DrawnBatch is what NextBatch answers.
+// DrawnBatch is what NextBatch, Find answer.
 type DrawnBatch struct {
 	// Complete up to 10 000 numbers, empty above; `ranges` is always complete.
 	FullNumbers  []string
@@ -338,6 +338,57 @@ func gapPageOf(message *sequentialid.ListGapsResponse) GapPage {
 	return GapPage{
 		Gaps: each(message.GetGaps(), gapOf),
 		Next: message.Next,
+	}
+}
+
+// UnconfirmedNumbers: consecutive numbers of one draw that were never confirmed.
+type UnconfirmedNumbers struct {
+	Period          string
+	ScopeKey        string
+	FirstCounter    int64
+	LastCounter     int64
+	Count           int64
+	FirstFullNumber string
+	LastFullNumber  string
+	// RFC 3339, UTC.
+	GeneratedAt string
+	// Of the draw. Send it with a confirm or release, to make that safe to retry.
+	MessageID   string
+	DocumentRef string
+	Principal   string
+	ClientID    string
+	GeneratedBy string
+}
+
+func unconfirmedNumbersOf(message *sequentialid.UnconfirmedNumbers) UnconfirmedNumbers {
+	return UnconfirmedNumbers{
+		Period:          message.GetPeriod(),
+		ScopeKey:        message.GetScopeKey(),
+		FirstCounter:    message.GetFirstCounter(),
+		LastCounter:     message.GetLastCounter(),
+		Count:           message.GetCount(),
+		FirstFullNumber: message.GetFirstFullNumber(),
+		LastFullNumber:  message.GetLastFullNumber(),
+		GeneratedAt:     message.GetGeneratedAt(),
+		MessageID:       message.GetMessageId(),
+		DocumentRef:     message.GetDocumentRef(),
+		Principal:       message.GetPrincipal(),
+		ClientID:        message.GetClientId(),
+		GeneratedBy:     message.GetGeneratedBy(),
+	}
+}
+
+// UnconfirmedPage is what Unconfirmed answers.
+type UnconfirmedPage struct {
+	Numbers []UnconfirmedNumbers
+	// Absent at the end.
+	Next *string
+}
+
+func unconfirmedPageOf(message *sequentialid.ListUnconfirmedResponse) UnconfirmedPage {
+	return UnconfirmedPage{
+		Numbers: each(message.GetNumbers(), unconfirmedNumbersOf),
+		Next:    message.Next,
 	}
 }
 

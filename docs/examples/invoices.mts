@@ -9,11 +9,14 @@ db.on("error", (error) => console.error(error.message));
 
 export async function inTransaction<Result>(work: (transaction: pg.PoolClient) => Promise<Result>): Promise<Result> {
   const transaction = await db.connect();
+  // Without a listener, a connection that ends between two queries would end the program. The next query fails instead.
+  const ignore = () => undefined;
+  transaction.on("error", ignore);
   try {
     await transaction.query("BEGIN");
     const result = await work(transaction);
     await transaction.query("COMMIT");
-    transaction.release();
+    transaction.off("error", ignore).release();
     return result;
   } catch (error) {
     // PostgreSQL rolls back when the connection ends, whatever state it is in.
@@ -25,8 +28,8 @@ export async function inTransaction<Result>(work: (transaction: pg.PoolClient) =
 /** Gives a saved draft its number. After an error, call it again. */
 export function issue(id: string): Promise<string> {
   return inTransaction(async (transaction) => {
-    const asked = "SELECT number, dated::text FROM invoices WHERE id = $1 FOR UPDATE";
-    const [invoice] = (await transaction.query<{ number: string | null; dated: string }>(asked, [id])).rows;
+    const select = "SELECT number, dated::text FROM invoices WHERE id = $1 AND NOT dropped FOR UPDATE";
+    const [invoice] = (await transaction.query<{ number: string | null; dated: string }>(select, [id])).rows;
     if (invoice === undefined) throw new Error(`there is no invoice ${id}`);
     if (invoice.number !== null) return invoice.number;
 
@@ -38,12 +41,30 @@ export function issue(id: string): Promise<string> {
   });
 }
 
+/** Issues an invoice, and tells Folio once it is committed. After an error, call it again. */
+export async function issueAndConfirm(id: string): Promise<string> {
+  const fullNumber = await issue(id);
+  await folio.confirm({ prefix: "INV", fullNumber });
+  return fullNumber;
+}
+
+/** Drops a draft, and releases the number that a failed `issue` may have drawn for it. After an error, call it again. */
+export async function drop(id: string, reason: string): Promise<void> {
+  // This waits for the lock of a running `issue`, and keeps any later one from using the number.
+  const { rowCount } = await db.query("UPDATE invoices SET dropped = true WHERE id = $1 AND number IS NULL", [id]);
+  if (rowCount === 0) throw new Error(`there is no draft ${id}`);
+  const drawn = await folio.find("INV", id);
+  if (drawn === undefined) return;
+  await folio.release({ prefix: "INV", fullNumber: drawn.fullNumbers[0], messageId: drawn.batchId }, { reason });
+}
+
 /**
  * Numbers all drafts of a day, `YYYY-MM-DD`. Safe to run again, also after an interruption.
  * The pool handles ten invoices at a time. To number them in order, sort the query and await each `issue(id)`.
  */
 export async function issueAll(day: string): Promise<number> {
-  const { rows } = await db.query<{ id: string }>("SELECT id FROM invoices WHERE number IS NULL AND dated = $1", [day]);
+  const drafts = "SELECT id FROM invoices WHERE number IS NULL AND NOT dropped AND dated = $1";
+  const { rows } = await db.query<{ id: string }>(drafts, [day]);
   const outcomes = await Promise.allSettled(rows.map(({ id }) => issue(id)));
   const reasons = outcomes.flatMap((outcome) => (outcome.status === "rejected" ? [outcome.reason] : []));
   if (reasons.length > 0) throw new AggregateError(reasons, `${reasons.length} invoices of ${day} have no number yet`);

@@ -5,7 +5,7 @@ import { closeCommand, reportCommand } from "./audit/close.js";
 import { correctDateCommand } from "./audit/correct-date.js";
 import { eventsCommand } from "./audit/events.js";
 import { checkpointsCommand, exportCommand, summaryCommand } from "./audit/export.js";
-import { gapsCommand, validateCommand } from "./audit/gaps.js";
+import { gapsCommand, unconfirmedCommand, validateCommand } from "./audit/gaps.js";
 import { periodsCommand } from "./audit/periods.js";
 import { verifyCommand } from "./audit/verify.js";
 import { clockCommand } from "./cluster/clock.js";
@@ -38,6 +38,7 @@ export async function folioProgram(version: string, parameters: readonly string[
     releaseCommand(),
     voidCommand(),
     gapsCommand(),
+    unconfirmedCommand(),
     validateCommand(),
     statusCommand(),
     previewCommand(),

@@ -41,6 +41,7 @@ export type {
   ResetOptions,
   ScopeOptions,
   StatusOptions,
+  UnconfirmedOptions,
   UpdateOptions,
   ValidateOptions,
   VoidOptions,
@@ -69,6 +70,8 @@ export type {
   SequenceStatus,
   SeriesCount,
   SettledNumbers,
+  UnconfirmedNumbers,
+  UnconfirmedPage,
   Validation,
 } from "./generated/records.js";
 export type { TlsOptions } from "./grpc/tls.js";

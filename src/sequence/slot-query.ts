@@ -10,6 +10,11 @@ export interface GapsQuery {
   readonly after: GapPlace | undefined;
   readonly limit: number;
   readonly states: readonly SlotState[];
+  /**
+   * Lists issued numbers instead, draw by draw: those drawn in this time (ms since the epoch, inclusive / exclusive) and never
+   * confirmed. In a system that confirms its numbers, they are gaps in its books.
+   */
+  readonly unconfirmed?: { readonly since: number; readonly before: number };
 }
 
 export interface GapPlace {

@@ -72,6 +72,7 @@ export function typescriptDriver(t: Test): Driver {
     if (call === "checkpoints") {
       return renamed(await client?.checkpoints(renamed(fields, camelCase) as CheckpointOptions), snakeCase);
     }
+    if (call === "find") return renamed(await client?.find(String(prefix), String(fields["document_ref"])), snakeCase);
     if (call === "export_records") return taken(client?.exportRecords(String(prefix), options as ExportOptions));
     const { numbers, ...named } = options;
     const asked = [prefix, numbers, period, count, renamed(change, camelCase), new_value].filter(

@@ -44,6 +44,9 @@ interface Recipes {
   readonly folio: FolioClient;
   readonly db: pg.Pool;
   readonly issue: (id: string) => Promise<string>;
+  readonly issueAndConfirm: (id: string) => Promise<string>;
+  readonly drop: (id: string, reason: string) => Promise<void>;
+  readonly inTransaction: (work: (transaction: pg.PoolClient) => Promise<void>) => Promise<void>;
   readonly issueAll: (day: string) => Promise<number>;
   readonly submitted: (form: { readonly id: string; readonly amount: string }) => Promise<string>;
 }
@@ -65,7 +68,7 @@ function commandOf(name: string): string {
 t.test("the page quotes its example exactly", async (t) => {
   t.strictSame(
     blocksOf(PAGE, "ts").map((block) => exampleOf("invoices.mts").includes(block)),
-    [true],
+    [true, true, true],
   );
 });
 
@@ -76,7 +79,7 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
   t.teardown(() => admin.close());
   await admin.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
   for (const [name, value] of Object.entries(server)) process.env[`PG${name.toUpperCase()}`] = String(value);
-  const { folio, db, issue, issueAll, submitted } = (await programOf(
+  const { folio, db, issue, issueAndConfirm, drop, inTransaction, issueAll, submitted } = (await programOf(
     t,
     exampleOf("invoices.mts"),
     addresses,
@@ -118,13 +121,12 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
   });
 
   await t.test("the number of an invoice that is given up goes back with a reason", async (t) => {
-    const [, id = ""] = / --document-ref (\S+)/.exec(commandOf("find")) ?? [];
-    await draft("2026-05-04", id);
+    const id = await draft();
     await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
     await t.rejects(issue(id), { message: /constraint "broken"/ });
     await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
-    t.match(await run("find"), "INV2026-0004");
-    await run("release INV");
+    for (const _ of ["once", "again"]) await drop(id, "the order was cancelled");
+    await t.rejects(issue(id), { message: /^there is no invoice/ }, "it draws no more");
     t.match((await admin.gaps("INV")).gaps, [{ state: "released", reason: "the order was cancelled" }]);
   });
 
@@ -153,6 +155,43 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
     t.match(numbers[0], `INV${year}-`);
     t.equal((await db.query("SELECT FROM invoices WHERE amount = 99.90")).rowCount, 1);
     t.equal((await admin.status("INV")).currentCounter, Number(numbers[0]?.split("-")[1]), "and drew nothing else");
+  });
+
+  await t.test("an invoice that is dropped while it is issued keeps its number", async (t) => {
+    const id = await draft();
+    const { next } = folio;
+    const dropping = new Promise((resolve) => {
+      folio.next = async (...call) => {
+        const drawn = await next.apply(folio, call);
+        resolve(drop(id, "too late").catch((error: unknown) => error));
+        return drawn;
+      };
+    });
+    const number = await issue(id);
+    folio.next = next;
+    t.match(await dropping, { message: /^there is no draft/ });
+    t.match(await admin.find("INV", id), { fullNumbers: [number] });
+  });
+
+  await t.test("a database connection that ends during a draw rejects the promise", async (t) => {
+    const interrupted = inTransaction(async (transaction) => {
+      const { rows } = await transaction.query("SELECT pg_backend_pid() AS pid");
+      const ended = new Promise((resolve) => transaction.once("end", resolve));
+      await db.query("SELECT pg_terminate_backend($1)", [rows[0].pid]);
+      await ended;
+    });
+    await t.rejects(interrupted, { message: /connection/i });
+  });
+
+  await t.test("a number whose draft was deleted is listed as unconfirmed", async (t) => {
+    const drawnSince = (await folio.next("INV", { documentRef: "deleted" })).generatedAt;
+    await issueAndConfirm(await draft());
+    const { numbers } = await folio.unconfirmed("INV", { drawnSince, drawnBefore: "2999-01-01T00:00:00Z" });
+    t.same(
+      numbers.map(({ documentRef }) => documentRef),
+      ["deleted"],
+    );
+    t.match(JSON.parse(await run("unconfirmed")), { numbers: { length: 0 } }, "none is older than an hour");
   });
 
   await t.test("a till goes on while it is offline", async (t) => {

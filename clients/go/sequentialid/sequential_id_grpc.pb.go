@@ -35,9 +35,13 @@ type SequentialIDServiceClient interface {
 	Void(ctx context.Context, in *VoidRequest, opts ...grpc.CallOption) (*SettledResponse, error)
 	// Lists numbers that no document has: who released them, when and why.
 	ListGaps(ctx context.Context, in *ListGapsRequest, opts ...grpc.CallOption) (*ListGapsResponse, error)
+	// Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`.
+	ListUnconfirmed(ctx context.Context, in *ListUnconfirmedRequest, opts ...grpc.CallOption) (*ListUnconfirmedResponse, error)
+	// Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided.
+	FindDocument(ctx context.Context, in *FindDocumentRequest, opts ...grpc.CallOption) (*FindDocumentResponse, error)
 	// Checks that every number from first to last is accounted for, of one sequence or of all.
 	Validate(ctx context.Context, in *ValidateRequest, opts ...grpc.CallOption) (*ValidateResponse, error)
-	// Moves a counter (administrators). The next number is new_value + step.
+	// Moves a counter (operators). The next number is new_value + step.
 	ResetCounter(ctx context.Context, in *ResetCounterRequest, opts ...grpc.CallOption) (*ResetCounterResponse, error)
 	// Shows where a sequence stands. NOT_FOUND if the prefix was never used.
 	GetStatus(ctx context.Context, in *GetStatusRequest, opts ...grpc.CallOption) (*GetStatusResponse, error)
@@ -47,17 +51,19 @@ type SequentialIDServiceClient interface {
 	HealthCheck(ctx context.Context, in *HealthRequest, opts ...grpc.CallOption) (*HealthResponse, error)
 	// Reads the definition of a sequence. There is none if the prefix was never used.
 	GetConfig(ctx context.Context, in *GetConfigRequest, opts ...grpc.CallOption) (*GetConfigResponse, error)
-	// Creates or changes a definition (administrators). What is absent stays as it is.
+	// Creates or changes a definition (operators). What is absent stays as it is.
 	UpdateConfig(ctx context.Context, in *UpdateConfigRequest, opts ...grpc.CallOption) (*UpdateConfigResponse, error)
-	// Deletes a sequence that was created by mistake (administrators). What it did stays readable.
+	// Deletes a sequence that was created by mistake (operators). What it did stays readable.
 	DeleteSequence(ctx context.Context, in *DeleteSequenceRequest, opts ...grpc.CallOption) (*DeleteSequenceResponse, error)
-	// Closes a period, so that its documents take no more numbers, or opens it again (administrators).
+	// Closes a period, so that its documents take no more numbers, or opens it again (operators).
 	ClosePeriod(ctx context.Context, in *ClosePeriodRequest, opts ...grpc.CallOption) (*ClosePeriodResponse, error)
 	// Lists the closed days, ascending.
 	ListClosings(ctx context.Context, in *ListClosingsRequest, opts ...grpc.CallOption) (*ListClosingsResponse, error)
 	// Adds an explanation to the records of a sequence, or of one of its documents.
 	Explain(ctx context.Context, in *ExplainRequest, opts ...grpc.CallOption) (*ExplainResponse, error)
-	// Takes over numbers that another system issued (administrators); their series count on behind them. To send them again
+	// Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
+	CorrectDate(ctx context.Context, in *CorrectDateRequest, opts ...grpc.CallOption) (*CorrectDateResponse, error)
+	// Takes over numbers that another system issued (operators); their series count on behind them. To send them again
 	// changes nothing.
 	ImportNumbers(ctx context.Context, in *ImportNumbersRequest, opts ...grpc.CallOption) (*ImportNumbersResponse, error)
 	// Every record of a sequence up to now, as its chain proves them. When the stream breaks off, the last `next` goes on at any node.
@@ -173,6 +179,24 @@ func (c *sequentialIDServiceClient) ListGaps(ctx context.Context, in *ListGapsRe
 	return out, nil
 }
 
+func (c *sequentialIDServiceClient) ListUnconfirmed(ctx context.Context, in *ListUnconfirmedRequest, opts ...grpc.CallOption) (*ListUnconfirmedResponse, error) {
+	out := new(ListUnconfirmedResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/ListUnconfirmed", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *sequentialIDServiceClient) FindDocument(ctx context.Context, in *FindDocumentRequest, opts ...grpc.CallOption) (*FindDocumentResponse, error) {
+	out := new(FindDocumentResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/FindDocument", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sequentialIDServiceClient) Validate(ctx context.Context, in *ValidateRequest, opts ...grpc.CallOption) (*ValidateResponse, error) {
 	out := new(ValidateResponse)
 	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/Validate", in, out, opts...)
@@ -266,6 +290,15 @@ func (c *sequentialIDServiceClient) ListClosings(ctx context.Context, in *ListCl
 func (c *sequentialIDServiceClient) Explain(ctx context.Context, in *ExplainRequest, opts ...grpc.CallOption) (*ExplainResponse, error) {
 	out := new(ExplainResponse)
 	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/Explain", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *sequentialIDServiceClient) CorrectDate(ctx context.Context, in *CorrectDateRequest, opts ...grpc.CallOption) (*CorrectDateResponse, error) {
+	out := new(CorrectDateResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/CorrectDate", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -385,9 +418,13 @@ type SequentialIDServiceServer interface {
 	Void(context.Context, *VoidRequest) (*SettledResponse, error)
 	// Lists numbers that no document has: who released them, when and why.
 	ListGaps(context.Context, *ListGapsRequest) (*ListGapsResponse, error)
+	// Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`.
+	ListUnconfirmed(context.Context, *ListUnconfirmedRequest) (*ListUnconfirmedResponse, error)
+	// Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided.
+	FindDocument(context.Context, *FindDocumentRequest) (*FindDocumentResponse, error)
 	// Checks that every number from first to last is accounted for, of one sequence or of all.
 	Validate(context.Context, *ValidateRequest) (*ValidateResponse, error)
-	// Moves a counter (administrators). The next number is new_value + step.
+	// Moves a counter (operators). The next number is new_value + step.
 	ResetCounter(context.Context, *ResetCounterRequest) (*ResetCounterResponse, error)
 	// Shows where a sequence stands. NOT_FOUND if the prefix was never used.
 	GetStatus(context.Context, *GetStatusRequest) (*GetStatusResponse, error)
@@ -397,17 +434,19 @@ type SequentialIDServiceServer interface {
 	HealthCheck(context.Context, *HealthRequest) (*HealthResponse, error)
 	// Reads the definition of a sequence. There is none if the prefix was never used.
 	GetConfig(context.Context, *GetConfigRequest) (*GetConfigResponse, error)
-	// Creates or changes a definition (administrators). What is absent stays as it is.
+	// Creates or changes a definition (operators). What is absent stays as it is.
 	UpdateConfig(context.Context, *UpdateConfigRequest) (*UpdateConfigResponse, error)
-	// Deletes a sequence that was created by mistake (administrators). What it did stays readable.
+	// Deletes a sequence that was created by mistake (operators). What it did stays readable.
 	DeleteSequence(context.Context, *DeleteSequenceRequest) (*DeleteSequenceResponse, error)
-	// Closes a period, so that its documents take no more numbers, or opens it again (administrators).
+	// Closes a period, so that its documents take no more numbers, or opens it again (operators).
 	ClosePeriod(context.Context, *ClosePeriodRequest) (*ClosePeriodResponse, error)
 	// Lists the closed days, ascending.
 	ListClosings(context.Context, *ListClosingsRequest) (*ListClosingsResponse, error)
 	// Adds an explanation to the records of a sequence, or of one of its documents.
 	Explain(context.Context, *ExplainRequest) (*ExplainResponse, error)
-	// Takes over numbers that another system issued (administrators); their series count on behind them. To send them again
+	// Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
+	CorrectDate(context.Context, *CorrectDateRequest) (*CorrectDateResponse, error)
+	// Takes over numbers that another system issued (operators); their series count on behind them. To send them again
 	// changes nothing.
 	ImportNumbers(context.Context, *ImportNumbersRequest) (*ImportNumbersResponse, error)
 	// Every record of a sequence up to now, as its chain proves them. When the stream breaks off, the last `next` goes on at any node.
@@ -450,6 +489,12 @@ func (UnimplementedSequentialIDServiceServer) Void(context.Context, *VoidRequest
 func (UnimplementedSequentialIDServiceServer) ListGaps(context.Context, *ListGapsRequest) (*ListGapsResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ListGaps not implemented")
 }
+func (UnimplementedSequentialIDServiceServer) ListUnconfirmed(context.Context, *ListUnconfirmedRequest) (*ListUnconfirmedResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListUnconfirmed not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) FindDocument(context.Context, *FindDocumentRequest) (*FindDocumentResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method FindDocument not implemented")
+}
 func (UnimplementedSequentialIDServiceServer) Validate(context.Context, *ValidateRequest) (*ValidateResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Validate not implemented")
 }
@@ -482,6 +527,9 @@ func (UnimplementedSequentialIDServiceServer) ListClosings(context.Context, *Lis
 }
 func (UnimplementedSequentialIDServiceServer) Explain(context.Context, *ExplainRequest) (*ExplainResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Explain not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) CorrectDate(context.Context, *CorrectDateRequest) (*CorrectDateResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method CorrectDate not implemented")
 }
 func (UnimplementedSequentialIDServiceServer) ImportNumbers(context.Context, *ImportNumbersRequest) (*ImportNumbersResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ImportNumbers not implemented")
@@ -659,6 +707,42 @@ func _SequentialIDService_ListGaps_Handler(srv interface{}, ctx context.Context,
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(SequentialIDServiceServer).ListGaps(ctx, req.(*ListGapsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SequentialIDService_ListUnconfirmed_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListUnconfirmedRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).ListUnconfirmed(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/ListUnconfirmed",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).ListUnconfirmed(ctx, req.(*ListUnconfirmedRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SequentialIDService_FindDocument_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FindDocumentRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).FindDocument(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/FindDocument",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).FindDocument(ctx, req.(*FindDocumentRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -861,6 +945,24 @@ func _SequentialIDService_Explain_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SequentialIDService_CorrectDate_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CorrectDateRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).CorrectDate(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/CorrectDate",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).CorrectDate(ctx, req.(*CorrectDateRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SequentialIDService_ImportNumbers_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ImportNumbersRequest)
 	if err := dec(in); err != nil {
@@ -990,6 +1092,14 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 			Handler:    _SequentialIDService_ListGaps_Handler,
 		},
 		{
+			MethodName: "ListUnconfirmed",
+			Handler:    _SequentialIDService_ListUnconfirmed_Handler,
+		},
+		{
+			MethodName: "FindDocument",
+			Handler:    _SequentialIDService_FindDocument_Handler,
+		},
+		{
 			MethodName: "Validate",
 			Handler:    _SequentialIDService_Validate_Handler,
 		},
@@ -1032,6 +1142,10 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Explain",
 			Handler:    _SequentialIDService_Explain_Handler,
+		},
+		{
+			MethodName: "CorrectDate",
+			Handler:    _SequentialIDService_CorrectDate_Handler,
 		},
 		{
 			MethodName: "ImportNumbers",

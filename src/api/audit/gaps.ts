@@ -9,6 +9,7 @@ import { answerOf } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
 import {
   gapStateField,
+  instantField,
   LATER_PAGE_EXPECTED,
   laterPageField,
   PAGE_LIMIT_DEFAULT,
@@ -17,6 +18,7 @@ import {
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { nextPage, nullableText } from "../schema/responses.js";
+import { timeOf } from "./filter.js";
 
 const gapSchema = Type.Object({
   state: Type.String(),
@@ -63,6 +65,60 @@ export const LIST_GAPS = defineEndpoint({
     const definition = known?.answer.kind === "definition" ? known.answer.definition : undefined;
     const listed = gaps.map((gap) => gapOf(gap, definition));
     return { prefix, gaps: listed, next: next === undefined ? null : textOfPlace(next) };
+  },
+});
+
+const unconfirmedSchema = Type.Object({
+  period: Type.String(),
+  scope_key: gapSchema.properties.scope_key,
+  first_counter: Type.Integer(),
+  last_counter: Type.Integer(),
+  count: Type.Integer(),
+  first_full_number: Type.String(),
+  last_full_number: Type.String(),
+  generated_at: Type.String({ description: "RFC 3339, UTC" }),
+  message_id: Type.String({
+    description: "Of the draw. Send it with a confirm or release, to make that safe to retry",
+  }),
+  document_ref: Type.String(),
+  principal: Type.String(),
+  client_id: Type.String(),
+  generated_by: Type.String(),
+});
+
+export const LIST_UNCONFIRMED = defineEndpoint({
+  name: "listUnconfirmed",
+  route: "GET /unconfirmed/:prefix",
+  rpc: "listUnconfirmed",
+  access: "reader",
+  tag: "audit",
+  summary: "Numbers that were drawn before a given time and never confirmed, released or voided",
+  description: "Imported numbers are left out. A page can be empty and still have a `next`.",
+  request: {
+    prefix: prefixField,
+    drawn_before: Type.String({ ...instantField, examples: ["2026-11-20T08:00:00Z"] }),
+    drawn_since: Type.Optional(instantField),
+    after: Type.Optional(laterPageField),
+    limit: Type.Optional(pageLimitField),
+  },
+  response: Type.Object({ prefix: Type.String(), numbers: Type.Array(unconfirmedSchema), next: nextPage }),
+  example: { response: { prefix: "SG", numbers: [], next: null } },
+  handler: async (request, { backend, readOptions }) => {
+    const { prefix, drawn_since: from, after: place = "", limit = PAGE_LIMIT_DEFAULT } = request;
+    const [since, before] = [
+      from === undefined ? 0 : timeOf("drawn_since", from),
+      timeOf("drawn_before", request.drawn_before),
+    ];
+    if (since >= before) throw invalidField("drawn_before", "later than drawn_since");
+    const after = place === "" ? undefined : gapPlaceOf(place);
+    const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed: { since, before } } as const;
+    const { gaps, next } = answerOf((await backend.query(query, "linearizable", readOptions)).answer, "gaps", prefix);
+    const numbers = gaps.map((gap) => {
+      const { state, since: time, reason, declare_by, ...entry } = gapOf({ ...gap, changes: [] }, undefined);
+      const { first = "", last = "" } = gap.numbers ?? {};
+      return { ...entry, first_full_number: first, last_full_number: last, generated_at: time ?? "" };
+    });
+    return { prefix, numbers, next: next === undefined ? null : textOfPlace(next) };
   },
 });
 

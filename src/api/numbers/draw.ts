@@ -191,7 +191,7 @@ function nextMessage(drawn: Drawn, formatter: NumberFormatter, atLeader = false)
   };
 }
 
-function batchMessage(drawn: Drawn, formatter: NumberFormatter, atLeader = false): GetNextBatchResponse {
+export function batchMessage(drawn: Drawn, formatter: NumberFormatter, atLeader = false): GetNextBatchResponse {
   const { first, last } = drawnEnds(drawn);
   return {
     fullNumbers: drawn.count <= FULL_NUMBERS_MAX ? formatter.fullNumbers(drawn) : [],

@@ -81,6 +81,9 @@ export const periodReport = Type.Object({
   record: Type.Integer({ description: "The report covers the sequence's records up to this one" }),
   time: cause.time,
   ...counts,
+  unconfirmed: Type.Union([Type.Integer(), Type.Null()], {
+    description: "Numbers in use that were never confirmed; null if no drawn number of the period was confirmed",
+  }),
   series: Type.Array(series, { description: "One for each counter that has numbers in the period" }),
   gaps: Type.Array(gap, { description: "Void, released and skipped numbers" }),
   open: Type.Array(gap, { description: "Reserved numbers that can still be confirmed" }),

@@ -15,7 +15,7 @@ const counts = { total: 98, in_use: 98, void: 0, released: 0, reserved: 0, skipp
 const example = {
   ...{ prefix: "INV", description: "Invoices", time_zone: "Europe/Berlin" },
   ...{ period: "2026-11", first_day: "2026-11-01", last_day: "2026-11-30", is_over: true },
-  ...{ record: 1201, time: "2026-12-02T08:14:00.000Z", ...counts },
+  ...{ record: 1201, time: "2026-12-02T08:14:00.000Z", ...counts, unconfirmed: null },
   series: [
     {
       ...{ period: "2026", scope_key: "", epoch: 0, first_counter: 1001, last_counter: 1098, ...counts },

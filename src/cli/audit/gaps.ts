@@ -1,9 +1,9 @@
 import { Command, Option } from "commander";
 import { exitCode } from "../../admin/exit-code.js";
-import { property } from "../../admin/json.js";
+import { list, property } from "../../admin/json.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
-import { pageLimit } from "../base/option-values.js";
+import { pageLimit, period } from "../base/option-values.js";
 import { type Listing, writePages } from "../output/output.js";
 
 interface PageOptions extends ConnectionOptions {
@@ -61,6 +61,48 @@ const GAPS: Listing = {
       "message_id",
       "declare_by",
     ],
+  ],
+};
+
+/** `folio unconfirmed PREFIX` */
+export function unconfirmedCommand(): Command {
+  const command = pages(new Command("unconfirmed"), "draws")
+    .description("show numbers that were drawn but never confirmed, released or voided")
+    .argument("<prefix>", "the sequence")
+    .requiredOption("--before <time>", "drawn before this time (RFC 3339), or longer ago than 30m, 24h, 7d", timeOrAge)
+    .option("--since <time>", "not drawn before this time, such as when you began to confirm numbers", timeOrAge);
+  const examples = ["folio unconfirmed INV --before 1h", "folio unconfirmed INV --before 2026-12-01T00:00:00Z -o csv"];
+  return talksToServer(command, examples).action(
+    async (prefix: string, options: PageOptions & { readonly before: string; readonly since?: string }) => {
+      const client = connect(options);
+      const call = { method: "GET", path: `/unconfirmed/${segment(prefix)}`, repeatability: "read" } as const;
+      await writePages(options, UNCONFIRMED, async ({ limit, after: first }) => {
+        // A node stops after a limited amount of work, and an empty page would read as "none".
+        for (let after: unknown = first; ; ) {
+          const query = { drawn_before: options.before, drawn_since: options.since, limit, after: after as string };
+          const page = await client.call({ ...call, query });
+          after = property(page, "next");
+          if (typeof after !== "string" || list(page, "numbers").length > 0) return page;
+        }
+      });
+    },
+  );
+}
+
+function timeOrAge(text: string): string {
+  return /^\d+[a-z]$/.test(text) ? new Date(Date.now() - period(text)).toISOString() : text;
+}
+
+const UNCONFIRMED: Listing = {
+  list: "numbers",
+  columns: [
+    ["FROM", "first_full_number"],
+    ["TO", "last_full_number"],
+    ["COUNT", "count"],
+    ["DRAWN", "generated_at"],
+    ["DOCUMENT", "document_ref"],
+    ["BY", "generated_by"],
+    ["MESSAGE ID", "message_id"],
   ],
 };
 

@@ -21,6 +21,7 @@ import {
   type ReserveOptions,
   type ResetOptions,
   type StatusOptions,
+  type UnconfirmedOptions,
   type UpdateOptions,
   type ValidateOptions,
   type VoidOptions,
@@ -58,7 +59,9 @@ import {
   type SequenceConfig,
   type SequenceStatus,
   type SettledNumbers,
+  type UnconfirmedPage,
   type Validation,
+  unconfirmedPageOf,
   validationOf,
 } from "./records.js";
 import {
@@ -70,6 +73,7 @@ import {
   correctDateRequest,
   deleteSequenceRequest,
   explainRequest,
+  findRequest,
   gapsRequest,
   getConfigRequest,
   healthRequest,
@@ -79,6 +83,7 @@ import {
   reserveRequest,
   resetRequest,
   statusRequest,
+  unconfirmedRequest,
   updateConfigRequest,
   validateRequest,
   voidRequest,
@@ -152,6 +157,28 @@ export class PlainCalls {
     return gapPageOf(response);
   }
 
+  /**
+   * Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a
+   * `next`.
+   */
+  async unconfirmed(prefix: string, options: UnconfirmedOptions): Promise<UnconfirmedPage> {
+    prefix = checkValue(prefix, "text!", "prefix");
+    options = checkObject(options, shapes.UnconfirmedOptions, "options");
+    const request = unconfirmedRequest(prefix, options);
+    const response = await this.caller.run("listUnconfirmed", request, { repeatability: "read", options });
+    return unconfirmedPageOf(response);
+  }
+
+  /** Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided. */
+  async find(prefix: string, documentRef: string, options: CallOptions = {}): Promise<DrawnBatch | undefined> {
+    prefix = checkValue(prefix, "text!", "prefix");
+    documentRef = checkValue(documentRef, "text!", "documentRef");
+    options = checkObject(options, shapes.CallOptions, "options");
+    const request = findRequest(prefix, documentRef);
+    const response = await this.caller.run("findDocument", request, { repeatability: "read", options });
+    return response.found ? drawnBatchOf(present(response.numbers, "numbers")) : undefined;
+  }
+
   /** Checks that every number from first to last is accounted for, of one sequence or of all. */
   async validate(prefix?: string, options: ValidateOptions = {}): Promise<Validation> {
     prefix = checkValue(prefix, "text", "prefix");
@@ -179,7 +206,7 @@ export class PlainCalls {
     return response.found ? sequenceConfigOf(present(response.config, "config")) : undefined;
   }
 
-  /** Creates or changes a definition (administrators). What is absent stays as it is. */
+  /** Creates or changes a definition (operators). What is absent stays as it is. */
   async updateConfig(prefix: string, change: ConfigChange, options: UpdateOptions = {}): Promise<SequenceConfig> {
     prefix = checkValue(prefix, "text!", "prefix");
     change = checkObject(change, shapes.ConfigChange, "change");
@@ -189,7 +216,7 @@ export class PlainCalls {
     return sequenceConfigOf(present(response.config, "config"));
   }
 
-  /** Moves a counter (administrators). The next number is new_value + step. */
+  /** Moves a counter (operators). The next number is new_value + step. */
   async reset(prefix: string, newValue: number, options: ResetOptions): Promise<ResetOutcome> {
     prefix = checkValue(prefix, "text!", "prefix");
     newValue = checkValue(newValue, "number!", "newValue");
@@ -199,7 +226,7 @@ export class PlainCalls {
     return resetOutcomeOf(response);
   }
 
-  /** Deletes a sequence that was created by mistake (administrators). What it did stays readable. */
+  /** Deletes a sequence that was created by mistake (operators). What it did stays readable. */
   async deleteSequence(prefix: string, options: DeleteOptions): Promise<DeletedSequence> {
     prefix = checkValue(prefix, "text!", "prefix");
     options = checkObject(options, shapes.DeleteOptions, "options");
@@ -208,7 +235,7 @@ export class PlainCalls {
     return deletedSequenceOf(response);
   }
 
-  /** Closes a period, so that its documents take no more numbers, or opens it again (administrators). */
+  /** Closes a period, so that its documents take no more numbers, or opens it again (operators). */
   async closePeriod(prefix: string, period: string, options: ClosingOptions): Promise<ClosedPeriod> {
     prefix = checkValue(prefix, "text!", "prefix");
     period = checkValue(period, "text!", "period");

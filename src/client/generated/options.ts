@@ -123,6 +123,17 @@ export interface GapOptions extends CallOptions {
   readonly limit?: number;
 }
 
+export interface UnconfirmedOptions extends CallOptions {
+  /** RFC 3339, exclusive. Leave out the last minutes: those documents may still be committing. */
+  readonly drawnBefore: string;
+  /** RFC 3339, inclusive: when your system began to confirm its numbers. Empty: from the first draw on. */
+  readonly drawnSince?: string;
+  /** The `next` of an earlier page. */
+  readonly after?: string;
+  /** 1 to 1000; 100 if absent. */
+  readonly limit?: number;
+}
+
 export interface ValidateOptions extends CallOptions {
   /** The `next` of an earlier page. */
   readonly after?: string;

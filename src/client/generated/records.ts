@@ -329,6 +329,56 @@ export function gapPageOf(message: wire.ListGapsResponse): GapPage {
   };
 }
 
+/** Consecutive numbers of one draw that were never confirmed. */
+export interface UnconfirmedNumbers {
+  readonly period: string;
+  readonly scopeKey: string;
+  readonly firstCounter: number;
+  readonly lastCounter: number;
+  readonly count: number;
+  readonly firstFullNumber: string;
+  readonly lastFullNumber: string;
+  /** RFC 3339, UTC. */
+  readonly generatedAt: string;
+  /** Of the draw. Send it with a confirm or release, to make that safe to retry. */
+  readonly messageId: string;
+  readonly documentRef: string;
+  readonly principal: string;
+  readonly clientId: string;
+  readonly generatedBy: string;
+}
+
+export function unconfirmedNumbersOf(message: wire.UnconfirmedNumbers): UnconfirmedNumbers {
+  return {
+    period: message.period,
+    scopeKey: message.scopeKey,
+    firstCounter: counterOf(message.firstCounter, "first_counter"),
+    lastCounter: counterOf(message.lastCounter, "last_counter"),
+    count: counterOf(message.count, "count"),
+    firstFullNumber: message.firstFullNumber,
+    lastFullNumber: message.lastFullNumber,
+    generatedAt: message.generatedAt,
+    messageId: message.messageId,
+    documentRef: message.documentRef,
+    principal: message.principal,
+    clientId: message.clientId,
+    generatedBy: message.generatedBy,
+  };
+}
+
+export interface UnconfirmedPage {
+  readonly numbers: readonly UnconfirmedNumbers[];
+  /** Absent at the end. */
+  readonly next: string | undefined;
+}
+
+export function unconfirmedPageOf(message: wire.ListUnconfirmedResponse): UnconfirmedPage {
+  return {
+    numbers: message.numbers.map(unconfirmedNumbersOf),
+    next: message.next,
+  };
+}
+
 /** How many numbers of a series are in which state. */
 export interface SeriesCount {
   readonly prefix: string;

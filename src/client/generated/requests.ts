@@ -20,6 +20,7 @@ import {
   type ReserveOptions,
   type ResetOptions,
   type StatusOptions,
+  type UnconfirmedOptions,
   type UpdateOptions,
   type ValidateOptions,
   type VoidOptions,
@@ -132,6 +133,23 @@ export function gapsRequest(prefix: string, options: GapOptions): wire.ListGapsR
     state: options.state ?? "",
     after: options.after ?? "",
     limit: optionalInt64(options.limit, "limit"),
+  };
+}
+
+export function unconfirmedRequest(prefix: string, options: UnconfirmedOptions): wire.ListUnconfirmedRequest {
+  return {
+    prefix: prefix ?? "",
+    drawnBefore: options.drawnBefore ?? "",
+    drawnSince: options.drawnSince ?? "",
+    after: options.after ?? "",
+    limit: optionalInt64(options.limit, "limit"),
+  };
+}
+
+export function findRequest(prefix: string, documentRef: string): wire.FindDocumentRequest {
+  return {
+    prefix: prefix ?? "",
+    documentRef: documentRef ?? "",
   };
 }
 

@@ -160,6 +160,17 @@ export const shapes = {
     deadlineMs: "number",
     requestId: "text",
   },
+  UnconfirmedOptions: {
+    clientId: "ignored",
+    correlationId: "ignored",
+    generatedBy: "ignored",
+    drawnBefore: "text!",
+    drawnSince: "text",
+    after: "text",
+    limit: "number",
+    deadlineMs: "number",
+    requestId: "text",
+  },
   ValidateOptions: {
     clientId: "ignored",
     correlationId: "ignored",

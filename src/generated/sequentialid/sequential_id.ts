@@ -289,6 +289,53 @@ export interface Gap {
   declareBy: string;
 }
 
+export interface ListUnconfirmedRequest {
+  prefix: string;
+  /** RFC 3339, exclusive. Leave out the last minutes: those documents may still be committing. */
+  drawnBefore: string;
+  /** RFC 3339, inclusive: when your system began to confirm its numbers. Empty: from the first draw on. */
+  drawnSince: string;
+  /** The `next` of an earlier page. */
+  after: string;
+  /** 1 to 1000; 100 if absent. */
+  limit?: bigint | undefined;
+}
+
+export interface ListUnconfirmedResponse {
+  numbers: UnconfirmedNumbers[];
+  /** Absent at the end. */
+  next?: string | undefined;
+}
+
+/** Consecutive numbers of one draw that were never confirmed. */
+export interface UnconfirmedNumbers {
+  period: string;
+  scopeKey: string;
+  firstCounter: bigint;
+  lastCounter: bigint;
+  count: bigint;
+  firstFullNumber: string;
+  lastFullNumber: string;
+  /** RFC 3339, UTC. */
+  generatedAt: string;
+  /** Of the draw. Send it with a confirm or release, to make that safe to retry. */
+  messageId: string;
+  documentRef: string;
+  principal: string;
+  clientId: string;
+  generatedBy: string;
+}
+
+export interface FindDocumentRequest {
+  prefix: string;
+  documentRef: string;
+}
+
+export interface FindDocumentResponse {
+  found: boolean;
+  numbers: GetNextBatchResponse | undefined;
+}
+
 export interface ValidateRequest {
   /** Empty: all sequences. */
   prefix: string;
@@ -3670,6 +3717,541 @@ export const Gap: MessageFns<Gap> = {
     message.generatedBy = object.generatedBy ?? "";
     message.documentRef = object.documentRef ?? "";
     message.declareBy = object.declareBy ?? "";
+    return message;
+  },
+};
+
+function createBaseListUnconfirmedRequest(): ListUnconfirmedRequest {
+  return { prefix: "", drawnBefore: "", drawnSince: "", after: "", limit: undefined };
+}
+
+export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
+  encode(message: ListUnconfirmedRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.drawnBefore !== "") {
+      writer.uint32(18).string(message.drawnBefore);
+    }
+    if (message.drawnSince !== "") {
+      writer.uint32(26).string(message.drawnSince);
+    }
+    if (message.after !== "") {
+      writer.uint32(34).string(message.after);
+    }
+    if (message.limit !== undefined) {
+      if (BigInt.asIntN(64, message.limit) !== message.limit) {
+        throw new globalThis.Error("value provided for field message.limit of type int64 too large");
+      }
+      writer.uint32(40).int64(message.limit);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListUnconfirmedRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListUnconfirmedRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.drawnBefore = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.drawnSince = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.after = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.limit = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListUnconfirmedRequest>): ListUnconfirmedRequest {
+    return ListUnconfirmedRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListUnconfirmedRequest>): ListUnconfirmedRequest {
+    const message = createBaseListUnconfirmedRequest();
+    message.prefix = object.prefix ?? "";
+    message.drawnBefore = object.drawnBefore ?? "";
+    message.drawnSince = object.drawnSince ?? "";
+    message.after = object.after ?? "";
+    message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : undefined;
+    return message;
+  },
+};
+
+function createBaseListUnconfirmedResponse(): ListUnconfirmedResponse {
+  return { numbers: [], next: undefined };
+}
+
+export const ListUnconfirmedResponse: MessageFns<ListUnconfirmedResponse> = {
+  encode(message: ListUnconfirmedResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.numbers) {
+      UnconfirmedNumbers.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.next !== undefined) {
+      writer.uint32(18).string(message.next);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListUnconfirmedResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListUnconfirmedResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.numbers.push(UnconfirmedNumbers.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.next = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListUnconfirmedResponse>): ListUnconfirmedResponse {
+    return ListUnconfirmedResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListUnconfirmedResponse>): ListUnconfirmedResponse {
+    const message = createBaseListUnconfirmedResponse();
+    message.numbers = object.numbers?.map((e) => UnconfirmedNumbers.fromPartial(e)) || [];
+    message.next = object.next ?? undefined;
+    return message;
+  },
+};
+
+function createBaseUnconfirmedNumbers(): UnconfirmedNumbers {
+  return {
+    period: "",
+    scopeKey: "",
+    firstCounter: 0n,
+    lastCounter: 0n,
+    count: 0n,
+    firstFullNumber: "",
+    lastFullNumber: "",
+    generatedAt: "",
+    messageId: "",
+    documentRef: "",
+    principal: "",
+    clientId: "",
+    generatedBy: "",
+  };
+}
+
+export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
+  encode(message: UnconfirmedNumbers, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.period !== "") {
+      writer.uint32(10).string(message.period);
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(18).string(message.scopeKey);
+    }
+    if (message.firstCounter !== 0n) {
+      if (BigInt.asIntN(64, message.firstCounter) !== message.firstCounter) {
+        throw new globalThis.Error("value provided for field message.firstCounter of type int64 too large");
+      }
+      writer.uint32(24).int64(message.firstCounter);
+    }
+    if (message.lastCounter !== 0n) {
+      if (BigInt.asIntN(64, message.lastCounter) !== message.lastCounter) {
+        throw new globalThis.Error("value provided for field message.lastCounter of type int64 too large");
+      }
+      writer.uint32(32).int64(message.lastCounter);
+    }
+    if (message.count !== 0n) {
+      if (BigInt.asIntN(64, message.count) !== message.count) {
+        throw new globalThis.Error("value provided for field message.count of type int64 too large");
+      }
+      writer.uint32(40).int64(message.count);
+    }
+    if (message.firstFullNumber !== "") {
+      writer.uint32(50).string(message.firstFullNumber);
+    }
+    if (message.lastFullNumber !== "") {
+      writer.uint32(58).string(message.lastFullNumber);
+    }
+    if (message.generatedAt !== "") {
+      writer.uint32(66).string(message.generatedAt);
+    }
+    if (message.messageId !== "") {
+      writer.uint32(74).string(message.messageId);
+    }
+    if (message.documentRef !== "") {
+      writer.uint32(82).string(message.documentRef);
+    }
+    if (message.principal !== "") {
+      writer.uint32(90).string(message.principal);
+    }
+    if (message.clientId !== "") {
+      writer.uint32(98).string(message.clientId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(106).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnconfirmedNumbers {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnconfirmedNumbers();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.firstCounter = reader.int64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.lastCounter = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.count = reader.int64() as bigint;
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.firstFullNumber = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.lastFullNumber = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.generatedAt = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.messageId = reader.string();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.documentRef = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.principal = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UnconfirmedNumbers>): UnconfirmedNumbers {
+    return UnconfirmedNumbers.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UnconfirmedNumbers>): UnconfirmedNumbers {
+    const message = createBaseUnconfirmedNumbers();
+    message.period = object.period ?? "";
+    message.scopeKey = object.scopeKey ?? "";
+    message.firstCounter = (object.firstCounter !== undefined && object.firstCounter !== null)
+      ? BigInt(object.firstCounter)
+      : 0n;
+    message.lastCounter = (object.lastCounter !== undefined && object.lastCounter !== null)
+      ? BigInt(object.lastCounter)
+      : 0n;
+    message.count = (object.count !== undefined && object.count !== null) ? BigInt(object.count) : 0n;
+    message.firstFullNumber = object.firstFullNumber ?? "";
+    message.lastFullNumber = object.lastFullNumber ?? "";
+    message.generatedAt = object.generatedAt ?? "";
+    message.messageId = object.messageId ?? "";
+    message.documentRef = object.documentRef ?? "";
+    message.principal = object.principal ?? "";
+    message.clientId = object.clientId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseFindDocumentRequest(): FindDocumentRequest {
+  return { prefix: "", documentRef: "" };
+}
+
+export const FindDocumentRequest: MessageFns<FindDocumentRequest> = {
+  encode(message: FindDocumentRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.documentRef !== "") {
+      writer.uint32(18).string(message.documentRef);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindDocumentRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindDocumentRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.documentRef = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FindDocumentRequest>): FindDocumentRequest {
+    return FindDocumentRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FindDocumentRequest>): FindDocumentRequest {
+    const message = createBaseFindDocumentRequest();
+    message.prefix = object.prefix ?? "";
+    message.documentRef = object.documentRef ?? "";
+    return message;
+  },
+};
+
+function createBaseFindDocumentResponse(): FindDocumentResponse {
+  return { found: false, numbers: undefined };
+}
+
+export const FindDocumentResponse: MessageFns<FindDocumentResponse> = {
+  encode(message: FindDocumentResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.found !== false) {
+      writer.uint32(8).bool(message.found);
+    }
+    if (message.numbers !== undefined) {
+      GetNextBatchResponse.encode(message.numbers, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindDocumentResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindDocumentResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.found = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.numbers = GetNextBatchResponse.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FindDocumentResponse>): FindDocumentResponse {
+    return FindDocumentResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FindDocumentResponse>): FindDocumentResponse {
+    const message = createBaseFindDocumentResponse();
+    message.found = object.found ?? false;
+    message.numbers = (object.numbers !== undefined && object.numbers !== null)
+      ? GetNextBatchResponse.fromPartial(object.numbers)
+      : undefined;
     return message;
   },
 };
@@ -8882,6 +9464,29 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: ListGapsResponse): Buffer => Buffer.from(ListGapsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListGapsResponse => ListGapsResponse.decode(value),
   },
+  /** Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`. */
+  listUnconfirmed: {
+    path: "/sequentialid.SequentialIDService/ListUnconfirmed" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListUnconfirmedRequest): Buffer =>
+      Buffer.from(ListUnconfirmedRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListUnconfirmedRequest => ListUnconfirmedRequest.decode(value),
+    responseSerialize: (value: ListUnconfirmedResponse): Buffer =>
+      Buffer.from(ListUnconfirmedResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListUnconfirmedResponse => ListUnconfirmedResponse.decode(value),
+  },
+  /** Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided. */
+  findDocument: {
+    path: "/sequentialid.SequentialIDService/FindDocument" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: FindDocumentRequest): Buffer => Buffer.from(FindDocumentRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): FindDocumentRequest => FindDocumentRequest.decode(value),
+    responseSerialize: (value: FindDocumentResponse): Buffer =>
+      Buffer.from(FindDocumentResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): FindDocumentResponse => FindDocumentResponse.decode(value),
+  },
   /** Checks that every number from first to last is accounted for, of one sequence or of all. */
   validate: {
     path: "/sequentialid.SequentialIDService/Validate" as const,
@@ -8892,7 +9497,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: ValidateResponse): Buffer => Buffer.from(ValidateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ValidateResponse => ValidateResponse.decode(value),
   },
-  /** Moves a counter (administrators). The next number is new_value + step. */
+  /** Moves a counter (operators). The next number is new_value + step. */
   resetCounter: {
     path: "/sequentialid.SequentialIDService/ResetCounter" as const,
     requestStream: false as const,
@@ -8943,7 +9548,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: GetConfigResponse): Buffer => Buffer.from(GetConfigResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetConfigResponse => GetConfigResponse.decode(value),
   },
-  /** Creates or changes a definition (administrators). What is absent stays as it is. */
+  /** Creates or changes a definition (operators). What is absent stays as it is. */
   updateConfig: {
     path: "/sequentialid.SequentialIDService/UpdateConfig" as const,
     requestStream: false as const,
@@ -8954,7 +9559,7 @@ export const SequentialIDServiceService = {
       Buffer.from(UpdateConfigResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): UpdateConfigResponse => UpdateConfigResponse.decode(value),
   },
-  /** Deletes a sequence that was created by mistake (administrators). What it did stays readable. */
+  /** Deletes a sequence that was created by mistake (operators). What it did stays readable. */
   deleteSequence: {
     path: "/sequentialid.SequentialIDService/DeleteSequence" as const,
     requestStream: false as const,
@@ -8966,7 +9571,7 @@ export const SequentialIDServiceService = {
       Buffer.from(DeleteSequenceResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteSequenceResponse => DeleteSequenceResponse.decode(value),
   },
-  /** Closes a period, so that its documents take no more numbers, or opens it again (administrators). */
+  /** Closes a period, so that its documents take no more numbers, or opens it again (operators). */
   closePeriod: {
     path: "/sequentialid.SequentialIDService/ClosePeriod" as const,
     requestStream: false as const,
@@ -9008,7 +9613,7 @@ export const SequentialIDServiceService = {
     responseDeserialize: (value: Buffer): CorrectDateResponse => CorrectDateResponse.decode(value),
   },
   /**
-   * Takes over numbers that another system issued (administrators); their series count on behind them. To send them again
+   * Takes over numbers that another system issued (operators); their series count on behind them. To send them again
    * changes nothing.
    */
   importNumbers: {
@@ -9090,9 +9695,13 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   void: handleUnaryCall<VoidRequest, SettledResponse>;
   /** Lists numbers that no document has: who released them, when and why. */
   listGaps: handleUnaryCall<ListGapsRequest, ListGapsResponse>;
+  /** Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`. */
+  listUnconfirmed: handleUnaryCall<ListUnconfirmedRequest, ListUnconfirmedResponse>;
+  /** Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided. */
+  findDocument: handleUnaryCall<FindDocumentRequest, FindDocumentResponse>;
   /** Checks that every number from first to last is accounted for, of one sequence or of all. */
   validate: handleUnaryCall<ValidateRequest, ValidateResponse>;
-  /** Moves a counter (administrators). The next number is new_value + step. */
+  /** Moves a counter (operators). The next number is new_value + step. */
   resetCounter: handleUnaryCall<ResetCounterRequest, ResetCounterResponse>;
   /** Shows where a sequence stands. NOT_FOUND if the prefix was never used. */
   getStatus: handleUnaryCall<GetStatusRequest, GetStatusResponse>;
@@ -9102,11 +9711,11 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   healthCheck: handleUnaryCall<HealthRequest, HealthResponse>;
   /** Reads the definition of a sequence. There is none if the prefix was never used. */
   getConfig: handleUnaryCall<GetConfigRequest, GetConfigResponse>;
-  /** Creates or changes a definition (administrators). What is absent stays as it is. */
+  /** Creates or changes a definition (operators). What is absent stays as it is. */
   updateConfig: handleUnaryCall<UpdateConfigRequest, UpdateConfigResponse>;
-  /** Deletes a sequence that was created by mistake (administrators). What it did stays readable. */
+  /** Deletes a sequence that was created by mistake (operators). What it did stays readable. */
   deleteSequence: handleUnaryCall<DeleteSequenceRequest, DeleteSequenceResponse>;
-  /** Closes a period, so that its documents take no more numbers, or opens it again (administrators). */
+  /** Closes a period, so that its documents take no more numbers, or opens it again (operators). */
   closePeriod: handleUnaryCall<ClosePeriodRequest, ClosePeriodResponse>;
   /** Lists the closed days, ascending. */
   listClosings: handleUnaryCall<ListClosingsRequest, ListClosingsResponse>;
@@ -9115,7 +9724,7 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
   correctDate: handleUnaryCall<CorrectDateRequest, CorrectDateResponse>;
   /**
-   * Takes over numbers that another system issued (administrators); their series count on behind them. To send them again
+   * Takes over numbers that another system issued (operators); their series count on behind them. To send them again
    * changes nothing.
    */
   importNumbers: handleUnaryCall<ImportNumbersRequest, ImportNumbersResponse>;
@@ -9256,6 +9865,38 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListGapsResponse) => void,
   ): ClientUnaryCall;
+  /** Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`. */
+  listUnconfirmed(
+    request: ListUnconfirmedRequest,
+    callback: (error: ServiceError | null, response: ListUnconfirmedResponse) => void,
+  ): ClientUnaryCall;
+  listUnconfirmed(
+    request: ListUnconfirmedRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListUnconfirmedResponse) => void,
+  ): ClientUnaryCall;
+  listUnconfirmed(
+    request: ListUnconfirmedRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListUnconfirmedResponse) => void,
+  ): ClientUnaryCall;
+  /** Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided. */
+  findDocument(
+    request: FindDocumentRequest,
+    callback: (error: ServiceError | null, response: FindDocumentResponse) => void,
+  ): ClientUnaryCall;
+  findDocument(
+    request: FindDocumentRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: FindDocumentResponse) => void,
+  ): ClientUnaryCall;
+  findDocument(
+    request: FindDocumentRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: FindDocumentResponse) => void,
+  ): ClientUnaryCall;
   /** Checks that every number from first to last is accounted for, of one sequence or of all. */
   validate(
     request: ValidateRequest,
@@ -9272,7 +9913,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ValidateResponse) => void,
   ): ClientUnaryCall;
-  /** Moves a counter (administrators). The next number is new_value + step. */
+  /** Moves a counter (operators). The next number is new_value + step. */
   resetCounter(
     request: ResetCounterRequest,
     callback: (error: ServiceError | null, response: ResetCounterResponse) => void,
@@ -9352,7 +9993,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetConfigResponse) => void,
   ): ClientUnaryCall;
-  /** Creates or changes a definition (administrators). What is absent stays as it is. */
+  /** Creates or changes a definition (operators). What is absent stays as it is. */
   updateConfig(
     request: UpdateConfigRequest,
     callback: (error: ServiceError | null, response: UpdateConfigResponse) => void,
@@ -9368,7 +10009,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: UpdateConfigResponse) => void,
   ): ClientUnaryCall;
-  /** Deletes a sequence that was created by mistake (administrators). What it did stays readable. */
+  /** Deletes a sequence that was created by mistake (operators). What it did stays readable. */
   deleteSequence(
     request: DeleteSequenceRequest,
     callback: (error: ServiceError | null, response: DeleteSequenceResponse) => void,
@@ -9384,7 +10025,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteSequenceResponse) => void,
   ): ClientUnaryCall;
-  /** Closes a period, so that its documents take no more numbers, or opens it again (administrators). */
+  /** Closes a period, so that its documents take no more numbers, or opens it again (operators). */
   closePeriod(
     request: ClosePeriodRequest,
     callback: (error: ServiceError | null, response: ClosePeriodResponse) => void,
@@ -9449,7 +10090,7 @@ export interface SequentialIDServiceClient extends Client {
     callback: (error: ServiceError | null, response: CorrectDateResponse) => void,
   ): ClientUnaryCall;
   /**
-   * Takes over numbers that another system issued (administrators); their series count on behind them. To send them again
+   * Takes over numbers that another system issued (operators); their series count on behind them. To send them again
    * changes nothing.
    */
   importNumbers(

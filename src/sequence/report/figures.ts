@@ -49,7 +49,7 @@ export function computeFigures(records: PeriodRecords, all: readonly PeriodSerie
         ranges.filter(({ state }) => states.includes(state)).map((range) => ({ name, range })),
       ),
     ).map(({ name, range }) => gapFigures(name, range));
-  const { closed } = records;
+  const { closed, unconfirmed } = records;
   const lists = {
     series: limited(all.flatMap(seriesFigures)),
     gaps: inState("void", "released", "skipped"),
@@ -58,7 +58,7 @@ export function computeFigures(records: PeriodRecords, all: readonly PeriodSerie
     closed: closed === undefined ? null : changeFigures({ record: closed }),
     after_close: records.afterClose.map(changeFigures),
   };
-  return { ...countByState(all.flatMap(({ ranges }) => ranges)), ...lists, ...records.closing, omitted };
+  return { ...countByState(all.flatMap(({ ranges }) => ranges)), unconfirmed, ...lists, ...records.closing, omitted };
 }
 
 /** A counter that only skipped numbers in the period has gaps, but no line of its own. */

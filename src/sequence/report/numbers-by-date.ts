@@ -9,6 +9,8 @@ export interface DatedNumbers extends SlotRange {
   readonly freeAt: number | undefined;
   /** The record that reserved, released or voided the numbers, if causes are kept. */
   readonly cause: ExportedRecord | undefined;
+  /** Drawn, and neither confirmed nor given up since. Only followed if causes are kept. */
+  readonly isUnconfirmed: boolean;
 }
 
 export interface DatedSeries {
@@ -17,9 +19,9 @@ export interface DatedSeries {
   readonly numbers: DatedNumbers[];
 }
 
-type Status = Pick<DatedNumbers, "state" | "freeAt" | "cause">;
+type Status = Pick<DatedNumbers, "state" | "freeAt" | "cause" | "isUnconfirmed">;
 
-const IN_USE: Status = { state: "in_use", freeAt: undefined, cause: undefined };
+const IN_USE: Status = { state: "in_use", freeAt: undefined, cause: undefined, isUnconfirmed: false };
 
 /** Follows the numbers of a sequence through its records, grouped by their documents' dates. */
 export class NumbersByDate {
@@ -48,7 +50,7 @@ export class NumbersByDate {
     if (isDraw(record) || kind === "dateCorrected") return this.#add(record, ranges);
     const numbers = this.series.get(seriesId(record))?.numbers ?? [];
     const state = kind === "voided" ? "void" : "released";
-    const status: Status = kind === "confirmed" ? IN_USE : { state, freeAt: undefined, cause: this.#cause(record) };
+    const status: Status = kind === "confirmed" ? IN_USE : { ...IN_USE, state, cause: this.#cause(record) };
     const found = ranges.flatMap((range) => replaceSlots(numbers, range, undefined, areAlike));
     for (const one of found) replaceSlots(numbers, one, { ...one, ...status }, areAlike);
     return found;
@@ -64,7 +66,11 @@ export class NumbersByDate {
     const { state, freeAt, cause } = record["kind"] === "reserved" ? this.#reserved(record) : IN_USE;
     const changed: DatedNumbers[] = [];
     for (const { first, last, step } of ranges) {
-      const added = group === undefined ? undefined : { first, last, step, group, state, freeAt, cause };
+      // A corrected date keeps what is known of the number. Nothing is known of one that comes from a group that isn't followed.
+      const before = record["kind"] === "dateCorrected" ? numbers[placeFrom(numbers, first)] : undefined;
+      const isUnconfirmed =
+        record["kind"] === "drawn" ? this.#keepsCauses : before?.isUnconfirmed === true && before.first <= first;
+      const added = group === undefined ? undefined : { first, last, step, group, state, freeAt, cause, isUnconfirmed };
       changed.push(...replaceSlots(numbers, { first, last }, added, areAlike));
       if (added !== undefined) changed.push(added);
     }
@@ -73,7 +79,7 @@ export class NumbersByDate {
 
   #reserved(record: ExportedRecord): Status {
     const freeAt = Date.parse(String(record["time"])) + Number(record["limit_ms"] ?? 0);
-    return { state: "reserved", freeAt, cause: this.#cause(record) };
+    return { ...IN_USE, state: "reserved", freeAt, cause: this.#cause(record) };
   }
 
   #cause(record: ExportedRecord): ExportedRecord | undefined {
@@ -88,6 +94,10 @@ export function stateAt({ state, freeAt }: DatedNumbers, now: number): DatedNumb
 
 function areAlike(one: DatedNumbers, other: DatedNumbers): boolean {
   return (
-    one.group === other.group && one.state === other.state && one.freeAt === other.freeAt && one.cause === other.cause
+    one.group === other.group &&
+    one.state === other.state &&
+    one.freeAt === other.freeAt &&
+    one.cause === other.cause &&
+    one.isUnconfirmed === other.isUnconfirmed
   );
 }

@@ -1,5 +1,5 @@
 import { type Closing, type Days, dayText, includesDay, withClosing } from "../definition/closed-periods.js";
-import { placeFrom, replaceSlots, type SlotRange, within } from "../state/slot-ranges.js";
+import { placeFrom, replaceSlots, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { RecordDays } from "./calendar.js";
 import { NumbersByDate } from "./numbers-by-date.js";
 import { type ExportedRecord, readDay, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
@@ -37,6 +37,9 @@ export class PeriodRecords {
   readonly #dates: RecordDays;
   readonly #countsSkipped: boolean;
   #closings: readonly Closing[] = [];
+  /** A number of the period was confirmed without a reservation: the sequence's callers confirm what they draw. */
+  #usesConfirmations = false;
+  #atHardClose: { readonly unconfirmed: number | null } | undefined;
 
   /** @param countsSkipped false for reports of versions that assigned skipped numbers by another rule */
   constructor(dates: RecordDays, days: Days, { countsSkipped = true } = {}) {
@@ -59,12 +62,21 @@ export class PeriodRecords {
     return { mode: isClosed ? weakest : "open", hard_until: hard === undefined ? null : dayText(hard.last) };
   }
 
+  /** How many numbers in use were never confirmed; null if confirmations aren't used. Like every figure, a hard close fixes it. */
+  get unconfirmed(): number | null {
+    if (this.#atHardClose !== undefined) return this.#atHardClose.unconfirmed;
+    if (!this.#usesConfirmations) return null;
+    const ranges = [...this.numbers.series.values()].flatMap(({ numbers }) => numbers);
+    return ranges.reduce((count, range) => count + (range.isUnconfirmed ? Math.floor(sizeOf(range)) : 0), 0);
+  }
+
   /** @returns whether the record affects the period */
   read(record: ExportedRecord): boolean {
     const { kind } = record;
     const numbers = this.numbers.read(record);
     const changesGaps = (kind === "reset" || kind === "takenOver") && this.#countsSkipped && this.#readSkipped(record);
     const isClosing = this.#readClosing(record);
+    this.#readConfirmations(record, numbers.length > 0);
     const isNoteworthy =
       (kind === "dateCorrected" && numbers.length > 0) ||
       (kind === "reset" && changesGaps) ||
@@ -83,6 +95,11 @@ export class PeriodRecords {
       return true;
     }
     return affects;
+  }
+
+  #readConfirmations({ kind, reservation }: ExportedRecord, isOfPeriod: boolean): void {
+    if (kind === "confirmed" && !reservation && isOfPeriod) this.#usesConfirmations = true;
+    if (kind === "periodClosed" && this.closing.mode === "hard") this.#atHardClose ??= { unconfirmed: this.unconfirmed };
   }
 
   #includes(day: number): boolean {

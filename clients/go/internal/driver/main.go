@@ -150,6 +150,10 @@ func do(client *folio.Client, call string, given arguments) (any, error) {
 		return client.Void(ctx, numberName(prefix, given), options)
 	case "gaps":
 		return client.Gaps(ctx, prefix, rest[folio.PageOptions](given))
+	case "unconfirmed":
+		return client.Unconfirmed(ctx, prefix, rest[folio.UnconfirmedOptions](given))
+	case "find":
+		return client.Find(ctx, prefix, take[string](given, "document_ref"))
 	case "validate":
 		return client.Validate(ctx, prefix, rest[folio.PageOptions](given))
 	case "import_numbers":

@@ -29,6 +29,8 @@ from .records import (
     SequenceStatus,
     SeriesCount,
     SettledNumbers,
+    UnconfirmedNumbers,
+    UnconfirmedPage,
     Validation,
 )
 from .tls import TlsOptions
@@ -65,5 +67,7 @@ __all__ = [
     "SeriesCount",
     "SettledNumbers",
     "TlsOptions",
+    "UnconfirmedNumbers",
+    "UnconfirmedPage",
     "Validation",
 ]

@@ -143,6 +143,15 @@ class GapOptions(CallOptions, total=False):
     limit: Optional[int]
 
 
+class UnconfirmedOptions(CallOptions, total=False):
+    #: RFC 3339, inclusive: when your system began to confirm its numbers. Empty: from the first draw on.
+    drawn_since: Optional[str]
+    #: The `next` of an earlier page.
+    after: Optional[str]
+    #: 1 to 1000; 100 if absent.
+    limit: Optional[int]
+
+
 class ValidateOptions(CallOptions, total=False):
     #: Empty: all sequences.
     prefix: Optional[str]
@@ -184,7 +193,7 @@ class CorrectDateOptions(CallOptions, total=False):
     #: The document's number. Give this or `document_ref`.
     full_number: Optional[str]
     #: A document that has exactly one number.
-    document_ref: Optional[str]
+    document_ref: Optional[Union[str, int, UUID]]
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]

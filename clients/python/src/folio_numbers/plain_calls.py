@@ -52,6 +52,24 @@ class PlainCalls:
         fields: dict[str, object] = {"prefix": prefix, **given}
         return self._run(calls.read("ListGaps", wire.ListGapsRequest(), fields, records.gap_page_of))
 
+    def unconfirmed(
+        self, prefix: str, *, drawn_before: str, **given: Unpack[options.UnconfirmedOptions]
+    ) -> records.UnconfirmedPage:
+        """Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty
+        and still have a `next`.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "drawn_before": drawn_before, **given}
+        return self._run(calls.read("ListUnconfirmed", wire.ListUnconfirmedRequest(), fields, records.unconfirmed_page_of))
+
+    def find(
+        self, prefix: str, document_ref: str, **given: Unpack[options.CallOptions]
+    ) -> Optional[records.DrawnBatch]:
+        """Looks up a document's numbers without drawing any. There are none if it never had any, or they were
+        released or voided.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "document_ref": document_ref, **given}
+        return self._run(calls.read("FindDocument", wire.FindDocumentRequest(), fields, lambda answer: records.drawn_batch_of(present(answer, "numbers")) if answer.found else None))
+
     def validate(self, **given: Unpack[options.ValidateOptions]) -> records.Validation:
         """Checks that every number from first to last is accounted for, of one sequence or of all."""
         return self._run(calls.read("Validate", wire.ValidateRequest(), given, records.validation_of))
@@ -69,26 +87,26 @@ class PlainCalls:
     def update_config(
         self, prefix: str, change: options.ConfigChange, **given: Unpack[options.UpdateOptions]
     ) -> records.SequenceConfig:
-        """Creates or changes a definition (administrators). What is absent stays as it is."""
+        """Creates or changes a definition (operators). What is absent stays as it is."""
         return self._run(calls.update_config(prefix, change, given, lambda answer: records.sequence_config_of(present(answer, "config"))))
 
     def reset(
         self, prefix: str, new_value: int, *, reason: str, **given: Unpack[options.ResetOptions]
     ) -> records.ResetOutcome:
-        """Moves a counter (administrators). The next number is new_value + step."""
+        """Moves a counter (operators). The next number is new_value + step."""
         return self._run(calls.reset(prefix, new_value, reason, given, records.reset_outcome_of))
 
     def delete_sequence(
         self, prefix: str, *, reason: str, **given: Unpack[options.DeleteOptions]
     ) -> records.DeletedSequence:
-        """Deletes a sequence that was created by mistake (administrators). What it did stays readable."""
+        """Deletes a sequence that was created by mistake (operators). What it did stays readable."""
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return self._run(calls.change("DeleteSequence", wire.DeleteSequenceRequest(), fields, records.deleted_sequence_of))
 
     def close_period(
         self, prefix: str, period: str, *, mode: str, reason: str, **given: Unpack[options.ClosingOptions]
     ) -> records.ClosedPeriod:
-        """Closes a period, so that its documents take no more numbers, or opens it again (administrators)."""
+        """Closes a period, so that its documents take no more numbers, or opens it again (operators)."""
         fields: dict[str, object] = {"prefix": prefix, "period": period, "mode": mode, "reason": reason, **given}
         return self._run(calls.change("ClosePeriod", wire.ClosePeriodRequest(), fields, records.closed_period_of))
 
@@ -165,6 +183,24 @@ class AsyncPlainCalls:
         fields: dict[str, object] = {"prefix": prefix, **given}
         return await self._run(calls.read("ListGaps", wire.ListGapsRequest(), fields, records.gap_page_of))
 
+    async def unconfirmed(
+        self, prefix: str, *, drawn_before: str, **given: Unpack[options.UnconfirmedOptions]
+    ) -> records.UnconfirmedPage:
+        """Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty
+        and still have a `next`.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "drawn_before": drawn_before, **given}
+        return await self._run(calls.read("ListUnconfirmed", wire.ListUnconfirmedRequest(), fields, records.unconfirmed_page_of))
+
+    async def find(
+        self, prefix: str, document_ref: str, **given: Unpack[options.CallOptions]
+    ) -> Optional[records.DrawnBatch]:
+        """Looks up a document's numbers without drawing any. There are none if it never had any, or they were
+        released or voided.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "document_ref": document_ref, **given}
+        return await self._run(calls.read("FindDocument", wire.FindDocumentRequest(), fields, lambda answer: records.drawn_batch_of(present(answer, "numbers")) if answer.found else None))
+
     async def validate(self, **given: Unpack[options.ValidateOptions]) -> records.Validation:
         """Checks that every number from first to last is accounted for, of one sequence or of all."""
         return await self._run(calls.read("Validate", wire.ValidateRequest(), given, records.validation_of))
@@ -182,26 +218,26 @@ class AsyncPlainCalls:
     async def update_config(
         self, prefix: str, change: options.ConfigChange, **given: Unpack[options.UpdateOptions]
     ) -> records.SequenceConfig:
-        """Creates or changes a definition (administrators). What is absent stays as it is."""
+        """Creates or changes a definition (operators). What is absent stays as it is."""
         return await self._run(calls.update_config(prefix, change, given, lambda answer: records.sequence_config_of(present(answer, "config"))))
 
     async def reset(
         self, prefix: str, new_value: int, *, reason: str, **given: Unpack[options.ResetOptions]
     ) -> records.ResetOutcome:
-        """Moves a counter (administrators). The next number is new_value + step."""
+        """Moves a counter (operators). The next number is new_value + step."""
         return await self._run(calls.reset(prefix, new_value, reason, given, records.reset_outcome_of))
 
     async def delete_sequence(
         self, prefix: str, *, reason: str, **given: Unpack[options.DeleteOptions]
     ) -> records.DeletedSequence:
-        """Deletes a sequence that was created by mistake (administrators). What it did stays readable."""
+        """Deletes a sequence that was created by mistake (operators). What it did stays readable."""
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return await self._run(calls.change("DeleteSequence", wire.DeleteSequenceRequest(), fields, records.deleted_sequence_of))
 
     async def close_period(
         self, prefix: str, period: str, *, mode: str, reason: str, **given: Unpack[options.ClosingOptions]
     ) -> records.ClosedPeriod:
-        """Closes a period, so that its documents take no more numbers, or opens it again (administrators)."""
+        """Closes a period, so that its documents take no more numbers, or opens it again (operators)."""
         fields: dict[str, object] = {"prefix": prefix, "period": period, "mode": mode, "reason": reason, **given}
         return await self._run(calls.change("ClosePeriod", wire.ClosePeriodRequest(), fields, records.closed_period_of))
 

@@ -348,6 +348,58 @@ def gap_page_of(message: wire.ListGapsResponse) -> GapPage:
 
 
 @dataclass(frozen=True)
+class UnconfirmedNumbers:
+    """Consecutive numbers of one draw that were never confirmed."""
+    period: str
+    scope_key: str
+    first_counter: int
+    last_counter: int
+    count: int
+    first_full_number: str
+    last_full_number: str
+    #: RFC 3339, UTC.
+    generated_at: str
+    #: Of the draw. Send it with a confirm or release, to make that safe to retry.
+    message_id: str
+    document_ref: str
+    principal: str
+    client_id: str
+    generated_by: str
+
+
+def unconfirmed_numbers_of(message: wire.UnconfirmedNumbers) -> UnconfirmedNumbers:
+    return UnconfirmedNumbers(
+        period=message.period,
+        scope_key=message.scope_key,
+        first_counter=message.first_counter,
+        last_counter=message.last_counter,
+        count=message.count,
+        first_full_number=message.first_full_number,
+        last_full_number=message.last_full_number,
+        generated_at=message.generated_at,
+        message_id=message.message_id,
+        document_ref=message.document_ref,
+        principal=message.principal,
+        client_id=message.client_id,
+        generated_by=message.generated_by,
+    )
+
+
+@dataclass(frozen=True)
+class UnconfirmedPage:
+    numbers: tuple[UnconfirmedNumbers, ...]
+    #: Absent at the end.
+    next: Optional[str]
+
+
+def unconfirmed_page_of(message: wire.ListUnconfirmedResponse) -> UnconfirmedPage:
+    return UnconfirmedPage(
+        numbers=tuple(map(unconfirmed_numbers_of, message.numbers)),
+        next=message.next if message.HasField("next") else None,
+    )
+
+
+@dataclass(frozen=True)
 class SeriesCount:
     """How many numbers of a series are in which state."""
     prefix: str

@@ -174,7 +174,7 @@ export class SequenceQueries {
       case "periodReport":
         return this.#periods.report(sequence, query, pause);
       case "gaps":
-        return this.#survey(pause).gaps(query, this.#steadyTime(now));
+        return this.#survey(pause)[query.unconfirmed ? "unconfirmed" : "gaps"](query, this.#steadyTime(now));
       case "counter":
         return this.#numberAt(sequence, query, { now, level, pause });
     }

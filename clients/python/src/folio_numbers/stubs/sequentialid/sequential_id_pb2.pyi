@@ -188,6 +188,38 @@ class ConfirmRequest(_message.Message):
     site: str
     def __init__(self, reservation_id: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., period: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
 
+class CorrectDateRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "document_date", "document_ref", "full_number", "generated_by", "prefix", "reason"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
+    FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    document_date: str
+    document_ref: str
+    full_number: str
+    generated_by: str
+    prefix: str
+    reason: str
+    def __init__(self, prefix: _Optional[str] = ..., full_number: _Optional[str] = ..., document_ref: _Optional[str] = ..., document_date: _Optional[str] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
+class CorrectDateResponse(_message.Message):
+    __slots__ = ["changed", "document_date", "full_number", "old_document_date"]
+    CHANGED_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
+    FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    OLD_DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
+    changed: bool
+    document_date: str
+    full_number: str
+    old_document_date: str
+    def __init__(self, full_number: _Optional[str] = ..., old_document_date: _Optional[str] = ..., document_date: _Optional[str] = ..., changed: bool = ...) -> None: ...
+
 class CounterRange(_message.Message):
     __slots__ = ["first_counter", "last_counter"]
     FIRST_COUNTER_FIELD_NUMBER: _ClassVar[int]
@@ -326,6 +358,22 @@ class ExportRecordsResponse(_message.Message):
     next: str
     records: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, records: _Optional[_Iterable[str]] = ..., next: _Optional[str] = ...) -> None: ...
+
+class FindDocumentRequest(_message.Message):
+    __slots__ = ["document_ref", "prefix"]
+    DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    document_ref: str
+    prefix: str
+    def __init__(self, prefix: _Optional[str] = ..., document_ref: _Optional[str] = ...) -> None: ...
+
+class FindDocumentResponse(_message.Message):
+    __slots__ = ["found", "numbers"]
+    FOUND_FIELD_NUMBER: _ClassVar[int]
+    NUMBERS_FIELD_NUMBER: _ClassVar[int]
+    found: bool
+    numbers: GetNextBatchResponse
+    def __init__(self, found: bool = ..., numbers: _Optional[_Union[GetNextBatchResponse, _Mapping]] = ...) -> None: ...
 
 class Gap(_message.Message):
     __slots__ = ["client_id", "count", "declare_by", "document_ref", "first_counter", "first_full_number", "generated_by", "last_counter", "last_full_number", "message_id", "period", "principal", "reason", "scope_key", "since", "state"]
@@ -663,6 +711,28 @@ class ListGapsResponse(_message.Message):
     next: str
     def __init__(self, gaps: _Optional[_Iterable[_Union[Gap, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
 
+class ListUnconfirmedRequest(_message.Message):
+    __slots__ = ["after", "drawn_before", "drawn_since", "limit", "prefix"]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    DRAWN_BEFORE_FIELD_NUMBER: _ClassVar[int]
+    DRAWN_SINCE_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    after: str
+    drawn_before: str
+    drawn_since: str
+    limit: int
+    prefix: str
+    def __init__(self, prefix: _Optional[str] = ..., drawn_before: _Optional[str] = ..., drawn_since: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ...) -> None: ...
+
+class ListUnconfirmedResponse(_message.Message):
+    __slots__ = ["next", "numbers"]
+    NEXT_FIELD_NUMBER: _ClassVar[int]
+    NUMBERS_FIELD_NUMBER: _ClassVar[int]
+    next: str
+    numbers: _containers.RepeatedCompositeFieldContainer[UnconfirmedNumbers]
+    def __init__(self, numbers: _Optional[_Iterable[_Union[UnconfirmedNumbers, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
+
 class Number(_message.Message):
     __slots__ = ["counter", "full_number"]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
@@ -914,6 +984,36 @@ class StreamedFailure(_message.Message):
     retry_after_seconds: int
     status: int
     def __init__(self, status: _Optional[int] = ..., code: _Optional[str] = ..., message: _Optional[str] = ..., field: _Optional[str] = ..., retry_after_seconds: _Optional[int] = ...) -> None: ...
+
+class UnconfirmedNumbers(_message.Message):
+    __slots__ = ["client_id", "count", "document_ref", "first_counter", "first_full_number", "generated_at", "generated_by", "last_counter", "last_full_number", "message_id", "period", "principal", "scope_key"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
+    FIRST_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    FIRST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_AT_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    LAST_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    LAST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    PERIOD_FIELD_NUMBER: _ClassVar[int]
+    PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
+    SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    count: int
+    document_ref: str
+    first_counter: int
+    first_full_number: str
+    generated_at: str
+    generated_by: str
+    last_counter: int
+    last_full_number: str
+    message_id: str
+    period: str
+    principal: str
+    scope_key: str
+    def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
 
 class UpdateConfigRequest(_message.Message):
     __slots__ = ["allow_overlap", "client_id", "config", "correlation_id"]

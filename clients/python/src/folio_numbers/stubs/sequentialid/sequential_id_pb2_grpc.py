@@ -54,6 +54,16 @@ class SequentialIDServiceStub(object):
                 request_serializer=sequentialid_dot_sequential__id__pb2.ListGapsRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.ListGapsResponse.FromString,
                 )
+        self.ListUnconfirmed = channel.unary_unary(
+                '/sequentialid.SequentialIDService/ListUnconfirmed',
+                request_serializer=sequentialid_dot_sequential__id__pb2.ListUnconfirmedRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.ListUnconfirmedResponse.FromString,
+                )
+        self.FindDocument = channel.unary_unary(
+                '/sequentialid.SequentialIDService/FindDocument',
+                request_serializer=sequentialid_dot_sequential__id__pb2.FindDocumentRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.FindDocumentResponse.FromString,
+                )
         self.Validate = channel.unary_unary(
                 '/sequentialid.SequentialIDService/Validate',
                 request_serializer=sequentialid_dot_sequential__id__pb2.ValidateRequest.SerializeToString,
@@ -108,6 +118,11 @@ class SequentialIDServiceStub(object):
                 '/sequentialid.SequentialIDService/Explain',
                 request_serializer=sequentialid_dot_sequential__id__pb2.ExplainRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.ExplainResponse.FromString,
+                )
+        self.CorrectDate = channel.unary_unary(
+                '/sequentialid.SequentialIDService/CorrectDate',
+                request_serializer=sequentialid_dot_sequential__id__pb2.CorrectDateRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.CorrectDateResponse.FromString,
                 )
         self.ImportNumbers = channel.unary_unary(
                 '/sequentialid.SequentialIDService/ImportNumbers',
@@ -197,6 +212,20 @@ class SequentialIDServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListUnconfirmed(self, request, context):
+        """Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def FindDocument(self, request, context):
+        """Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def Validate(self, request, context):
         """Checks that every number from first to last is accounted for, of one sequence or of all.
         """
@@ -205,7 +234,7 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ResetCounter(self, request, context):
-        """Moves a counter (administrators). The next number is new_value + step.
+        """Moves a counter (operators). The next number is new_value + step.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -240,21 +269,21 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def UpdateConfig(self, request, context):
-        """Creates or changes a definition (administrators). What is absent stays as it is.
+        """Creates or changes a definition (operators). What is absent stays as it is.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteSequence(self, request, context):
-        """Deletes a sequence that was created by mistake (administrators). What it did stays readable.
+        """Deletes a sequence that was created by mistake (operators). What it did stays readable.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ClosePeriod(self, request, context):
-        """Closes a period, so that its documents take no more numbers, or opens it again (administrators).
+        """Closes a period, so that its documents take no more numbers, or opens it again (operators).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -274,8 +303,15 @@ class SequentialIDServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def CorrectDate(self, request, context):
+        """Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def ImportNumbers(self, request, context):
-        """Takes over numbers that another system issued (administrators); their series count on behind them. To send them again
+        """Takes over numbers that another system issued (operators); their series count on behind them. To send them again
         changes nothing.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
@@ -354,6 +390,16 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
                     request_deserializer=sequentialid_dot_sequential__id__pb2.ListGapsRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.ListGapsResponse.SerializeToString,
             ),
+            'ListUnconfirmed': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListUnconfirmed,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.ListUnconfirmedRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.ListUnconfirmedResponse.SerializeToString,
+            ),
+            'FindDocument': grpc.unary_unary_rpc_method_handler(
+                    servicer.FindDocument,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.FindDocumentRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.FindDocumentResponse.SerializeToString,
+            ),
             'Validate': grpc.unary_unary_rpc_method_handler(
                     servicer.Validate,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.ValidateRequest.FromString,
@@ -408,6 +454,11 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
                     servicer.Explain,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.ExplainRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.ExplainResponse.SerializeToString,
+            ),
+            'CorrectDate': grpc.unary_unary_rpc_method_handler(
+                    servicer.CorrectDate,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.CorrectDateRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.CorrectDateResponse.SerializeToString,
             ),
             'ImportNumbers': grpc.unary_unary_rpc_method_handler(
                     servicer.ImportNumbers,
@@ -577,6 +628,40 @@ class SequentialIDService(object):
         return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/ListGaps',
             sequentialid_dot_sequential__id__pb2.ListGapsRequest.SerializeToString,
             sequentialid_dot_sequential__id__pb2.ListGapsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListUnconfirmed(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/ListUnconfirmed',
+            sequentialid_dot_sequential__id__pb2.ListUnconfirmedRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.ListUnconfirmedResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def FindDocument(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/FindDocument',
+            sequentialid_dot_sequential__id__pb2.FindDocumentRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.FindDocumentResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
@@ -764,6 +849,23 @@ class SequentialIDService(object):
         return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/Explain',
             sequentialid_dot_sequential__id__pb2.ExplainRequest.SerializeToString,
             sequentialid_dot_sequential__id__pb2.ExplainResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def CorrectDate(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/CorrectDate',
+            sequentialid_dot_sequential__id__pb2.CorrectDateRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.CorrectDateResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

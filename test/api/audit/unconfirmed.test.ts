@@ -1,0 +1,53 @@
+import t from "tap";
+import { batch, closePeriod, confirm, DAY_MS, draw, release, reserve, voided, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { call, startTestServer } from "../harness/rest.js";
+
+t.test("numbers that were drawn and never confirmed", async (t) => {
+  const world = new World();
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
+  const get = (path: string) => call(app, { url: `/api/v1${path}` });
+  /** Follows the pages. */
+  const listed = async (query: string) => {
+    const entries: string[] = [];
+    for (let after = ""; after !== "null"; ) {
+      const { body } = await get(`/unconfirmed/I?limit=2&${query}${after && `&after=${after}`}`);
+      for (const one of body["numbers"] as readonly Record<string, string>[]) {
+        entries.push(`${one["first_full_number"]}..${one["last_full_number"]} ${one["document_ref"]}`.trim());
+      }
+      after = String(body["next"]);
+    }
+    return entries;
+  };
+  const counted = async (period: string) => (await get(`/periods/I/report?period=${period}`)).body["unconfirmed"];
+
+  world.time = Date.UTC(2020, 9, 20);
+  world.configured("I", { template: "I-{SEQ}", gapPolicy: "reuse" });
+  world.entry([draw("I"), draw("I")]);
+  world.time = Date.UTC(2020, 10, 20);
+  world.entry(["a", "b", "c", "d"].map((documentRef) => draw("I", { documentRef })));
+  world.entry([batch("I", 5), reserve("I", 100 * DAY_MS)]);
+  world.entry([3, 9].map((counter) => confirm({ prefix: "I", counter })));
+  world.entry([voided("I", 5), release({ prefix: "I", counter: 6 })]);
+  world.time += DAY_MS;
+  world.entry([draw("I", { documentRef: "reused" }), draw("I", { documentRef: "late" })]);
+
+  const november = ["I-4..I-4 b", "I-7..I-8", "I-10..I-11"];
+  t.same(await listed("drawn_before=2020-11-21T00:00:00Z"), ["I-1..I-1", "I-2..I-2", ...november]);
+  t.same(await listed("drawn_since=2020-11-01T00:00:00Z&drawn_before=2020-11-21T00:00:00Z"), november);
+  t.same(await listed("drawn_since=2020-11-21T00:00:00Z&drawn_before=2021-01-01T00:00:00Z"), [
+    "I-6..I-6 reused",
+    "I-13..I-13 late",
+  ]);
+  t.match(await get("/unconfirmed/I"), { status: 400, body: { errors: [{ field: "drawn_before" }] } });
+  t.match(await get("/unconfirmed/NONE?drawn_before=2020-11-21T00:00:00Z"), { status: 404 });
+
+  t.equal(await counted("2020-10"), null, "a month without confirmations has no count");
+  t.equal(await counted("2020-11"), 7);
+  world.apply(confirm({ prefix: "I", counter: 4 }));
+  t.equal(await counted("2020-11"), 6);
+  world.time = Date.UTC(2021, 5, 1);
+  t.match(world.apply(closePeriod("I", "2020-11", "hard")), { kind: "periodClosed" });
+  world.apply(confirm({ prefix: "I", counter: 7 }));
+  t.equal(await counted("2020-11"), 6, "a hard close fixes the count");
+});
