@@ -264,7 +264,7 @@
     - closings: { prefix: "${prefix}" }
       gives: [{ first_day: "2026-10-01", last_day: "2026-10-31", mode: hard }]
 
-- name: administrators delete a sequence that was founded by mistake
+- name: administrators delete a sequence that was created by mistake
   steps:
     - client: { api_key: administrator }
     - next: { prefix: "${prefix}" }
@@ -317,7 +317,7 @@
     - reset: { prefix: "${prefix}", new_value: 100, reason: none }
       fails: { code: FORBIDDEN }
 
-- name: calls at the same time have numbers of their own
+- name: calls at the same time have their own numbers
   steps:
     - client: {}
     - next: { prefix: "${prefix}" }
@@ -420,7 +420,7 @@
     - status: { prefix: "${prefix}" }
       gives: { total_generated: 1 }
 
-- name: so is a batch
+- name: a batch whose response is lost is retried, and draws its numbers once
   steps:
     - client: { at: [loses-first] }
     - next_batch: { prefix: "${prefix}", count: 5 }
@@ -446,7 +446,7 @@
       fails: { code: OUTCOME_UNKNOWN }
       asked: 2
 
-- name: a draw of unknown fate names the key that it went under, and that key finds its number
+- name: a draw with an unknown outcome names the key that it went under, and that key finds its number
   steps:
     - client: { at: [loses-all], attempts_max: 2 }
     - next: { prefix: "${prefix}" }

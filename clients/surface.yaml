@@ -12,7 +12,7 @@ names:
   GetNextBatchResponse: { start_counter: first_counter, end_counter: last_counter }
   HealthResponse: { status: serving }
 
-# What calls answer. Without `fields` it is all that the message has; constructors work without the `later` ones.
+# Result types. Without `fields` one has all fields of its message; constructors work without the `later` ones.
 records:
   DrawnNumber:
     {
@@ -75,7 +75,7 @@ records:
   AuditPage: { of: AuditResponse, absent: next }
   NodeHealth: { of: HealthResponse, fields: serving message details }
 
-# What calls take. `!`: callers must give it. A language's name has what is different there; `in`: only there; `plain`: no
+# Option types. `!`: required. A language's key overrides `fields` there; `in`: only there; `plain`: no
 # options of a call. TypeScript rejects unknown options, but accepts `who` in every call, and the fields of the records under
 # `results`, which callers pass back in.
 options:
@@ -151,7 +151,7 @@ words:
 
 # Options that the protocol does not have.
 flags:
-  without_key: "Draws without any key: then a draw whose fate is unknown is not repeated."
+  without_key: "Draws without any key: then a draw with an unknown outcome isn't retried."
 
 # How often a call may be sent: `read` until it is answered, `keyed` as its key allows, `own` if it can't affect another caller's
 # number, or `once`. `part` is what is taken of the answer. Without `gives` only the request is made, for what is written by hand.

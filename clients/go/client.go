@@ -25,24 +25,24 @@ type Options struct {
 	Retry    RetryLimits
 	// TLS encrypts the connections; &tls.Config{} trusts the system's authorities. nil: plain text.
 	TLS *tls.Config
-	// DialOptions are for what the others do not cover; they win. With any of them each draw stays a call of its own,
+	// DialOptions override the other options. With any of them each draw stays a unary call,
 	// for interceptors to see.
 	DialOptions []grpc.DialOption
 }
 
 const (
 	defaultDeadline = 15 * time.Second
-	// Answers may hold 10 000 numbers of a long template.
+	// A response may hold 10 000 numbers of a long template.
 	answerBytesMax = 64 << 20
 	// With a fixed window gRPC does not estimate one, which costs a ping for each answer.
 	windowBytes = 4 << 20
 )
 
 // Client is Folio over gRPC; goroutines may share one. Every error of a call is an *Error, after the retries that are
-// safe for it: reads and draws with an idempotency key are repeated until the deadline; resets, changes and draws
-// without a key only where a node said, or the connection shows, that they were not executed.
+// safe for it: reads and draws with an idempotency key are retried until the deadline. Other calls are retried only if
+// they certainly weren't executed.
 type Client struct {
-	rotation       *rotation
+	balancer       *balancer
 	connections    *connections
 	lanes          lanes
 	retry          RetryLimits
@@ -78,7 +78,7 @@ func New(options Options) (*Client, error) {
 		return nil, err
 	}
 	return &Client{
-		rotation:    newRotation(each(options.Addresses, func(address string) *node { return &node{address: address} })),
+		balancer:    newBalancer(each(options.Addresses, func(address string) *node { return &node{address: address} })),
 		connections: connections,
 		retry:       options.Retry.withDefaults(),
 		deadline:    options.Deadline,
@@ -94,7 +94,7 @@ func dialOptions(options Options) []grpc.DialOption {
 	pauses := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 2 * time.Second}
 	return append([]grpc.DialOption{
 		security,
-		// Only this client knows what may be repeated.
+		// Only this client knows which calls are safe to retry.
 		grpc.WithDisableRetry(),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithStatsHandler(departures{}),
@@ -106,8 +106,8 @@ func dialOptions(options Options) []grpc.DialOption {
 	}, options.DialOptions...)
 }
 
-// Close ends the connections; calls under way fail. A second one does nothing.
+// Close closes the connections. Calls in flight fail. A second Close does nothing.
 func (c *Client) Close() error {
-	c.rotation.close()
+	c.balancer.close()
 	return c.connections.close()
 }

@@ -13,18 +13,17 @@ import (
 )
 
 const (
-	// callsMax: with more draws than that under way at a node they share a stream. A call costs more than the number itself.
+	// callsMax: with more draws than this in flight at a node, they share a stream. A unary call costs more than the draw.
 	callsMax = 8
-	// So do draws that follow this many calls without a pause.
+	// Draws also share a stream after this many unary calls without a pause.
 	callsInARowMax = 64
 	drawPause      = 100 * time.Millisecond
-	// With requests of this size, so many draws fit into a message that a node takes.
+	// This many draws of the largest size fit in a message that a node accepts.
 	drawsPerMessageMax = 64
 	drawBytesMax       = 4096
 	// streamLife: nodes end streams after 45 s.
 	streamLife = 30 * time.Second
-	// streamsAvoided: where streams do not seem to work (an older node, a proxy between) draws are calls of their own for
-	// so long.
+	// streamsAvoided: if streams don't seem to work (an older node, a proxy), draws use unary calls for this long.
 	streamsAvoided = time.Minute
 )
 
@@ -32,11 +31,11 @@ const (
 type draws struct {
 	client  nodeClient
 	address string
-	// headers of streams.
+	// headers are sent when a stream is opened.
 	headers metadata.MD
-	// patience is the most that a draw has.
+	// patience is the longest that a draw can wait.
 	patience time.Duration
-	underWay atomic.Int32
+	inFlight atomic.Int32
 
 	mutex        sync.Mutex
 	stream       *drawStream
@@ -45,7 +44,7 @@ type draws struct {
 	lastDrawAt   time.Time
 }
 
-// streamed gives neither a number nor a failure if the draw has to be its own call.
+// streamed returns neither a number nor a failure if the draw has to be its own call.
 func (d *draws) streamed(
 	ctx context.Context, requestID string, request *sequentialid.GetNextRequest, timeout time.Duration,
 ) (*sequentialid.GetNextResponse, *Error) {
@@ -61,7 +60,7 @@ func (d *draws) streamed(
 	return stream.draw(ctx, requestID, request, timeout)
 }
 
-// chooseStream gives nil while the client is not busy, or streams are avoided.
+// chooseStream returns nil while the client is not busy, or streams are avoided.
 func (d *draws) chooseStream(now time.Time) *drawStream {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -69,7 +68,7 @@ func (d *draws) chooseStream(now time.Time) *drawStream {
 		d.callsInARow = 0
 	}
 	d.lastDrawAt = now
-	if d.underWay.Load() <= callsMax && d.callsInARow < callsInARowMax {
+	if d.inFlight.Load() <= callsMax && d.callsInARow < callsInARowMax {
 		d.callsInARow++
 		return nil
 	}

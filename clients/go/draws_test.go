@@ -27,7 +27,7 @@ type fakeStream struct {
 func newBusyNode() (*busyNode, *draws) {
 	node := &busyNode{sent: make(chan *sequentialid.StreamedDraw), answers: make(chan *sequentialid.StreamedAnswer)}
 	draws := &draws{client: node, headers: metadata.MD{}, patience: time.Minute}
-	draws.underWay.Store(callsMax + 1)
+	draws.inFlight.Store(callsMax + 1)
 	return node, draws
 }
 
@@ -55,7 +55,7 @@ func (n *busyNode) answer(requestID, fullNumber string) {
 	n.answers <- &sequentialid.StreamedAnswer{RequestId: requestID, Number: number}
 }
 
-// drawing gives the number, or why there is none.
+// drawing returns the number, or why there is none.
 func drawing(ctx context.Context, draws *draws, requestID string) <-chan string {
 	drawn := make(chan string, 1)
 	go func() {
@@ -109,7 +109,7 @@ func TestADrawThatTimedOutUnsentIsNeverSent(t *testing.T) {
 
 func TestALoneCallerUsesTheStreamUntilItPauses(t *testing.T) {
 	_, draws := newBusyNode()
-	draws.underWay.Store(1)
+	draws.inFlight.Store(1)
 	now := time.Now()
 	for count := 1; count <= 2*callsInARowMax; count++ {
 		if streamed := draws.chooseStream(now) != nil; streamed != (count > callsInARowMax) {

@@ -41,7 +41,7 @@ func openDrawStream(draws *draws, endsAt time.Time) *drawStream {
 	return stream
 }
 
-// draw gives neither a number nor a failure if the node certainly did not look at the draw.
+// draw returns neither a number nor a failure if the node certainly did not look at the draw.
 func (s *drawStream) draw(
 	ctx context.Context, requestID string, request *sequentialid.GetNextRequest, timeout time.Duration,
 ) (*sequentialid.GetNextResponse, *Error) {
@@ -61,7 +61,7 @@ func (s *drawStream) draw(
 			return answer.Number, nil
 		case there:
 			return nil, s.refusal(answer)
-		// A node answers all that it looks at before it ends a stream well.
+		// A node responds to every draw that it has read before it ends a stream with OK.
 		case s.withdraw(draw) || s.err == io.EOF || status.Code(s.err) == codes.Unimplemented:
 			return nil, nil
 		default:
@@ -77,7 +77,7 @@ func (s *drawStream) draw(
 	return nil, failureOf(status.FromContextError(ended).Err(), !s.withdraw(draw), s.draws.address, requestID)
 }
 
-// add gives nil where the stream has ended, or another draw has the same id: callers may choose it.
+// add returns nil where the stream has ended, or another draw has the same id: callers may choose it.
 func (s *drawStream) add(draw *sequentialid.StreamedDraw) chan *sequentialid.StreamedAnswer {
 	// Buffered, since the caller may have given up by then.
 	answered := make(chan *sequentialid.StreamedAnswer, 1)
@@ -166,7 +166,7 @@ func (s *drawStream) send(stream sequentialid.SequentialIDService_StreamNextClie
 
 // gather takes the draws of the next message.
 func (s *drawStream) gather() []*sequentialid.StreamedDraw {
-	if s.draws.underWay.Load() > 1 {
+	if s.draws.inFlight.Load() > 1 {
 		// Callers that were answered together ask again together.
 		runtime.Gosched()
 	}
@@ -205,7 +205,7 @@ func (s *drawStream) end(err error) {
 	s.waiting = nil
 }
 
-// refusal is what a call of its own would have failed with.
+// refusal is what a unary call would have failed with.
 func (s *drawStream) refusal(answer *sequentialid.StreamedAnswer) *Error {
 	failure := answer.GetFailure()
 	if !known[Code(failure.GetCode())] {

@@ -25,9 +25,9 @@ const (
 	RateLimitExceeded    Code = "RATE_LIMIT_EXCEEDED"
 	HeadersTooLarge      Code = "HEADERS_TOO_LARGE"
 	InternalError        Code = "INTERNAL_ERROR"
-	// NotExecuted: certainly nothing happened, or the call changes nothing, so that it may be repeated freely.
+	// NotExecuted: nothing happened, so it is safe to retry.
 	NotExecuted Code = "NOT_EXECUTED"
-	// OutcomeUnknown: it may or may not have happened; repeat it with the same idempotency key.
+	// OutcomeUnknown: it may have happened, so retry with the same document or idempotency key.
 	OutcomeUnknown Code = "OUTCOME_UNKNOWN"
 )
 
@@ -45,11 +45,11 @@ type Error struct {
 	Message string
 	// Field of the request that it is about, in snake_case; "" if it is about no single one.
 	Field string
-	// RequestID is what to look for in the node's logs; "" if the call carried none.
+	// RequestID is the id to search for in the node's logs; "" if the call carried none.
 	RequestID string
 	// RetryAfter comes only with NotExecuted and RateLimitExceeded: when a retry may succeed.
 	RetryAfter time.Duration
-	// IdempotencyKey is the key to repeat the call with, where its outcome is not known and it had one.
+	// IdempotencyKey is the key to retry with, if the outcome is unknown and the call had one.
 	IdempotencyKey string
 
 	cause error
@@ -59,10 +59,10 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("folio: %s: %s", e.Code, e.Message) }
 
-// Unwrap gives the error of the context, if that ended the call, or else gRPC's.
+// Unwrap returns the error of the context, if that ended the call, or else gRPC's.
 func (e *Error) Unwrap() error { return e.cause }
 
-// CodeOf gives the code of an Error, "" for any other error and for nil.
+// CodeOf returns the code of an Error, "" for any other error and for nil.
 func CodeOf(err error) Code {
 	var failure *Error
 	if errors.As(err, &failure) {

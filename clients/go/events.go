@@ -17,8 +17,8 @@ type Events struct {
 	event Event
 }
 
-// Events gives what happened to the sequences, oldest first, and then whatever happens, until the context ends. When a node
-// fails, the next one goes on: no event is missed, and none comes twice. Close it.
+// Events returns what happened to the sequences, oldest first, and then whatever happens, until the context ends. If a
+// node fails, it continues on another: no event is missed or repeated. Close it.
 func (c *Client) Events(ctx context.Context, options EventsOptions) *Events {
 	request := eventsRequest(options)
 	events := &Events{}

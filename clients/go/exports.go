@@ -13,7 +13,7 @@ type Records struct {
 	record string
 }
 
-// ExportRecords gives every record of a sequence up to now, oldest first. Close it.
+// ExportRecords returns every record of a sequence up to now, oldest first. Close it.
 func (c *Client) ExportRecords(ctx context.Context, prefix string, options ExportOptions) *Records {
 	request := exportRecordsRequest(prefix, options)
 	records := &Records{}

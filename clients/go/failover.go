@@ -9,11 +9,11 @@ import (
 type repeatability int
 
 const (
-	// read changes nothing; repeating is always right.
+	// read changes nothing, so a retry is always safe.
 	read repeatability = iota
-	// keyed: an idempotency key or a document makes a repetition give the first answer.
+	// keyed: an idempotency key or a document makes a retry return the first response.
 	keyed
-	// once: repeating could do it twice, so it is repeated only after a certain refusal.
+	// once: a retry could execute it twice, so it is retried only if it certainly wasn't executed.
 	once
 )
 
@@ -21,12 +21,12 @@ const (
 	// How often a client that has never reached a node tries to connect. Its addresses are more likely wrong than the
 	// cluster down.
 	firstContactAttempts = 12
-	// A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline.
+	// A call that is safe to retry splits its deadline into this many attempts, so that a frozen node can't use it all.
 	repeatableAttemptsInDeadline = 3
 	// A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown. A deadline
 	// shorter than two of these is still halved.
 	attemptMin = time.Second
-	// For the same reason none begins with less than this left, or a quarter of the deadline if that is shorter.
+	// No attempt starts with less time left than this, or than a quarter of the deadline if that is shorter.
 	lastAttemptMin = time.Second
 )
 
@@ -49,7 +49,7 @@ func (l RetryLimits) withDefaults() RetryLimits {
 	return l
 }
 
-// attempts are those of one call.
+// attempts tracks the attempts of one call.
 type attempts struct {
 	limits        RetryLimits
 	repeatability repeatability
@@ -78,7 +78,7 @@ func newAttempts(limits RetryLimits, deadline time.Duration, repeatability repea
 	}
 }
 
-// timeout is that of the attempt which begins now.
+// timeout returns the timeout of the next attempt.
 func (a *attempts) timeout() time.Duration {
 	return most(time.Millisecond, least(time.Until(a.endsAt), a.attemptTime))
 }
@@ -116,9 +116,8 @@ func (a *attempts) pause(failure *Error) time.Duration {
 	return most(drawn, least(failure.RetryAfter, a.limits.BackoffMax))
 }
 
-// outcome is what the call ends with when this was its last failure. A refusal after an attempt of unknown fate does
-// not make that fate known: the attempt may still be waiting somewhere. Only a key that belongs to another request
-// does so in every attempt. A read has no fate.
+// outcome picks the error that the call ends with. A rejection doesn't settle an earlier attempt with an unknown
+// outcome: that one may still be applied. Only IDEMPOTENCY_MISMATCH holds for every attempt.
 func (a *attempts) outcome(last *Error) *Error {
 	if a.repeatability == read {
 		if last.Code != OutcomeUnknown {

@@ -22,7 +22,7 @@ const (
 )
 
 // codeOfStatus is for statuses without ErrorInfo: from gRPC itself, a proxy, or a server that is not Folio. All others
-// leave the fate of the call open.
+// mean that the outcome is unknown.
 var codeOfStatus = map[codes.Code]Code{
 	codes.InvalidArgument:    ValidationError,
 	codes.Unauthenticated:    Unauthenticated,
@@ -34,7 +34,7 @@ var codeOfStatus = map[codes.Code]Code{
 	codes.ResourceExhausted:  PayloadTooLarge,
 }
 
-// failureOf says what the error of an attempt means.
+// failureOf translates the gRPC error of an attempt.
 func failureOf(err error, sent bool, address, requestID string) *Error {
 	answer := status.Convert(err)
 	failure := &Error{Message: answer.Message(), RequestID: requestID, cause: err}
@@ -52,7 +52,7 @@ func failureOf(err error, sent bool, address, requestID string) *Error {
 	return failure
 }
 
-// readDetails takes Folio's own word on the error; false if there is none, or none that can be read.
+// readDetails reads Folio's error details. It is false if they are missing or unreadable.
 func readDetails(answer *status.Status, failure *Error) bool {
 	var info statusdetails.ErrorInfo
 	var retry statusdetails.RetryInfo
@@ -88,7 +88,7 @@ func withDeparture(ctx context.Context) (context.Context, *departure) {
 	return context.WithValue(ctx, departureKey{}, noted), noted
 }
 
-// departures tells every departure of its headers.
+// departures is the gRPC stats handler that records when headers are sent.
 type departures struct{}
 
 func (departures) HandleRPC(ctx context.Context, event stats.RPCStats) {

@@ -23,7 +23,7 @@ type OldNumber struct {
 	DocumentDate string
 }
 
-// ImportNumbers takes over numbers that another system issued (administrators), ascending within each series; they count on
+// ImportNumbers takes over numbers that another system issued (operators), ascending within each series; they count on
 // behind them. A list of any length is sent in several calls: whatever fails, send all of it again, and nothing is taken over
 // twice.
 func (c *Client) ImportNumbers(

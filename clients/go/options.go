@@ -17,7 +17,7 @@ type DrawOptions struct {
 	// The same key and request give the same answer. Without a key or a document, clients generate a key so that they can
 	// retry.
 	IdempotencyKey string
-	// Draws without any key: then a draw whose fate is unknown is not repeated.
+	// Draws without any key: then a draw with an unknown outcome isn't retried.
 	WithoutKey bool
 }
 

@@ -14,7 +14,7 @@ import (
 
 type requestIDKey struct{}
 
-// WithRequestID names a call in the nodes' logs and in the journal; without it a name is made up.
+// WithRequestID names a call in the nodes' logs and in the journal; without it a name is generated.
 func WithRequestID(ctx context.Context, requestID string) context.Context {
 	return context.WithValue(ctx, requestIDKey{}, requestID)
 }
@@ -52,7 +52,7 @@ func isPrintable(text string) bool {
 	return text != "" && strings.IndexFunc(text, func(letter rune) bool { return letter < ' ' || letter > '~' }) < 0
 }
 
-// headersOf gives names and values in turn; metadata takes printable ASCII only.
+// headersOf returns names and values in turn; metadata takes printable ASCII only.
 func headersOf(requestID, apiKey string) ([]string, *Error) {
 	headers := []string{requestIDHeader, requestID}
 	if apiKey != "" {

@@ -20,7 +20,7 @@ type call struct {
 	inLane bool
 }
 
-// rpc is what protoc-gen-go-grpc generates for one.
+// rpc is a unary method of the generated client.
 type rpc[Request, Response any] func(
 	nodeClient, context.Context, Request, ...grpc.CallOption,
 ) (Response, error)
@@ -41,9 +41,9 @@ func run[Request proto.Message, Response, Record any](
 	single, _ := any(request).(*sequentialid.GetNextRequest)
 	response, err := withFailover(ctx, c, call, func(node *connection, timeout time.Duration) (Response, *Error) {
 		deadline := time.Now().Add(timeout)
-		if single != nil && node.draws != nil && !c.rotation.isClosed() {
-			node.draws.underWay.Add(1)
-			defer node.draws.underWay.Add(-1)
+		if single != nil && node.draws != nil && !c.balancer.isClosed() {
+			node.draws.inFlight.Add(1)
+			defer node.draws.inFlight.Add(-1)
 			if number, failure := node.draws.streamed(ctx, requestID, single, timeout); number != nil || failure != nil {
 				return any(number).(Response), failure
 			}
@@ -60,19 +60,19 @@ func run[Request proto.Message, Response, Record any](
 func withFailover[Response any](
 	ctx context.Context, c *Client, call call, attempt func(*connection, time.Duration) (Response, *Error),
 ) (Response, error) {
-	attempts := newAttempts(c.retry, c.timeFor(ctx), call.repeatability, len(c.rotation.nodes))
+	attempts := newAttempts(c.retry, c.timeFor(ctx), call.repeatability, len(c.balancer.nodes))
 	var used lane
 	if call.inLane {
 		used = c.lanes.take()
 		*call.key = used.newKey()
 	}
-	response, failure := goRound(ctx, c, call, attempts, attempt)
+	response, failure := tryNodes(ctx, c, call, attempts, attempt)
 	if call.inLane {
 		if failure != nil && failure.isLateTurn() {
 			// No attempt is in doubt, so nothing was drawn.
 			used = c.lanes.renew()
 			*call.key = used.newKey()
-			response, failure = goRound(ctx, c, call, attempts, attempt)
+			response, failure = tryNodes(ctx, c, call, attempts, attempt)
 		}
 		c.lanes.release(used, failure)
 	}
@@ -82,12 +82,12 @@ func withFailover[Response any](
 	return response, nil
 }
 
-// goRound attempts a call at one node after the other.
-func goRound[Response any](
+// tryNodes attempts a call at one node after the other.
+func tryNodes[Response any](
 	ctx context.Context, c *Client, call call, attempts attempts, attempt func(*connection, time.Duration) (Response, *Error),
 ) (Response, *Error) {
 	for {
-		node := c.rotation.take(call, attempts.count)
+		node := c.balancer.take(call, attempts.count)
 		used, began, timeout := c.connections.acquire(node.address), time.Now(), attempts.timeout()
 		response, failure := attempt(used, timeout)
 		c.connections.release(used, began, timeout)
@@ -95,20 +95,20 @@ func goRound[Response any](
 			c.hasReachedNode.Store(true)
 		}
 		if failure == nil {
-			c.rotation.succeeded(node, response)
+			c.balancer.succeeded(node, response)
 			return response, nil
 		}
 		if failure.isLateTurn() {
 			return response, attempts.outcome(failure)
 		}
 		if ctx.Err() == nil && failure.isAboutNode() {
-			c.rotation.failed(node)
+			c.balancer.failed(node)
 		}
 		pause, again := attempts.after(failure, c.hasReachedNode.Load())
-		if again && !c.rotation.isClosed() && wait(ctx, pause) {
+		if again && !c.balancer.isClosed() && wait(ctx, pause) {
 			continue
 		}
-		if !attempts.reachedNode && !c.rotation.isClosed() {
+		if !attempts.reachedNode && !c.balancer.isClosed() {
 			return response, failure.explained(c.connections.options)
 		}
 		return response, attempts.outcome(failure)

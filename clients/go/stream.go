@@ -10,7 +10,7 @@ import (
 	"folio-numbers/folio/sequentialid"
 )
 
-// reopenPause comes before a stream that broke off without any news is opened again.
+// reopenPause is the pause before reopening a stream that ended without progress.
 const reopenPause = 100 * time.Millisecond
 
 type nodeClient = sequentialid.SequentialIDServiceClient
@@ -23,14 +23,14 @@ type stream[Response, Item any] struct {
 	ctx       context.Context
 	client    *Client
 	requestID string
-	// ask opens the stream at a node, behind what was read.
+	// ask opens the stream at a node, after what was read.
 	ask func(context.Context, nodeClient) (receiver[Response], error)
-	// read gives the items of a response. Nothing more is read before all of these were taken.
+	// read returns the items of a response. Nothing more is read before all of these were taken.
 	read func(Response) []Item
 	// isOver: everything was read.
 	isOver   bool
 	receiver receiver[Response]
-	// cancel lets go of the node.
+	// cancel ends the stream.
 	cancel  context.CancelFunc
 	pending []Item
 	err     error
@@ -75,7 +75,7 @@ func (s *stream[Response, Item]) next() (item Item, there bool) {
 // Err is why Next was false: nil after Close, and where there was no more.
 func (s *stream[Response, Item]) Err() error { return s.err }
 
-// Close lets go of the node.
+// Close ends the stream.
 func (s *stream[Response, Item]) Close() {
 	s.closed = true
 	s.pending = nil
@@ -94,11 +94,11 @@ func (s *stream[Response, Item]) open() {
 	}
 }
 
-// openAt gives the first response, which comes at once where a node can serve.
+// openAt returns the first response, which comes at once where a node can serve.
 func (s *stream[Response, Item]) openAt(node *connection, timeout time.Duration) (Response, *Error) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	ctx, noted := withDeparture(ctx)
-	// gRPC has a limit for a whole stream only.
+	// gRPC's deadline would limit the whole stream, not its first response.
 	silence := time.AfterFunc(timeout, cancel)
 	defer silence.Stop()
 	var first Response

@@ -78,7 +78,7 @@ function pick(message, names) {
   });
 }
 
-/** What calls answer, as `language` has it. */
+/** The result types in a language. */
 export function records(language) {
   return Object.entries(table.records).map(([name, entry]) => {
     const { of, fields, presets, absent = "", always = "", later = "", else: others = {} } = entry;
@@ -113,7 +113,7 @@ function zeroOf({ type }) {
   return { text: "", flag: false }[type] ?? 0;
 }
 
-/** What calls take, as `language` has it. */
+/** The option types in a language. */
 export function options(language) {
   const there = Object.entries(table.options).filter(([, entry]) => entry.in?.includes(language) ?? true);
   const known = new Map();

@@ -129,7 +129,7 @@ function classLines(name, isAsync) {
     "",
     "",
     `class ${name}:`,
-    '    """The calls that are one request and one answer."""',
+    '    """The unary calls."""',
     "",
     `    ${run} _run(self, call: calls.Call[calls.Result]) -> calls.Result:`,
     "        raise NotImplementedError",
@@ -153,7 +153,7 @@ function inOrder(all) {
 export function python() {
   return {
     [`${FOLDER}/records.py`]: [
-      '"""What calls answer with. Times are RFC 3339 in UTC."""',
+      '"""The results of calls. Times are RFC 3339 in UTC."""',
       "",
       "from __future__ import annotations",
       "",
@@ -166,7 +166,7 @@ export function python() {
       "",
     ],
     [`${FOLDER}/options.py`]: [
-      '"""The options that calls take as keyword arguments. None and what is left out are the same."""',
+      '"""The options that calls take as keyword arguments. None is the same as leaving one out."""',
       "",
       "from __future__ import annotations",
       "",
@@ -184,7 +184,7 @@ export function python() {
       "",
     ],
     [`${FOLDER}/plain_calls.py`]: [
-      '"""The calls of both clients that are one request and one answer."""',
+      '"""The unary calls of both clients."""',
       "",
       "from __future__ import annotations",
       "",

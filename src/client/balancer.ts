@@ -1,4 +1,4 @@
-/** How long a node that failed is passed over while others are at hand. */
+/** How long a node that failed is skipped while others are available. */
 const REST_MS = 1000;
 
 export interface Turn<Node> {
@@ -6,17 +6,19 @@ export interface Turn<Node> {
   readonly node: Node;
 }
 
-/** Spreads calls over the nodes in turn, and sends draws to the leader; a node that failed rests for a moment. */
+/**
+ * Spreads calls over the nodes round-robin, and sends draws to the leader. A node that failed is skipped for a moment.
+ */
 export class LoadBalancer<Node> {
   /** Says why no node could be reached, from the transport's message. Absent if the node runs in this program. */
   readonly explain: ((message: string) => string) | undefined;
   hasReachedNode = false;
   readonly #nodes: readonly Node[];
-  /** performance.now() until which the node rests. */
+  /** For each node, the performance.now() until which it is skipped. */
   readonly #restingUntil: number[];
-  /** Draws go round separately: between other calls they might never reach the leader. */
+  /** Draws have their own round-robin position: interleaved with other calls, they might never reach the leader. */
   readonly #positions: Record<"draws" | "others", number>;
-  /** According to its latest answer to a draw. */
+  /** The node whose latest response to a draw said that it leads. */
   #leader: Turn<Node> | undefined;
   #closed = false;
 
@@ -33,13 +35,16 @@ export class LoadBalancer<Node> {
     return this.#nodes.length;
   }
 
-  /** Retries go round: late answers of a leader that is stopping must not pull them back. */
+  /**
+   * Picks the node for an attempt. Retries ignore the known leader: late responses of a stopping leader must not pull
+   * them back.
+   */
   take({ isDraw, isRetry }: { readonly isDraw: boolean; readonly isRetry: boolean }): Turn<Node> {
     if (isDraw && !isRetry && this.#leader !== undefined) return this.#leader;
     return this.#next(isDraw ? "draws" : "others");
   }
 
-  /** The next node that is not resting; if all are, the one that has rested longest. */
+  /** Picks the next node that isn't being skipped; if all are, the one that failed first. */
   #next(calls: "draws" | "others"): Turn<Node> {
     const now = performance.now();
     let chosen = this.#positions[calls];
@@ -60,7 +65,7 @@ export class LoadBalancer<Node> {
     this.#doesNotLead(turn);
   }
 
-  /** @param atLeader only answers to draws have it */
+  /** @param atLeader only responses to draws have it */
   succeeded(turn: Turn<Node>, atLeader: boolean | undefined): void {
     this.#restingUntil[turn.index] = 0;
     if (atLeader === true) this.#leader = turn;
@@ -71,7 +76,7 @@ export class LoadBalancer<Node> {
     if (this.#leader?.index === index) this.#leader = undefined;
   }
 
-  /** The client is closed: calls under way end, and are not repeated. */
+  /** Whether the client is closed. Calls in flight are then no longer retried. */
   get closed(): boolean {
     return this.#closed;
   }

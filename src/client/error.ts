@@ -26,37 +26,37 @@ export function isFolioErrorCode(text: unknown): text is FolioErrorCode {
 }
 
 export interface FolioErrorDetails {
-  /** The field of the request it is about, in snake_case. */
+  /** The request field that caused the error, in snake_case. */
   readonly field?: string;
-  /** What to look for in the node's logs. */
+  /** The id to search for in the node's logs. */
   readonly requestId?: string;
   /** Only with NOT_EXECUTED and RATE_LIMIT_EXCEEDED: when a retry may succeed. */
   readonly retryAfterMs?: number;
-  /** Only with OUTCOME_UNKNOWN: the key that the call went under. */
+  /** Only with OUTCOME_UNKNOWN: the key that the call was sent with. */
   readonly idempotencyKey?: string;
-  /** No connection came about. */
+  /** No connection could be made. */
   readonly isUnreached?: boolean;
-  /** The time was up before the node said anything. */
+  /** The attempt timed out without any response. */
   readonly isUnanswered?: boolean;
   readonly cause?: unknown;
 }
 
 /**
- * Why a call did not succeed. NOT_EXECUTED: certainly nothing happened, or the call changes nothing, so that it may be
- * repeated freely. OUTCOME_UNKNOWN: it may or may not have happened; repeat it with the same idempotency key.
+ * Why a call failed. NOT_EXECUTED: nothing happened, so it is safe to retry. OUTCOME_UNKNOWN: it may have happened, so
+ * retry with the same document or idempotency key.
  */
 export class FolioError extends Error {
   override readonly name = "FolioError";
-  /** "" if it is about no single field. */
+  /** The request field that caused the error; "" if there is no single one. */
   readonly field: string;
-  /** "" if the call carried none. */
+  /** The id to search for in the node's logs; "" if the call had none. */
   readonly requestId: string;
   readonly retryAfterMs: number | undefined;
-  /** The key to repeat the call with, where its outcome is not known and it had one. */
+  /** The key to retry with, if the outcome is unknown and the call had one. */
   readonly idempotencyKey: string | undefined;
-  /** No connection to a node came about. */
+  /** No connection to a node could be made. */
   readonly isUnreached: boolean;
-  /** The time was up before the node said anything. */
+  /** The attempt timed out without any response. */
   readonly isUnanswered: boolean;
 
   constructor(
@@ -84,7 +84,7 @@ export function withKey(error: unknown, key: string): unknown {
   return key === "" ? error : withAdvice(error, `the idempotency key ${key}`, { idempotencyKey: key });
 }
 
-/** The same for a draw that has a document instead of a key. */
+/** Tells the caller to retry with the same document after an unknown outcome. */
 export function withDocument(error: unknown): unknown {
   return withAdvice(error, "the same document_ref", {});
 }

@@ -5,9 +5,9 @@ import { FolioError, isLateTurn } from "./error.js";
 
 /**
  * Whether a call can be retried after an unknown outcome.
- * - "read": it changes nothing; repeating is always right.
- * - "keyed": an idempotency key or a document makes a repetition give the first answer.
- * - "once": repeating could do it twice, so it is repeated only after a certain refusal.
+ * - "read": it changes nothing, so a retry is always safe.
+ * - "keyed": an idempotency key or a document makes a retry return the first response.
+ * - "once": a retry could execute it twice, so it is retried only if it certainly wasn't executed.
  */
 export type Repeatability = "read" | "keyed" | "once";
 
@@ -16,7 +16,9 @@ export interface RetryLimits {
   readonly deadlineMs: number;
   /** Unlimited by default: a call is retried until its deadline. */
   readonly attemptsMax: number;
-  /** The pause after every node was tried once; doubles with each round, drawn at random from zero to that. */
+  /**
+   * The longest pause after every node was tried once. It doubles with each round; the actual pause is random up to it.
+   */
   readonly backoffFirstMs: number;
   readonly backoffMaxMs: number;
   /**
@@ -35,14 +37,19 @@ export const defaultRetryLimits: RetryLimits = {
 
 /** How often a client that has never reached a node tries to connect. */
 const FIRST_CONTACT_ATTEMPTS = 12;
-/** A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline. */
+/**
+ * A call that is safe to retry splits its deadline into this many attempts, so that one frozen node can't use it all.
+ */
 const REPEATABLE_ATTEMPTS_IN_DEADLINE = 3;
 /**
  * A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown. A deadline
  * shorter than two of these is still halved.
  */
 const ATTEMPT_MIN_MS = 1000;
-/** For the same reason none begins with less than this left, or a quarter of the deadline if that is shorter. */
+/**
+ * No attempt starts with less time left than this, or than a quarter of the deadline if that is shorter. It would end
+ * in doubt.
+ */
 const LAST_ATTEMPT_MIN_MS = 1000;
 
 /** @throws FolioError VALIDATION_ERROR */
@@ -65,7 +72,7 @@ function requireDeadline(deadlineMs: number): void {
  * The error is always a FolioError.
  */
 export async function withFailover<Node, Result>(
-  rotation: LoadBalancer<Node>,
+  balancer: LoadBalancer<Node>,
   limits: RetryLimits,
   { repeatability, draw }: { readonly repeatability: Repeatability; readonly draw?: unknown },
   attempt: (node: Node, timeoutMs: number) => Promise<Result>,
@@ -79,20 +86,20 @@ export async function withFailover<Node, Result>(
   let unreached = 0;
   for (let count = 1; ; count += 1) {
     const timeoutMs = Math.max(1, Math.min(endsAt - performance.now(), attemptMs));
-    const turn = rotation.take({ isDraw: draw !== undefined, isRetry: count > 1 });
-    const outcome = await attemptOnce(rotation, turn, () => attempt(turn.node, timeoutMs));
+    const turn = balancer.take({ isDraw: draw !== undefined, isRetry: count > 1 });
+    const outcome = await attemptOnce(balancer, turn, () => attempt(turn.node, timeoutMs));
     if (outcome.ok) return outcome.result;
     const { error } = outcome;
     if (isInDoubt(error)) unknown = error;
-    const delayMs = pauseBefore(count, rotation.size, limits, error);
+    const delayMs = pauseBefore(count, balancer.size, limits, error);
     unreached = error.isUnreached ? unreached + 1 : 0;
     const over =
-      rotation.closed ||
-      unreached >= unreachedMax(rotation, limits) ||
+      balancer.closed ||
+      unreached >= unreachedMax(balancer, limits) ||
       count >= limits.attemptsMax ||
       performance.now() + delayMs >= lastBeginsAt;
     if (over || !mayRepeat(error, repeatability)) {
-      throw unreached === count ? unreachedError(error, rotation) : finalError(error, unknown, repeatability);
+      throw unreached === count ? unreachedError(error, balancer) : finalError(error, unknown, repeatability);
     }
     if (delayMs > 0) await pause(delayMs);
   }
@@ -110,19 +117,19 @@ type Outcome<Result> =
   | { readonly ok: false; readonly error: FolioError };
 
 async function attemptOnce<Node, Result>(
-  rotation: LoadBalancer<Node>,
+  balancer: LoadBalancer<Node>,
   turn: Turn<Node>,
   attempt: () => Promise<Result>,
 ): Promise<Outcome<Result>> {
   try {
     const result = await attempt();
-    rotation.hasReachedNode = true;
-    rotation.succeeded(turn, atLeaderOf(result));
+    balancer.hasReachedNode = true;
+    balancer.succeeded(turn, atLeaderOf(result));
     return { ok: true, result };
   } catch (error) {
     if (!(error instanceof FolioError)) throw error;
-    if (!error.isUnreached) rotation.hasReachedNode = true;
-    if (isAboutNode(error)) rotation.failed(turn);
+    if (!error.isUnreached) balancer.hasReachedNode = true;
+    if (isAboutNode(error)) balancer.failed(turn);
     return { ok: false, error };
   }
 }
@@ -151,7 +158,10 @@ function mayRepeat(error: FolioError, repeatability: Repeatability): boolean {
   return isInDoubt(error) && repeatability !== "once";
 }
 
-/** No pause while there are nodes that this round has not asked yet, unless the node itself asked for one. */
+/**
+ * There is no pause until every node was tried. After that it is the backoff, or the node's Retry-After if that is
+ * longer.
+ */
 function pauseBefore(attempts: number, nodes: number, limits: RetryLimits, error: FolioError): number {
   if (attempts % nodes !== 0) return 0;
   const round = Math.floor(attempts / nodes) - 1;
@@ -161,9 +171,9 @@ function pauseBefore(attempts: number, nodes: number, limits: RetryLimits, error
 }
 
 /**
- * A refusal after an attempt of unknown fate does not make that fate known: it may come from before the log (a limit, a
- * key that one node does not take, a proxy), and even a domain's no may be overtaken by the attempt that still waits.
- * Only a key that belongs to another request does so in every attempt. A read has no fate.
+ * Picks the error that a call ends with. A rejection doesn't settle an earlier attempt with an unknown outcome: it may
+ * come from before the log (a limit, a key that one node doesn't accept, a proxy), and the earlier attempt may still be
+ * applied later. Only IDEMPOTENCY_MISMATCH holds for every attempt. A read has no outcome to be in doubt about.
  */
 function finalError(last: FolioError, unknown: FolioError | undefined, repeatability: Repeatability): FolioError {
   if (repeatability === "read") {

@@ -1,7 +1,10 @@
 import { invalid } from "./arguments.js";
 import { FolioError } from "./error.js";
 
-/** Numbers are bigint on the wire, and callers have safe integers. What cannot be one never leaves the client, in either direction. */
+/**
+ * Converts between bigint on the wire and the callers' safe integers. A value that doesn't fit is an error, in either
+ * direction.
+ */
 
 export function counterOf(value: bigint, field: string): number {
   const counter = Number(value);
@@ -25,14 +28,14 @@ export function optionalInt32(value: number | undefined, field: string): number 
   throw invalid(field, "must be an integer of at most 2^31-1");
 }
 
-/** A part that no answer is without. */
+/** Asserts that a response has a required part. */
 export function present<Part>(part: Part | undefined, field: string): Part {
   if (part !== undefined) return part;
   throw new FolioError("INTERNAL_ERROR", `the answer lacks its ${field}`, { field });
 }
 
 /**
- * On the wire text is Unicode: half a surrogate pair would arrive as U+FFFD, and two documents as one.
+ * Rejects lone surrogates. They would arrive as U+FFFD, so two documents could become one.
  * @throws FolioError VALIDATION_ERROR
  */
 export function requireUnicode(request: object): void {

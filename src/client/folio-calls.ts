@@ -9,8 +9,7 @@ import { type EventsOptions, exportedRecords, followEvents } from "./streams.js"
 import type { Transport } from "./transport.js";
 
 /**
- * All calls to Folio, wherever it runs: over gRPC (folio-client.ts), or in this very program (src/node/embedded). Each rejects with
- * FolioError only (error.ts).
+ * All calls to Folio, over gRPC (folio-client.ts) or in process (src/node/embedded). Each rejects only with FolioError.
  */
 export class FolioCalls extends PlainCalls {
   protected constructor(caller: Transport) {
@@ -18,8 +17,8 @@ export class FolioCalls extends PlainCalls {
   }
 
   /**
-   * Takes over numbers that another system issued (administrators), ascending within each series; they count on behind them. A list of
-   * any length is sent in several calls: whatever fails, send all of it again, and nothing is taken over twice.
+   * Imports numbers that another system issued (operators), ascending within each series. The series continue after
+   * them. A long list is sent in several calls. After a failure, send the whole list again: nothing is imported twice.
    */
   async importNumbers(prefix: string, numbers: readonly OldNumber[], options: ImportOptions): Promise<ImportedNumbers> {
     const checked = checkObject(options, shapes.ImportOptions, "options");
@@ -29,7 +28,10 @@ export class FolioCalls extends PlainCalls {
     );
   }
 
-  /** Every record of a sequence up to now, as JSON, oldest first: a line each, they are a file that `folio verify` checks. */
+  /**
+   * Yields every record of a sequence as JSON, oldest first. Written one per line, they are a file that `folio verify`
+   * checks.
+   */
   async *exportRecords(prefix: string, options: ExportOptions = {}): AsyncGenerator<string, void, undefined> {
     const checked = checkObject(options, shapes.ExportOptions, "options");
     const request = exportRecordsRequest(checkValue(prefix, "text!", "prefix"), checked);
@@ -37,8 +39,8 @@ export class FolioCalls extends PlainCalls {
   }
 
   /**
-   * What happened to the sequences, oldest first, and then whatever happens, without an end. When a node fails, the next one goes on: no
-   * event is missed, and none comes twice.
+   * Yields past events, oldest first, and then new ones as they happen. If a node fails, it continues on another: no
+   * event is missed or repeated.
    */
   async *events(options: EventsOptions = {}): AsyncGenerator<FolioEvent, void, undefined> {
     const checked = checkObject(options, shapes.EventsOptions, "options");
@@ -46,7 +48,7 @@ export class FolioCalls extends PlainCalls {
     yield* followEvents((after) => this.caller.open("watch", { ...request, after }, checked), checked);
   }
 
-  /** Ends the connections. Calls under way still get their answer, but are not repeated. */
+  /** Closes the connections. Calls in flight still get their response, but aren't retried. */
   close(): void {
     this.caller.close();
   }

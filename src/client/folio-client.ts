@@ -2,9 +2,8 @@ import { FolioCalls } from "./folio-calls.js";
 import { type FolioClientOptions, GrpcTransport } from "./grpc/transport.js";
 
 /**
- * Folio over gRPC. Every call rejects with FolioError only (error.ts), after the retries that are safe for it: reads and
- * draws with an idempotency key are repeated until the deadline; resets, changes and draws without a key only where a
- * node said, or the connection shows, that they were not executed.
+ * Folio over gRPC. Every call rejects only with FolioError. Reads, and draws with a document or key, are retried until
+ * the deadline. Resets, changes and draws without a key are retried only if they certainly weren't executed.
  */
 export class FolioClient extends FolioCalls {
   constructor(options: FolioClientOptions) {

@@ -7,7 +7,7 @@ const IDLE_MS_MAX = 3_600_000;
 
 interface Lane {
   readonly name: string;
-  /** Of its next draw. */
+  /** The turn of the lane's next draw. */
   turn: number;
   answeredAt: number;
 }

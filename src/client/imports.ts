@@ -4,10 +4,10 @@ import { optionalInt64 } from "./fields.js";
 import type { ImportOptions, OldNumber } from "./generated/options.js";
 import { type ImportedNumbers, type ImportedSeries, importedNumbersOf } from "./generated/records.js";
 
-/** As many as a call takes. */
+/** The most that a node accepts in one call. */
 const NUMBERS_PER_CALL = 1000;
 
-/** Sends a list of any length, a call after the other. */
+/** Sends a list of any length in consecutive calls. */
 export async function importInCalls(
   prefix: string,
   numbers: readonly OldNumber[],
@@ -21,7 +21,7 @@ export async function importInCalls(
     const listed = numbers.slice(from, from + NUMBERS_PER_CALL).map(numberOf);
     const behind = dryRun ? [...series.values()].map(({ lastFullNumber }) => lastFullNumber) : [];
     const request = { prefix, numbers: listed, reason, dryRun, behind, clientId, correlationId, generatedBy };
-    const response = await send(request).catch((error: unknown) => Promise.reject(placedIn(from, error)));
+    const response = await send(request).catch((error: unknown) => Promise.reject(withListIndex(from, error)));
     const imported = importedNumbersOf(response);
     counts.takenOver += imported.takenOver;
     counts.repeated += imported.repeated;
@@ -44,8 +44,8 @@ function joined(before: ImportedSeries | undefined, next: ImportedSeries): Impor
   return { ...next, firstFullNumber, count: count + next.count, missing: missing + next.missing };
 }
 
-/** A node knows the places in its call only. */
-function placedIn(from: number, error: unknown): unknown {
+/** Turns an index within one call into the index within the whole list. */
+function withListIndex(from: number, error: unknown): unknown {
   if (!(error instanceof FolioError) || from === 0) return error;
   const inList = (text: string) => text.replace(/^numbers\/(\d+)/, (_, place) => `numbers/${from + Number(place)}`);
   const { code, requestId } = error;

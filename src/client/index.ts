@@ -1,4 +1,4 @@
-// What `import … from "folio-numbers"` gives: the client, and nothing of the server.
+// The entry point "folio-numbers": the client, without any server code.
 /// <reference types="node" preserve="true" />
 
 export {

@@ -5,18 +5,18 @@ import type { EventsOptions as EventFilter } from "./generated/options.js";
 import { eventOf, type FolioEvent } from "./generated/records.js";
 import type { Responses } from "./transport.js";
 
-/** `deadlineMs` is how long no node may answer before the iteration fails. */
+/** `deadlineMs` is how long all nodes may be unavailable before the iteration fails. */
 export interface EventsOptions extends EventFilter {
   /** Ends the iteration. */
   readonly signal?: AbortSignal;
 }
 
-/** Before a stream that broke off without any event is opened again. */
+/** The pause before reopening a stream that ended without progress. */
 const REOPEN_MS = 100;
 
 /**
- * One event after the other, however often the stream breaks off, until the signal is aborted.
- * @param open opens it at some node, behind the given event
+ * Yields events until the signal is aborted, and reopens the stream whenever it breaks.
+ * @param open opens it at any node, after the given cursor
  */
 export async function* followEvents(
   open: (after: string) => Promise<Responses<wire.WatchResponse>>,
@@ -28,7 +28,7 @@ export async function* followEvents(
       const stream = await open(reached);
       try {
         for await (const { events, next } of stream.responses()) {
-          // Nothing more is read before all of these were taken.
+          // The next response is read only after the caller has taken all of these events.
           reached = next;
           for (const event of events) {
             signal?.throwIfAborted();
@@ -49,8 +49,8 @@ export async function* followEvents(
 }
 
 /**
- * One record after the other, however often the stream breaks off.
- * @param open opens it at some node, behind the given place
+ * Yields all records, and reopens the stream whenever it breaks.
+ * @param open opens it at any node, after the given cursor
  */
 export async function* exportedRecords(
   open: (after: string) => Promise<Responses<wire.ExportRecordsResponse>>,

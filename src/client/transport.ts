@@ -10,7 +10,7 @@ export type ResponseOf<Name extends RpcName> = ReturnType<Rpcs[Name]["responseDe
 export interface CallOptions {
   /** For the whole call with all its attempts; the client's deadline if absent. */
   readonly deadlineMs?: number;
-  /** Named in the nodes' logs and in the journal; made up if absent. */
+  /** Named in the nodes' logs and in the journal; generated if omitted. */
   readonly requestId?: string;
 }
 
@@ -19,19 +19,19 @@ export type DrawGuard = { readonly key: string } | "document" | "lane";
 
 export interface Call {
   readonly repeatability: Repeatability;
-  /** Only of a draw: what makes it safe to retry. */
+  /** For a draw: what makes it safe to retry. */
   readonly draw?: DrawGuard;
   readonly options: CallOptions;
 }
 
-/** Responses that come one after the other, until they are left. */
+/** A server stream. */
 export interface Responses<Response> {
   /** @throws FolioError when they break off */
   responses(): AsyncGenerator<Response, void, undefined>;
   close(): void;
 }
 
-/** The way to Folio: what is asked for, and by which RPC, whatever carries it. Rejects with FolioError only. */
+/** Carries RPCs to Folio, over gRPC or in process. Rejects only with FolioError. */
 export interface Transport {
   run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>>;
   /** Resolves when the first response is there. */

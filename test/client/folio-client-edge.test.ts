@@ -145,7 +145,7 @@ t.test("errors keep their code, field, sentence and request id across the wire",
   t.equal(backend.commands.length, 3, "certainly not executed: repeated as often as allowed");
 });
 
-t.test("a change or a reset of unknown fate is not repeated", async (t) => {
+t.test("a change or a reset with an unknown outcome is not repeated", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
   t.equal((await failureOf(folio.reset("SG", 1, { reason: "r" }))).code, "OUTCOME_UNKNOWN");

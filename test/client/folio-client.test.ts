@@ -96,7 +96,7 @@ t.test("every draw gets a key of its own", async (t) => {
   t.not(nodes[0]?.draws[0]?.idempotencyKey, nodes[0]?.draws[1]?.idempotencyKey);
 });
 
-t.test("a keyed draw of unknown fate is repeated", async (t) => {
+t.test("a keyed draw with an unknown outcome is repeated", async (t) => {
   const { client, nodes } = await world(t, [["unknown", "answer"]]);
   t.equal((await client.next("SG", { idempotencyKey: "order-1" })).counter, 1);
   t.same(
@@ -157,7 +157,7 @@ t.test("when nobody listens the call ends as certainly not executed", async (t) 
   t.match(error.requestId, /^[0-9a-f-]{36}$/);
 });
 
-t.test("a refusal after an attempt of unknown fate does not make the fate known", async (t) => {
+t.test("a refusal after an attempt with an unknown outcome does not make the fate known", async (t) => {
   const { client } = await world(t, [["unknown", "refuse"]], {
     retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
   });
@@ -183,18 +183,21 @@ t.test("a key that belongs to another request is as wrong in every attempt", asy
   await failureOf(t, client.next("SG", { idempotencyKey: "order-1" }), "IDEMPOTENCY_MISMATCH");
 });
 
-t.test("a draw of unknown fate names the key that it went under, even one that was made up for it", async (t) => {
-  const { client, nodes } = await world(t, [["unknown"]], {
-    retry: { attemptsMax: 2, backoffFirstMs: 1, backoffMaxMs: 1 },
-  });
-  const own = await failureOf(t, client.next("SG", { idempotencyKey: "order-1" }), "OUTCOME_UNKNOWN");
-  t.equal(own.idempotencyKey, "order-1");
-  const made = await failureOf(t, client.next("SG"), "OUTCOME_UNKNOWN");
-  t.equal(made.idempotencyKey, nodes[0]?.draws.at(-1)?.idempotencyKey);
-  t.match(made.message, `repeat it with the idempotency key ${made.idempotencyKey}`);
-  const without = await failureOf(t, client.next("SG", { idempotencyKey: "" }), "OUTCOME_UNKNOWN");
-  t.equal(without.idempotencyKey, undefined);
-});
+t.test(
+  "a draw with an unknown outcome names the key that it went under, even one that was made up for it",
+  async (t) => {
+    const { client, nodes } = await world(t, [["unknown"]], {
+      retry: { attemptsMax: 2, backoffFirstMs: 1, backoffMaxMs: 1 },
+    });
+    const own = await failureOf(t, client.next("SG", { idempotencyKey: "order-1" }), "OUTCOME_UNKNOWN");
+    t.equal(own.idempotencyKey, "order-1");
+    const made = await failureOf(t, client.next("SG"), "OUTCOME_UNKNOWN");
+    t.equal(made.idempotencyKey, nodes[0]?.draws.at(-1)?.idempotencyKey);
+    t.match(made.message, `repeat it with the idempotency key ${made.idempotencyKey}`);
+    const without = await failureOf(t, client.next("SG", { idempotencyKey: "" }), "OUTCOME_UNKNOWN");
+    t.equal(without.idempotencyKey, undefined);
+  },
+);
 
 t.test("a node that hangs does not use up the time of a call that may be repeated", async (t) => {
   const nodes = await Promise.all([scriptedNode(["hang"]), scriptedNode(["answer"])]);
@@ -224,7 +227,7 @@ t.test("what no repetition can mend fails at once, naming field and request", as
   t.equal(drawCount(nodes), 1);
 });
 
-t.test("a read of unknown fate is repeated, and in the end counts as not executed", async (t) => {
+t.test("a read with an unknown outcome is repeated, and in the end counts as not executed", async (t) => {
   const { client, nodes } = await world(t, [["unknown"]], {
     retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
   });

@@ -42,7 +42,7 @@ t.test("many draws at once share a stream, and each gets a number of its own", a
   t.equal(await answered("GetNext"), 8);
   t.equal(await answered("StreamNext"), 492);
   t.equal((await client.next("SG")).counter, 501);
-  t.equal(await answered("GetNext"), 9, "a single one is a call of its own");
+  t.equal(await answered("GetNext"), 9, "a single one is a unary call");
 });
 
 t.test("an older node is asked in single calls", async (t) => {

@@ -37,7 +37,7 @@ function busyNode() {
   const never = new Promise<GetNextResponse>(() => undefined);
   const request = GetNextRequest.create({ prefix: "SG" });
   for (let call = 0; call < 8; call++) void node.draw({ request, requestId: "", timeoutMs: 1 }, () => never);
-  const alone = async () => GetNextResponse.create({ fullNumber: "by a call of its own" });
+  const alone = async () => GetNextResponse.create({ fullNumber: "by a unary call" });
   const draw = (requestId: string, timeoutMs: number) => node.draw({ request, requestId, timeoutMs }, alone);
   return { stream, draw };
 }
@@ -48,7 +48,7 @@ t.test("a late answer is nobody else's, whatever callers name their requests", a
   await t.rejects(draw("same", 5), { code: "OUTCOME_UNKNOWN" });
   const next = draw("same", 10_000);
   stream.answer("same", "SG000001");
-  t.match(await next, { fullNumber: "by a call of its own" });
+  t.match(await next, { fullNumber: "by a unary call" });
   stream.answer("other", "SG000002");
   t.match(await other, { fullNumber: "SG000002" });
   t.same(stream.sent, ["other", "same"]);

@@ -6,13 +6,13 @@ import { parse } from "yaml";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { clusterHere, realCluster } from "../cluster/harness/real-cluster.js";
 import { testAnyLanguage } from "./any-language.js";
+import type { Certificate } from "./faulty-proxy.js";
 import { go } from "./go.js";
 import { drawsInLanes } from "./lanes.js";
 import { type Driver, folderFor, outputOf, type Workbench } from "./language.js";
 import { python } from "./python.js";
 import { type Behaviour, CLIENT_KEY, Run } from "./run.js";
 import { typescriptDriver } from "./typescript.js";
-import type { Certificate } from "./way.js";
 
 /** An environment that was made ready for all languages must not leave one out quietly. */
 const mustHaveAll = process.env["FOLIO_TEST_ALL"] === "1";
@@ -66,7 +66,7 @@ t.test("every client does the same", async (t) => {
 });
 
 async function isInOrder(t: Test, workbench: Workbench, cluster: LocalCluster): Promise<void> {
-  for (const [name, judge] of Object.entries(workbench.judges)) {
+  for (const [name, judge] of Object.entries(workbench.linters)) {
     t.match(await outputOf(judge), judge.says ?? /^$/, name);
   }
   t.not(workbench.examples.length, 0, "there are examples");

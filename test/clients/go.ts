@@ -28,7 +28,7 @@ export const go: Language = {
     const readme = await readFile(join(sources, "README.md"), "utf8");
     return {
       drivers: { goroutines: (t) => processDriver(t, { program: driver, parameters: [] }) },
-      judges: {
+      linters: {
         gofmt: { program: "gofmt", parameters: ["-l", sources] },
         "go test": { program: "go", parameters: ["test", MODULE], env, says: /^ok/ },
         "go vet": { program: "go", parameters: ["vet", `${MODULE}/...`], env },

@@ -10,7 +10,7 @@ import type { LocalCluster } from "../../cluster/launcher.js";
 export type Fields = Readonly<Record<string, unknown>>;
 export type Outcome = { readonly answer: unknown } | { readonly error: Fields };
 
-/** Does with a client what it is told. */
+/** Runs a behaviour's calls with one client. */
 export interface Driver {
   /** "client" makes the client that later calls are for. */
   run(call: string, fields: Fields): Promise<Outcome>;
@@ -23,20 +23,20 @@ export interface Command {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-export interface Judge extends Command {
-  /** Where nothing is wrong with the sources; nothing if absent. */
+export interface Linter extends Command {
+  /** The output if the sources are clean; default: none. */
   readonly says?: RegExp;
 }
 
-/** What the client of a language is tried with, once it is installed. */
+/** The drivers, linters and examples of an installed client. */
 export interface Workbench {
-  /** By what they drive. Each ends with its test. */
+  /** By name. Each driver ends with its test. */
   readonly drivers: Readonly<Record<string, (t: Test) => Driver>>;
-  /** Of the sources, by name. */
-  readonly judges: Readonly<Record<string, Judge>>;
+  /** Linters and unit tests, by name. */
+  readonly linters: Readonly<Record<string, Linter>>;
   /** The programs in its README. */
   readonly examples: readonly string[];
-  /** What runs one of them. */
+  /** Returns the command that runs an example. */
   example(source: string): Promise<Command>;
   /** Tests that concern this language only. */
   ownTests?(t: Test, clusters: Clusters): Promise<void>;
@@ -51,7 +51,7 @@ export interface Clusters {
 
 export interface Language {
   readonly name: string;
-  /** Why it cannot be tried here; undefined if it can. */
+  /** Why it can't be tested on this machine; undefined if it can. */
   missing(): string | undefined;
   /** Installs the client into a folder that is the language's own. */
   install(folder: string): Promise<Workbench>;

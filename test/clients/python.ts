@@ -40,7 +40,7 @@ export const python: Language = {
         threads: (t) => processDriver(t, { program, parameters: [driver], env }),
         asyncio: (t) => processDriver(t, { program, parameters: [driver, "asyncio"], env }),
       },
-      judges: {
+      linters: {
         unittest: {
           program,
           parameters: ["-B", "-m", "unittest", "discover", "--start-directory", join(sources, "tests")],

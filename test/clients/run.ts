@@ -3,9 +3,9 @@ import type { Test } from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { deadAddress } from "../client/scripted-node.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
+import { type Certificate, type FaultyProxy, faultyProxyTo, type ProxyOptions } from "./faulty-proxy.js";
 import { type Firewall, firewallTo } from "./firewall.js";
 import type { Driver, Fields, Outcome } from "./language.js";
-import { type Certificate, type Way, type WayOptions, wayTo } from "./way.js";
 
 /** clients/behaviours.yaml says what each part means. */
 export interface Behaviour {
@@ -30,7 +30,7 @@ export async function leaderOf(cluster: LocalCluster): Promise<number> {
   }
 }
 
-/** What a behaviour is tried with. */
+/** The client and cluster that a behaviour runs against. */
 export interface Setting {
   readonly driver: Driver;
   readonly cluster: LocalCluster;
@@ -42,11 +42,11 @@ export interface Setting {
 export class Run {
   readonly #t: Test;
   readonly #setting: Setting;
-  readonly #ways: Way[] = [];
+  readonly #proxies: FaultyProxy[] = [];
   readonly #firewalls: Firewall[] = [];
   #outage: Promise<unknown> | undefined;
   readonly #texts: Map<string, string>;
-  #ofClient: readonly Way[] = [];
+  #clientProxies: readonly FaultyProxy[] = [];
 
   constructor(t: Test, setting: Setting) {
     this.#t = t;
@@ -58,7 +58,7 @@ export class Run {
       } finally {
         await this.#outage;
         for (const firewall of this.#firewalls) firewall.close();
-        await Promise.all(this.#ways.map((way) => way.close()));
+        await Promise.all(this.#proxies.map((proxy) => proxy.close()));
       }
     });
   }
@@ -68,12 +68,12 @@ export class Run {
     if (call === "kill") return this.#kill(String(given));
     if (call === "firewalls") return this.#disturb(given);
     if (call === "http_proxy") return this.#setProxy();
-    const fields = this.#written(given) as Fields;
+    const fields = this.#expand(given) as Fields;
     const sent = call === "client" ? await this.#clientOptions(fields) : fields;
     const { driver } = this.#setting;
     const under = Array.from({ length: Number(times) }, () => driver.run(call, sent));
     if (closing === true) {
-      await Promise.all(this.#ofClient.map((way) => way.reached(Number(times))));
+      await Promise.all(this.#clientProxies.map((proxy) => proxy.reached(Number(times))));
       await driver.run("close", {});
     }
     const outcomes = await Promise.all(under);
@@ -92,13 +92,13 @@ export class Run {
       const reservation = (outcome.answer as Fields | null)?.["reservation_id"];
       if (typeof reservation === "string") this.#texts.set("reservation", reservation);
     }
-    if (fails !== undefined) this.#t.match(outcome, { error: this.#written(fails) }, what);
-    else if (gives !== undefined) this.#t.match(outcome, { answer: this.#written(gives) }, what);
+    if (fails !== undefined) this.#t.match(outcome, { error: this.#expand(fails) }, what);
+    else if (gives !== undefined) this.#t.match(outcome, { answer: this.#expand(gives) }, what);
     else this.#t.same(outcome, { answer: null }, what);
   }
 
   #asked(): number {
-    return this.#ofClient.reduce((sum, way) => sum + way.asked(), 0);
+    return this.#clientProxies.reduce((sum, proxy) => sum + proxy.asked(), 0);
   }
 
   #disturb(fault: unknown): void {
@@ -122,10 +122,10 @@ export class Run {
   }
 
   /** Placeholders filled in, patterns made. */
-  #written(value: unknown): unknown {
-    if (Array.isArray(value)) return value.map((item) => this.#written(item));
+  #expand(value: unknown): unknown {
+    if (Array.isArray(value)) return value.map((item) => this.#expand(item));
     if (typeof value === "object" && value !== null) {
-      return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, this.#written(inner)]));
+      return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, this.#expand(inner)]));
     }
     if (typeof value !== "string") return value;
     const pattern = /^\/(.+)\/$/s.exec(value)?.[1];
@@ -134,11 +134,11 @@ export class Run {
   }
 
   async #clientOptions({ at = ["nodes"], api_key = "client", tls, ...others }: Fields): Promise<Fields> {
-    if (this.#ofClient.length > 0) await this.#setting.driver.run("close", {});
-    const first = this.#ways.length;
+    if (this.#clientProxies.length > 0) await this.#setting.driver.run("close", {});
+    const first = this.#proxies.length;
     const addresses: string[] = [];
     for (const place of at as readonly string[]) addresses.push(...(await this.#addressesOf(place)));
-    this.#ofClient = this.#ways.slice(first);
+    this.#clientProxies = this.#proxies.slice(first);
     const { cert, key } = this.#setting.certificate;
     const ours: Fields = { ca: cert, cert, key };
     const files = Object.fromEntries(
@@ -159,15 +159,15 @@ export class Run {
     }
     if (place.includes(":")) return [place];
     if (place === "nobody") return [await deadAddress()];
-    const options = waysThrough(certificate)[place];
+    const options = proxyOptions(certificate)[place];
     if (options === undefined) throw new Error(`a client can not be made at ${place}`);
-    const way = await wayTo(cluster.grpc(cluster.ids[0] ?? 1), options);
-    this.#ways.push(way);
-    return [way.address];
+    const proxy = await faultyProxyTo(cluster.grpc(cluster.ids[0] ?? 1), options);
+    this.#proxies.push(proxy);
+    return [proxy.address];
   }
 }
 
-function waysThrough(tls: Certificate): Readonly<Record<string, WayOptions>> {
+function proxyOptions(tls: Certificate): Readonly<Record<string, ProxyOptions>> {
   return {
     "loses-first": { faults: ["lose"] },
     "loses-all": { always: "lose" },

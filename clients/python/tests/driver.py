@@ -1,4 +1,4 @@
-"""Does with the client what the behaviours say (../../behaviours.yaml): a JSON line in, a JSON line out.
+"""Runs the steps of the behaviours (../../behaviours.yaml): a JSON line in, a JSON line out.
 
 Calls run at the same time, so each line has a number. With the parameter `asyncio` it drives AsyncFolioClient.
 """
@@ -70,7 +70,7 @@ async def main() -> None:
     # Behaviours ask for so many calls at the same time.
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(64))
     client = None
-    under_way = set()
+    in_flight = set()
     while line := await asyncio.to_thread(sys.stdin.readline):
         number, call, fields = json.loads(line)
         if call == "environment":
@@ -88,8 +88,8 @@ async def main() -> None:
                 tell(number, {"error": vars(error)})
         else:
             task = asyncio.create_task(run(client, number, call, fields))
-            under_way.add(task)
-            task.add_done_callback(under_way.discard)
+            in_flight.add(task)
+            task.add_done_callback(in_flight.discard)
 
 
 asyncio.run(main())

@@ -50,7 +50,10 @@ function operation(one: Operation): Operation {
   }
 }
 
-/** Swagger UI sends what has an example: that is what must be there, and else only what makes sense together. */
+/**
+ * Swagger UI sends every parameter that has an example, so only required ones and those in TRIED_PARAMETERS keep
+ * theirs.
+ */
 function parameter(operationId: string, { example, ...given }: Parameter): Parameter {
   const { examples: _, ...schema } = given.schema;
   const tried = TRIED_PARAMETERS[operationId]?.[given.name] ?? (given.required === true ? example : undefined);

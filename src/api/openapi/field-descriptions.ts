@@ -1,8 +1,8 @@
 import { calledSetting, DEFINITION_SETTINGS, SETTING_NAMES } from "../../sequence/definition/definition.js";
 
 /**
- * What each field of a request is for, by its name: the documentation says it before what the field may hold. A field without a line
- * here fails a test.
+ * The purpose of each request field, by name. The documentation shows it before the allowed values. A test fails for a
+ * field that is missing here.
  */
 export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(SETTING_NAMES.map((name) => [calledSetting(name), DEFINITION_SETTINGS[name].purpose])),
@@ -94,7 +94,7 @@ const FILTERS = {
   site: "Only this site",
 };
 
-/** Where a call means something else by it. */
+/** Purposes that differ in one operation. */
 export const OWN_PURPOSES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   listRecords: FILTERS,
   listAllRecords: FILTERS,

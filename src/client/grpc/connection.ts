@@ -2,11 +2,11 @@ import { type ChannelCredentials, Client, connectivityState, type Metadata } fro
 import { FolioError } from "../error.js";
 import { NodeDraws } from "./draw-stream.js";
 
-/** Answers may hold 10 000 numbers of a long template. */
+/** A response may hold 10 000 numbers of a long template. */
 const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
 
 const OPTIONS = {
-  // Only this client knows what may be repeated.
+  // Only this client knows which calls are safe to retry.
   "grpc.enable_retries": 0,
   "grpc.service_config_disable_resolution": 1,
   "grpc.max_receive_message_length": ANSWER_BYTES_MAX,
@@ -20,21 +20,21 @@ export interface NodeConnectionOptions {
   /** host:port */
   readonly address: string;
   readonly credentials: ChannelCredentials;
-  /** Of streams. */
+  /** Creates the headers of a draw stream. */
   readonly metadata: () => Metadata;
   /** Called when the connection is replaced because nothing has arrived on it since the given time. */
   readonly onSilence?: (since: number) => void;
 }
 
 /**
- * The way to one address. Behind it may be several nodes, as behind a balancer: where the one that has this connection was
- * lost without a word, another connection finds the others.
+ * The connection to one address. A balancer or DNS name may have several nodes behind it, so a connection that goes
+ * silent is replaced.
  */
 export class NodeConnection {
   readonly #options: NodeConnectionOptions;
   #channel: Client;
   #draws: NodeDraws;
-  /** When an attempt had an answer, be it a refusal. */
+  /** When an attempt last got a response, including a rejection. */
   #heardAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
@@ -57,8 +57,8 @@ export class NodeConnection {
   }
 
   /**
-   * Makes an attempt here. If its time is up without an answer, and no other call has had one meanwhile, the next is made
-   * on a new connection; but not if there was none yet, which may only need more time than one attempt has.
+   * Runs an attempt. If it times out and no other call got a response meanwhile, the connection is replaced. One that
+   * is still being set up is kept: it may only need more time than one attempt has.
    */
   async attempt<Result>(run: () => Promise<Result>): Promise<Result> {
     const began = performance.now();
@@ -72,7 +72,7 @@ export class NodeConnection {
       if (!(error instanceof FolioError) || error.isUnreached) throw error;
       if (!error.isUnanswered) this.#heardAt = performance.now();
       else if (wasConnected && channel === this.#channel && this.#heardAt < began) {
-        this.#renew();
+        this.#reconnect();
         this.#options.onSilence?.(began);
       }
       throw error;
@@ -80,21 +80,21 @@ export class NodeConnection {
   }
 
   reconnectIfSilent(since: number): void {
-    if (this.#heardAt < since && this.#isConnected()) this.#renew();
+    if (this.#heardAt < since && this.#isConnected()) this.#reconnect();
   }
 
   #isConnected(): boolean {
     return !this.#isClosed && this.#channel.getChannel().getConnectivityState(false) === connectivityState.READY;
   }
 
-  /** Calls under way still get their answer. */
+  /** Calls in flight still get their response. */
   close(): void {
     this.#isClosed = true;
     this.#draws.close();
     this.#channel.close();
   }
 
-  #renew(): void {
+  #reconnect(): void {
     if (this.#isClosed) return;
     const { address, credentials, metadata } = this.#options;
     this.#channel.close();

@@ -13,21 +13,21 @@ import {
 import { FolioError, isFolioErrorCode } from "../error.js";
 import { folioErrorOf } from "./errors.js";
 
-/** With more draws than that under way at a node they share a stream: a call costs more than the number itself. */
+/** With more draws than this in flight at a node, they share a stream: a unary call costs more than the draw itself. */
 const CALLS_MAX = 8;
-/** So do draws that follow this many calls without a pause. A pause also ends the stream. */
+/** Draws also share a stream after this many unary calls without a pause. A pause ends the stream. */
 const CALLS_IN_A_ROW_MAX = 64;
 const PAUSE_MS = 100;
-/** With texts of this length, so many draws fit into a message that a node takes. */
+/** This many draws, each with at most TEXTS_LENGTH_MAX characters, fit in a message that a node accepts. */
 const DRAWS_PER_MESSAGE_MAX = 64;
 const TEXTS_LENGTH_MAX = 4096;
 /** Nodes end streams after 45 s. */
 const LIFE_MS = 30_000;
-/** Where streams do not seem to work (an older node, a proxy between) draws are calls of their own for so long. */
+/** If streams don't seem to work (an older node, a proxy), draws use unary calls for this long. */
 const AVOIDED_MS = 60_000;
-/** As long as a timer can wait. */
+/** The longest delay that setTimeout supports. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
-/** How a stream ends says nothing of each draw on it, unless Folio says it. */
+/** A stream's status says nothing about the draws on it, unless it has Folio's error details. */
 const NO_CODES = new Map<status, never>();
 
 type Call = ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
@@ -45,32 +45,32 @@ interface Waiting {
   readonly timeout: NodeJS.Timeout;
 }
 
-/** Single draws at one node: each a call of its own, or many on a stream while the client is busy. */
+/** Sends single draws to one node: as unary calls, or on a shared stream while the client is busy. */
 export class NodeDraws {
   readonly #address: string;
   readonly #channel: Client;
   readonly #metadata: () => Metadata;
-  #underWay = 0;
+  #inFlight = 0;
   #callsInARow = 0;
   #lastDrawAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
   #stream: DrawStream | undefined;
   #avoidedUntil = Number.NEGATIVE_INFINITY;
 
-  /** @param metadata of streams */
+  /** @param metadata creates the headers of a stream */
   constructor(address: string, channel: Client, metadata: () => Metadata) {
     this.#address = address;
     this.#channel = channel;
     this.#metadata = metadata;
   }
 
-  /** @param call makes the attempt a call of its own */
+  /** @param call sends the attempt as a unary call */
   async draw(attempt: DrawAttempt, call: () => Promise<GetNextResponse>): Promise<GetNextResponse> {
-    this.#underWay += 1;
+    this.#inFlight += 1;
     try {
       return (this.#choosesStream() ? await this.#openStream()?.draw(attempt) : undefined) ?? (await call());
     } finally {
-      this.#underWay -= 1;
+      this.#inFlight -= 1;
     }
   }
 
@@ -83,7 +83,7 @@ export class NodeDraws {
     const now = performance.now();
     if (now - this.#lastDrawAt > PAUSE_MS) this.#callsInARow = 0;
     this.#lastDrawAt = now;
-    const isBusy = this.#underWay > CALLS_MAX || this.#callsInARow >= CALLS_IN_A_ROW_MAX;
+    const isBusy = this.#inFlight > CALLS_MAX || this.#callsInARow >= CALLS_IN_A_ROW_MAX;
     if (!isBusy) this.#callsInARow += 1;
     return isBusy && now >= this.#avoidedUntil && !this.#isClosed;
   }
@@ -98,20 +98,23 @@ export class NodeDraws {
       });
       return this.#stream;
     } catch {
-      // The client was closed: a call of its own says so.
+      // The client was closed. The unary call will report that.
       return undefined;
     }
   }
 }
 
-/** One StreamNext. It ends soon after its last answer, so it keeps neither a stopping node nor this process waiting. */
+/**
+ * One StreamNext call. It ends soon after its last response, so it keeps neither a stopping node nor this process
+ * waiting.
+ */
 class DrawStream {
   readonly #call: Call;
   readonly #address: string;
-  readonly #isUseless: () => void;
+  readonly #avoidStreams: () => void;
   readonly #endsAt = performance.now() + LIFE_MS;
   readonly #waiting = new Map<string, Waiting>();
-  /** Their answers may still come: no other draw on this stream may be called the same. */
+  /** Request ids that timed out. Their responses may still arrive, so no other draw on this stream may use them. */
   readonly #abandoned = new Set<string>();
   readonly #idle = setTimeout(() => this.#endIfIdle(), PAUSE_MS).unref();
   #unsent: StreamedDraw[] = [];
@@ -120,11 +123,11 @@ class DrawStream {
   #hasAnswered = false;
   #status: StatusObject | undefined;
 
-  /** @param isUseless called when it ends, or a draw's time does, and nothing was ever answered */
-  constructor(call: Call, address: string, isUseless: () => void) {
+  /** @param avoidStreams called if the stream ends, or a draw times out, before any response has arrived */
+  constructor(call: Call, address: string, avoidStreams: () => void) {
     this.#call = call;
     this.#address = address;
-    this.#isUseless = isUseless;
+    this.#avoidStreams = avoidStreams;
     call.on("data", ({ answers }: StreamNextResponse) => {
       this.#hasAnswered = true;
       for (const answer of answers) this.#answered(answer);
@@ -142,13 +145,13 @@ class DrawStream {
     call.on("end", () => this.#ended());
   }
 
-  /** It takes draws. */
+  /** Whether the stream accepts more draws. */
   get isOpen(): boolean {
     return !this.#isEnded && performance.now() < this.#endsAt;
   }
 
   draw({ request, requestId, timeoutMs }: DrawAttempt): Promise<GetNextResponse | undefined> {
-    // Answers are matched by the request's id, which callers may choose.
+    // Responses are matched by request id, and callers may choose the same one twice.
     const isTaken = this.#waiting.has(requestId) || this.#abandoned.has(requestId);
     if (isTaken || lengthOf(request) > TEXTS_LENGTH_MAX) return Promise.resolve(undefined);
     const waitMs = Math.min(Math.ceil(timeoutMs), TIMEOUT_MS_MAX);
@@ -156,7 +159,7 @@ class DrawStream {
       const timeout = setTimeout(() => this.#late(requestId), waitMs);
       this.#waiting.set(requestId, { resolve, reject, timeout });
       const draw = { requestId, request, timeoutMs: BigInt(waitMs) };
-      // What is asked for in one turn travels together.
+      // Draws from one turn of the event loop share a message.
       if (this.#unsent.push(draw) === 1) setImmediate(() => this.#send());
     });
   }
@@ -181,7 +184,7 @@ class DrawStream {
   }
 
   #late(requestId: string): void {
-    if (!this.#hasAnswered) this.#isUseless();
+    if (!this.#hasAnswered) this.#avoidStreams();
     const waiting = this.#take(requestId);
     const unsent = this.#unsent.findIndex((draw) => draw.requestId === requestId);
     if (unsent === -1) {
@@ -204,13 +207,13 @@ class DrawStream {
     this.#call.end();
   }
 
-  /** By the node, or with the connection. */
+  /** Settles the waiting draws after the node or a lost connection ended the stream. */
   #ended(): void {
     this.#isEnded = true;
     clearTimeout(this.#idle);
     const ended = this.#status;
     // A node that is down says nothing about streams, and may come back as the leader.
-    if (this.#waiting.size > 0 && !this.#hasAnswered && !this.#unanswered(ended, "").isUnreached) this.#isUseless();
+    if (this.#waiting.size > 0 && !this.#hasAnswered && !this.#unanswered(ended, "").isUnreached) this.#avoidStreams();
     for (const requestId of [...this.#waiting.keys()]) {
       const waiting = this.#take(requestId);
       // The node hasn't read the draw. The client chose the stream, so this must not cost the caller an attempt.
@@ -223,7 +226,7 @@ class DrawStream {
     if (ended !== undefined && ended.code !== status.OK) {
       return folioErrorOf(ended, this.#address, requestId, NO_CODES);
     }
-    // A node answers all that it looks at before it ends a stream.
+    // A node responds to every draw that it has read before it ends a stream.
     return new FolioError("NOT_EXECUTED", `${this.#address}: the stream ended before the draw`, { requestId });
   }
 }

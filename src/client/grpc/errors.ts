@@ -3,15 +3,15 @@ import { FolioError, type FolioErrorCode, isFolioErrorCode, startHint } from "..
 import { readStatusDetails } from "./status-details.js";
 
 /**
- * What grpc-js says of a call that never left this process, or that the node certainly did not look at. Every other
- * loss of a connection leaves the fate of the call open.
+ * grpc-js's messages for a call that never left this process, or that the node certainly didn't read. After any other
+ * lost connection the outcome is unknown.
  */
 const NEVER_SENT =
   /^(No connection established|Name resolution failed|Channel closed before call started|Stream refused by server)/;
 
 /**
- * Statuses without ErrorInfo: from grpc-js, a proxy, or a server that is not Folio. All others, a reset stream and an
- * answer that cannot be read among them, leave the fate of the call open.
+ * Codes for statuses without ErrorInfo, which come from grpc-js, a proxy, or another server. Any other status,
+ * including a reset stream or an unreadable response, means OUTCOME_UNKNOWN.
  */
 const codeOfStatus: ReadonlyMap<status, FolioErrorCode> = new Map([
   [status.INVALID_ARGUMENT, "VALIDATION_ERROR"],
@@ -24,7 +24,7 @@ const codeOfStatus: ReadonlyMap<status, FolioErrorCode> = new Map([
   [status.RESOURCE_EXHAUSTED, "PAYLOAD_TOO_LARGE"],
 ]);
 
-/** @param codes of statuses without ErrorInfo */
+/** @param codes for statuses without ErrorInfo */
 export function folioErrorOf(
   error: Pick<ServiceError, "code" | "details" | "metadata">,
   address: string,

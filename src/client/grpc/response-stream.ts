@@ -10,10 +10,10 @@ interface OpeningOptions {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Nodes say at least every 10 s that nothing happens. */
+/** Nodes send a heartbeat at least every 10 s. */
 const SILENCE_MS = 30_000;
 
-/** What ts-proto generates for one RPC that answers more than once. */
+/** The part of ts-proto's output that describes a server-streaming RPC. */
 interface StreamingRpc<Request, Response> {
   readonly path: string;
   readonly requestSerialize: (request: Request) => Buffer;
@@ -39,7 +39,7 @@ export class ResponseStream<Response extends object> {
     this.#call = call;
     this.#signal = signal;
     signal?.addEventListener("abort", this.#cancel);
-    // Stays after the reader has left: an error without a listener would end the process.
+    // This listener stays after the reader has left: an error without one would end the process.
     call.on("error", () => {});
     this.#responses = call[Symbol.asyncIterator]();
     this.#failure = failure;

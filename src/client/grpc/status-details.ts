@@ -1,6 +1,6 @@
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 
-/** What a node says of an error beside its gRPC status: google.rpc.ErrorInfo and google.rpc.RetryInfo. */
+/** The details that a node sends with a gRPC status: google.rpc.ErrorInfo and google.rpc.RetryInfo. */
 export interface StatusDetails {
   readonly domain: string;
   readonly reason: string;

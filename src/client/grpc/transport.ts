@@ -26,11 +26,11 @@ export interface FolioClientOptions {
   readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
   /** true: TLS with the authorities that Node trusts. Default: plain text. */
   readonly tls?: boolean | TlsOptions;
-  /** For what `tls` does not cover; wins over it. */
+  /** Credentials that `tls` can't express. They override it. */
   readonly channelCredentials?: ChannelCredentials;
 }
 
-/** What ts-proto generates for one RPC. */
+/** The part of ts-proto's output that describes a unary RPC. */
 interface Rpc<Request, Response> {
   readonly path: string;
   readonly requestSerialize: (request: Request) => Buffer;
@@ -45,9 +45,9 @@ type Attempt<Request, Response> = (
   at: { readonly timeoutMs: number; readonly requestId: string },
 ) => Promise<Response>;
 
-/** Calls over gRPC, at whichever node answers, with the retries that are safe for each. */
+/** Sends calls over gRPC, with failover and the retries that are safe for each. */
 export class GrpcTransport implements Transport {
-  readonly #rotation: LoadBalancer<NodeConnection>;
+  readonly #balancer: LoadBalancer<NodeConnection>;
   readonly #nodes: readonly NodeConnection[];
   readonly #lanes = new Lanes();
   readonly #limits: RetryLimits;
@@ -65,30 +65,30 @@ export class GrpcTransport implements Transport {
       for (const node of this.#nodes) node.reconnectIfSilent(since);
     };
     this.#nodes = options.addresses.map((address) => new NodeConnection({ address, credentials, metadata, onSilence }));
-    this.#rotation = new LoadBalancer(this.#nodes, (message) =>
+    this.#balancer = new LoadBalancer(this.#nodes, (message) =>
       explainUnreached(options.addresses, credentials._isSecure(), message),
     );
   }
 
   close(): void {
-    this.#rotation.close();
+    this.#balancer.close();
     for (const node of this.#nodes) node.close();
   }
 
   run<Name extends RpcName>(name: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {
     const rpc = rpcNamed(name);
-    // A node has something faster for draws than many calls at once.
+    // Single draws can share a stream.
     const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
     requireUnicode(request);
     const { metadata, requestId, deadlineMs } = this.#prepare(call.options);
     return this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
-      withFailover(this.#rotation, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
+      withFailover(this.#balancer, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
         node.attempt(() => attempt(node, rpc, keyed, metadata, { timeoutMs, requestId })),
       ),
     );
   }
 
-  /** At whichever node answers first. */
+  /** Opens a server stream at the first node that responds. */
   async open<Name extends RpcName>(
     name: Name,
     request: RequestOf<Name>,
@@ -97,7 +97,7 @@ export class GrpcTransport implements Transport {
     const rpc = rpcNamed(name);
     requireUnicode(request);
     const { metadata, requestId, deadlineMs } = this.#prepare(options);
-    return withFailover(this.#rotation, this.#limitsFor(deadlineMs), { repeatability: "read" }, (node, timeoutMs) =>
+    return withFailover(this.#balancer, this.#limitsFor(deadlineMs), { repeatability: "read" }, (node, timeoutMs) =>
       node.attempt(() =>
         ResponseStream.open(node, rpc, request, { metadata, timeoutMs, requestId, signal: options.signal }),
       ),
@@ -127,13 +127,13 @@ function requireAddress(address: string): void {
   throw invalid("addresses", `must be gRPC addresses, as host:port, not "${address}"`);
 }
 
-/** Metadata takes printable ASCII only, and throws a nameless error for anything else. */
+/** gRPC metadata accepts only printable ASCII, and its own error doesn't name the header. */
 function setText(metadata: Metadata, name: string, value: string): void {
   if (!/^[\x20-\x7e]+$/.test(value)) throw invalid(name, "must be printable ASCII characters");
   metadata.set(name, value);
 }
 
-/** A draw, for which nodes have something faster than many calls at once. */
+/** Sends a single draw, on the node's shared stream if the client is busy. */
 function drawAt(...[node, rpc, request, metadata, at]: Parameters<Attempt<GetNextRequest, GetNextResponse>>) {
   return node.draws.draw({ request, ...at }, () => invoke(node, rpc, request, metadata, at));
 }
@@ -164,7 +164,7 @@ function invoke<Request, Response>(
         answered,
       );
     } catch (error) {
-      // So grpc-js says that the client was closed.
+      // grpc-js throws here if the client was closed.
       if (!(error instanceof Error)) throw error;
       reject(new FolioError("NOT_EXECUTED", `${node.address}: ${error.message}`, { requestId, cause: error }));
     }

@@ -23,29 +23,29 @@ export type QueryValue = string | number | boolean | undefined;
 
 export interface RestCall {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
-  /** Below /api/v1, with a leading slash; see `segment` (path-segment.ts) for what a caller gave. */
+  /** Relative to /api/v1, with a leading slash. Pass user input through `segment` (path-segment.ts). */
   readonly path: string;
-  /** What is undefined is left out. */
+  /** Undefined values are left out. */
   readonly query?: Readonly<Record<string, QueryValue>>;
   readonly body?: Readonly<Record<string, unknown>>;
   readonly headers?: Readonly<Record<string, string>>;
-  /** "keyed" sends `idempotencyKey`, or one made up for this call. */
+  /** "keyed" sends `idempotencyKey`, or a generated one. */
   readonly repeatability: Repeatability;
   readonly idempotencyKey?: string | undefined;
 }
 
 export interface RestAnswer {
-  /** Parsed. */
+  /** The parsed JSON. */
   readonly body: unknown;
   readonly headers: Headers;
 }
 
 /**
- * Folio over REST, for what gRPC does not have and for the command line. Retries as FolioClient does, and like it
- * rejects with FolioError only.
+ * Folio over REST, for the command line and for calls that gRPC lacks. It retries as FolioClient does, and rejects only
+ * with FolioError.
  */
 export class FolioRestClient {
-  readonly #rotation: LoadBalancer<URL>;
+  readonly #balancer: LoadBalancer<URL>;
   readonly #limits: RetryLimits;
   readonly #apiKey: string | undefined;
   readonly #fetch: Fetch;
@@ -53,19 +53,19 @@ export class FolioRestClient {
   /** @throws FolioError VALIDATION_ERROR for a server that is no URL */
   constructor(options: FolioRestClientOptions) {
     const origins = options.servers.map(originOf);
-    this.#rotation = new LoadBalancer(origins, () => startHint(origins.map(({ host }) => host)));
+    this.#balancer = new LoadBalancer(origins, () => startHint(origins.map(({ host }) => host)));
     this.#apiKey = options.apiKey;
     this.#fetch = trustedFetch(options.ca);
     this.#limits = retryLimits(options);
   }
 
-  /** @returns the parsed body of a successful answer, with `replayed` where the node says that it repeats an earlier one */
+  /** @returns the parsed body of a successful response, with `replayed` if it repeats an earlier one */
   async call(call: RestCall): Promise<unknown> {
     const { body, headers } = await this.answer(call);
     return headers.get("idempotency-replayed") === "true" ? { ...Object(body), replayed: true } : body;
   }
 
-  /** As the node gave it, with its headers. */
+  /** Returns the unchanged body together with the headers. */
   async answer(call: RestCall): Promise<RestAnswer> {
     const requestId = randomUUID();
     const ownKey = checkValue(call.idempotencyKey, "text", "key");
@@ -73,20 +73,20 @@ export class FolioRestClient {
     const byDocument = ownKey === undefined && drawsForDocument(call);
     const key = call.repeatability === "keyed" && !byDocument ? (ownKey ?? generateKey()) : undefined;
     const headers = this.#headers(call, requestId, key);
-    const answered = withFailover(this.#rotation, this.#limits, call, (origin, timeoutMs) =>
+    const answered = withFailover(this.#balancer, this.#limits, call, (origin, timeoutMs) =>
       attempt(origin, call, headers, { requestId, timeoutMs, fetch: this.#fetch }),
     );
     if (byDocument) return answered.catch((error: unknown) => Promise.reject(withDocument(error)));
     return key === undefined ? answered : answered.catch((error: unknown) => Promise.reject(withKey(error, key)));
   }
 
-  /** For answers that are no JSON and have no limit. @param path below /api/v1, with a leading slash */
+  /** Streams a response of any size that isn't JSON. @param path relative to /api/v1, with a leading slash */
   download(path: string, query: Readonly<Record<string, QueryValue>> = {}): Promise<Download> {
     const requestId = randomUUID();
     const call: RestCall = { method: "GET", path, query, repeatability: "read" };
     const headers = this.#headers(call, requestId, undefined);
     headers.set("accept", "application/octet-stream, application/problem+json");
-    return withFailover(this.#rotation, this.#limits, call, (origin, timeoutMs) =>
+    return withFailover(this.#balancer, this.#limits, call, (origin, timeoutMs) =>
       download(urlOf(origin, call), headers, { requestId, timeoutMs, fetch: this.#fetch }),
     );
   }
@@ -123,7 +123,7 @@ function generateKey(): string {
   return randomUUID({ disableEntropyCache: true });
 }
 
-/** Such a draw is safe to retry without a key. */
+/** A draw for a document is safe to retry without a key. */
 function drawsForDocument({ path, body }: RestCall): boolean {
   return (path === "/next" || path === "/batch") && namesDocument(String(body?.["document_ref"] ?? ""));
 }
@@ -176,8 +176,8 @@ async function exchange(
 }
 
 /**
- * How long the node may wait, so that it is the node who says what became of the call: nodes look at their deadlines ten
- * times a second, and the way back takes a moment, too.
+ * How long the node may wait, so that it reports the outcome before the client times out. Nodes check their deadlines
+ * ten times a second, and the response takes a moment to travel.
  */
 function waitMs(timeoutMs: number): number {
   return timeoutMs - Math.min(Math.max(500, 100 + timeoutMs / 8), timeoutMs / 2, 1000);

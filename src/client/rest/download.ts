@@ -2,20 +2,20 @@ import { FolioError } from "../error.js";
 import { folioErrorOfAnswer, folioErrorOfFetch, parseBody } from "./errors.js";
 import type { Fetch } from "./fetch.js";
 
-/** A server that sends nothing for so long has gone, or hangs. */
+/** A server that sends nothing for this long is gone or frozen. */
 const SILENCE_MS = 30_000;
 
-/** An answer that may be far larger than memory. */
+/** A response that may be far larger than memory. */
 export interface Download {
   /** host:port of the node that sends it. */
   readonly server: string;
-  /** As they arrive; to be iterated once. Throws FolioError NOT_EXECUTED where the answer breaks off. */
+  /** The body as it arrives. Iterate it once. Throws FolioError NOT_EXECUTED if the response is cut off. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
 /**
- * Asks for a body and hands it on as it arrives.
- * @param timeoutMs until the answer begins
+ * Requests a body and streams it.
+ * @param timeoutMs until the response begins
  */
 export async function download(
   url: URL,
@@ -45,7 +45,7 @@ async function* chunksOf(
     while (reader !== undefined) {
       alarm.reset(SILENCE_MS);
       const { done, value } = await reader.read();
-      // What the caller does with a chunk takes its own time.
+      // The time that the caller spends on a chunk isn't the server's silence.
       alarm.off();
       if (done) return;
       yield value;

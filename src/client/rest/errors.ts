@@ -10,13 +10,13 @@ const NEVER_SENT: ReadonlySet<string> = new Set([
   "UND_ERR_CONNECT_TIMEOUT",
 ]);
 
-/** What Node says of a certificate that it does not trust, before anything is sent. */
+/** Node's codes for an untrusted certificate. Nothing was sent yet. */
 const UNTRUSTED = /^(UNABLE_TO_|CERT_|DEPTH_ZERO_|SELF_SIGNED_|ERR_TLS_CERT_)/;
 
 /** fetch refuses some ports by itself (Fetch standard, "port blocking"). */
 const BLOCKED_PORT = "bad port";
 
-/** A fetch that rejected: no connection, a connection lost, or time that ran out. */
+/** Translates a rejected fetch: no connection, a lost connection, or a timeout. */
 export function folioErrorOfFetch(error: unknown, server: string, requestId: string): FolioError {
   if (!(error instanceof Error)) throw error;
   if (error.name === "TimeoutError") {
@@ -43,7 +43,7 @@ function rootCause(error: Error): Error {
   return error.cause instanceof Error ? rootCause(error.cause) : error;
 }
 
-/** What a status without a problem body means: from a proxy, or a server that is not Folio. */
+/** Guesses the code of a status without a problem body, which comes from a proxy or another server. */
 function codeOfStatus(status: number): FolioErrorCode {
   switch (status) {
     case 400:
@@ -68,13 +68,13 @@ function codeOfStatus(status: number): FolioErrorCode {
   }
 }
 
-/** An answer outside 200..299, RFC 9457 or not. */
+/** Translates a response outside 200..299, with or without an RFC 9457 body. */
 export function folioErrorOfAnswer(response: Response, body: unknown, server: string, sentId: string): FolioError {
   const retryAfterMs = retryAfter(response.headers.get("retry-after"));
   const wait = retryAfterMs === undefined ? {} : { retryAfterMs };
   const code = property(body, "code");
   if (!isFolioErrorCode(code)) {
-    // The calls for users and orders have errors of their own form.
+    // The routes for users and orders have their own error format.
     const reported = property(property(body, "error"), "message");
     const unexplained = `${server} answered ${response.status} ${response.statusText}`.trimEnd();
     const sentence = typeof reported === "string" ? reported : unexplained;

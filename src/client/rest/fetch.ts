@@ -1,7 +1,7 @@
 import { request } from "node:https";
 import { Readable } from "node:stream";
 
-/** What this package asks of `fetch`. */
+/** The options of `fetch` that this package uses. */
 export interface Request {
   readonly method?: string;
   readonly headers?: Headers | Readonly<Record<string, string>>;
@@ -12,13 +12,13 @@ export interface Request {
 
 export type Fetch = (url: string | URL, request: Request) => Promise<Response>;
 
-/** Answers of these have no body, and `Response` insists. */
+/** `Response` throws if one of these statuses has a body. */
 const BODILESS: ReadonlySet<number> = new Set([204, 205, 304]);
 
 /**
- * `fetch`, for servers whose certificates come from an authority that Node does not know: its own takes no other but at the
- * start of the process (NODE_EXTRA_CA_CERTS).
- * @param ca in PEM; undefined: those that Node knows
+ * Returns a `fetch` that trusts a private certificate authority. Node's own accepts one only at startup
+ * (NODE_EXTRA_CA_CERTS).
+ * @param ca in PEM; undefined: Node's default authorities
  */
 export function trustedFetch(ca: string | undefined): Fetch {
   if (ca === undefined) return (url, options) => fetch(url, options);

@@ -5,7 +5,7 @@ import { sequenceRpcs } from "../../api/grpc-service.js";
 import { problemOf } from "../../api/schema/problem.js";
 import type { FolioErrorCode } from "../../client/error.js";
 
-/** Whom the audit trail names for calls of the program that the node runs in. */
+/** The principal that the audit trail records for calls from the host program. */
 export const PROGRAM = "program";
 
 /** Why a call failed, as plain data: it may have to cross from one thread to another. */
@@ -16,29 +16,29 @@ export interface Failure {
   readonly retryAfterMs: number | undefined;
 }
 
-/** Of one attempt at a call. */
+/** The options of one attempt. */
 export interface Attempt {
   readonly requestId: string;
   readonly timeoutMs: number;
 }
 
-export interface OwnRpcsOptions {
+export interface InProcessRpcsOptions {
   readonly backend: Backend;
   readonly signer: CheckpointSigner;
-  /** Of this software. */
+  /** Folio's version. */
   readonly version: string;
 }
 
-/** By the names of the generated code; each runs, or streams. */
+/** Unary and streaming handlers, by their names in the generated code. */
 type Rpcs = Readonly<Record<string, Partial<Rpc<unknown, unknown> & StreamingRpc<unknown, unknown>>>>;
 
-/** What callers over gRPC get, for the program that the node runs in: the same checks and the same answers, without a port. */
-export class OwnRpcs {
+/** Runs the gRPC handlers for the host program: the same checks and responses, without a port. */
+export class InProcessRpcs {
   readonly #rpcs: Rpcs;
   readonly #feed: EventFeed;
   readonly #closing = new AbortController();
 
-  constructor({ backend, signer, version }: OwnRpcsOptions) {
+  constructor({ backend, signer, version }: InProcessRpcsOptions) {
     this.#feed = new EventFeed(backend);
     const { signal: closing } = this.#closing;
     const sources = { backend, feed: this.#feed, signer, version, leaving: closing, closing };

@@ -25,23 +25,23 @@ export interface Channel {
   close(): void;
 }
 
-/** Calls of a program to the node that runs in it. They are repeated as those of other programs are. */
+/** Carries a program's calls to its embedded node, with the same retries as over gRPC. */
 export class InProcessTransport implements Transport {
-  readonly #way: Channel;
+  readonly #channel: Channel;
   readonly #lanes = new Lanes();
-  readonly #rotation: LoadBalancer<Channel>;
+  readonly #balancer: LoadBalancer<Channel>;
 
-  constructor(way: Channel) {
-    this.#way = way;
-    this.#rotation = new LoadBalancer([way]);
+  constructor(channel: Channel) {
+    this.#channel = channel;
+    this.#balancer = new LoadBalancer([channel]);
   }
 
   async run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = defaultRetryLimits.deadlineMs } = call.options;
     const answered = this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
-      withFailover(this.#rotation, { ...LIMITS, deadlineMs: leftMs }, call, (way, timeoutMs) =>
-        way
+      withFailover(this.#balancer, { ...LIMITS, deadlineMs: leftMs }, call, (channel, timeoutMs) =>
+        channel
           .run(rpc, keyed, { requestId, timeoutMs })
           .catch((error: unknown) => Promise.reject(callerError(error, requestId))),
       ),
@@ -59,7 +59,7 @@ export class InProcessTransport implements Transport {
     const leaving = new AbortController();
     const leave = () => leaving.abort();
     signal?.addEventListener("abort", leave, { once: true });
-    const responses = this.#way.stream(rpc, request, leaving.signal);
+    const responses = this.#channel.stream(rpc, request, leaving.signal);
     const failed = (error: unknown) => Promise.reject(callerError(error, requestId));
     const first = await responses.next().catch(failed);
     return {
@@ -76,8 +76,8 @@ export class InProcessTransport implements Transport {
   }
 
   close(): void {
-    this.#rotation.close();
-    this.#way.close();
+    this.#balancer.close();
+    this.#channel.close();
   }
 }
 

@@ -7,7 +7,7 @@ import type { Attempt } from "./in-process-rpcs.js";
 import { type Channel, InProcessTransport } from "./in-process-transport.js";
 import type { FromNode, NodeStart, ToNode } from "./messages.js";
 
-// What `import … from "folio-numbers/node"` gives.
+// The entry point "folio-numbers/node".
 
 export interface NodeStartOptions {
   /** Where the numbers are kept. An absolute path: another working directory must not begin to count at 1 again. */
@@ -52,18 +52,18 @@ export class FolioNode extends FolioCalls {
     requireAbsolute(dataDir);
     const given = Object.entries(settings).map(([name, value]) => [name, String(value)] as const);
     const start = { settings: { ...Object.fromEntries(given), DATA_DIR: dataDir }, hasLog: log !== undefined };
-    // LevelDB has a thread that outlives the node. Were its code unloaded with ours, each node would leave one behind, without code.
+    // LevelDB has a thread that outlives the node. Loading it here keeps its code from being unloaded with the worker.
     createRequire(threadFile())("level");
     const thread = new NodeThread(start, { log, onFailure });
     await thread.started.catch(async (error: unknown) => {
-      // The folder and the ports are free for another attempt only then.
+      // Wait until the folder and the ports are free for another attempt.
       await thread.ended;
       throw error;
     });
     return new FolioNode(thread);
   }
 
-  /** Answers what is under way, and stops the node. A program that ends without it loses nothing either. */
+  /** Finishes calls in flight, and stops the node. Exiting without it loses no data. */
   override async close(): Promise<void> {
     super.close();
     await this.#thread.ended;
@@ -77,22 +77,22 @@ interface Waiting {
 
 const ENDED = Symbol("a stream's end");
 
-/** The program's end of the thread (node-thread.ts). It keeps the program alive only while a call is under way. */
+/** The host's side of the node's thread (node-thread.ts). It keeps the process alive only while a call is in flight. */
 class NodeThread implements Channel {
   readonly started: Promise<void>;
   readonly ended: Promise<void>;
   readonly #worker: Worker;
   readonly #waiting = new Map<number, Waiting>();
   #calls = 0;
-  /** Why it answers no more. */
+  /** Why the node no longer responds. */
   #end: FolioError | undefined;
 
   constructor(start: NodeStart, { log, onFailure }: Pick<NodeStartOptions, "log" | "onFailure">) {
     // Don't inherit the host program's loaders and debugger flags.
     this.#worker = new Worker(threadFile(), { workerData: start, execArgv: [], name: "folio" });
-    const begun = settledElsewhere();
+    const begun = deferred();
     this.started = begun.promise;
-    const gone = settledElsewhere();
+    const gone = deferred();
     this.ended = gone.promise;
     const fail = (error: FolioError) => {
       if (this.#end !== undefined) return;
@@ -103,7 +103,7 @@ class NodeThread implements Channel {
     this.#worker.on("message", (message: FromNode) => {
       if (message.kind === "log") log?.(message.line);
       else if (message.kind === "started") begun.resolve();
-      else if (message.kind === "broken") fail(brokenBy(message));
+      else if (message.kind === "broken") fail(startError(message));
       else this.#settle(message);
     });
     this.#worker.on("error", (error) => fail(new FolioError("NOT_EXECUTED", error.message, { cause: error })));
@@ -165,7 +165,7 @@ class NodeThread implements Channel {
   }
 }
 
-function settledElsewhere() {
+function deferred() {
   let resolve = (): void => undefined;
   let reject = (_error: Error): void => undefined;
   const promise = new Promise<void>((...settle) => {
@@ -174,12 +174,12 @@ function settledElsewhere() {
   return { promise, resolve, reject };
 }
 
-function brokenBy({ message, field }: Extract<FromNode, { readonly kind: "broken" }>): FolioError {
+function startError({ message, field }: Extract<FromNode, { readonly kind: "broken" }>): FolioError {
   if (field !== "") return new FolioError("VALIDATION_ERROR", message, { field });
   return new FolioError("NOT_EXECUTED", message);
 }
 
-/** A bundler takes neither this file along nor LevelDB's compiled code. */
+/** Finds the thread's entry file. Bundlers include neither it nor LevelDB's native code. */
 function threadFile(): string {
   try {
     return createRequire(import.meta.url).resolve("#node-thread");

@@ -1,19 +1,19 @@
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import type { CheckpointSigner } from "../../api/backend.js";
 import { FolioCalls } from "../../client/folio-calls.js";
-import { OwnRpcs } from "./in-process-rpcs.js";
+import { InProcessRpcs } from "./in-process-rpcs.js";
 import { InProcessTransport } from "./in-process-transport.js";
 import { MemoryNode } from "./memory-node.js";
 
-// What `import … from "folio-numbers/testing"` gives.
+// The entry point "folio-numbers/testing".
 
 export interface TestFolioOptions {
-  /** What time it is for the numbers, until the test says otherwise; default: when it was made. */
+  /** The initial time of its clock; default: now. */
   readonly now?: Date | string | undefined;
 }
 
 /**
- * Folio in memory, for tests: every call of `FolioClient`, answered at once by the rules that a cluster goes by. Nothing is stored, no port is
+ * Folio in memory, for tests: every call of `FolioClient`, handled at once by a cluster's own rules. Nothing is stored, no port is
  * open, and nothing has to be closed. Its time stands still until the test sets it.
  */
 export class TestFolio extends FolioCalls {
@@ -21,7 +21,11 @@ export class TestFolio extends FolioCalls {
 
   constructor({ now = new Date() }: TestFolioOptions = {}) {
     const clock = { now: timeOf(now) };
-    const rpcs = new OwnRpcs({ backend: new MemoryNode(() => clock.now), signer: new OwnKey(), version: "testing" });
+    const rpcs = new InProcessRpcs({
+      backend: new MemoryNode(() => clock.now),
+      signer: new EphemeralSigner(),
+      version: "testing",
+    });
     super(
       new InProcessTransport({
         run: (...call) => rpcs.run(...call),
@@ -36,7 +40,7 @@ export class TestFolio extends FolioCalls {
     return new Date(this.#clock.now);
   }
 
-  /** Sets the clock. @throws RangeError where it would go back: numbers that were drawn have a date */
+  /** Sets the clock. @throws RangeError if it would go back, because drawn numbers have dates */
   set now(time: Date | string) {
     const next = timeOf(time);
     if (next < this.#clock.now) {
@@ -53,7 +57,7 @@ function timeOf(time: Date | string): number {
   throw new RangeError(`now must be a Date, or a text such as 2026-12-31T23:59:59Z, not ${JSON.stringify(time)}`);
 }
 
-class OwnKey implements CheckpointSigner {
+class EphemeralSigner implements CheckpointSigner {
   #pair: { readonly publicKey: KeyObject; readonly privateKey: KeyObject } | undefined;
 
   async sign(text: string) {

@@ -99,7 +99,8 @@ export class PeriodRecords {
 
   #readConfirmations({ kind, reservation }: ExportedRecord, isOfPeriod: boolean): void {
     if (kind === "confirmed" && !reservation && isOfPeriod) this.#usesConfirmations = true;
-    if (kind === "periodClosed" && this.closing.mode === "hard") this.#atHardClose ??= { unconfirmed: this.unconfirmed };
+    if (kind === "periodClosed" && this.closing.mode === "hard")
+      this.#atHardClose ??= { unconfirmed: this.unconfirmed };
   }
 
   #includes(day: number): boolean {

@@ -1,4 +1,4 @@
-// Does with the client what the behaviours say (../../../behaviours.yaml): a JSON line in, a JSON line out.
+// Runs the steps of the behaviours (../../../behaviours.yaml): a JSON line in, a JSON line out.
 // Calls run at the same time, so each line has a number.
 package main
 

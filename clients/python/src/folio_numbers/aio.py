@@ -11,7 +11,7 @@ import grpc
 import grpc.aio
 
 from . import calls, options, records
-from .base import BaseClient, Course
+from .base import BaseClient, Invocation
 from .draws import AsyncDraws
 from .errors import FolioError
 from .importing import Importing
@@ -26,8 +26,8 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
     """Folio over gRPC, for asyncio; close it, or use it in an `async with` statement.
 
     Every call raises FolioError only, after the retries that are safe for it: reads and draws with an idempotency key
-    are repeated until the deadline; resets, changes and draws without a key only where a node said, or the connection
-    shows, that they were not executed. options.py lists the keyword arguments of each call.
+    are retried until the deadline. Other calls are retried only if they certainly weren't executed. options.py lists
+    the keyword arguments of each call.
     """
 
     _transport = grpc.aio
@@ -36,9 +36,9 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
     async def import_numbers(
         self, prefix: str, numbers: Sequence[options.OldNumber], *, reason: str, **given: Unpack[options.ImportOptions]
     ) -> records.ImportedNumbers:
-        """Takes over numbers that another system issued (administrators), ascending; their series count on behind them.
+        """Imports numbers that another system issued (operators), ascending. Their series continue after them.
 
-        A list of any length is sent in several calls. Whatever fails, send all of it again: nothing is taken over twice.
+        A long list is sent in several calls. After a failure, send the whole list again: nothing is imported twice.
         """
         importing = Importing(prefix, numbers, reason, given)
         try:
@@ -51,19 +51,19 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
     def export_records(self, prefix: str, **given: Unpack[options.ExportOptions]) -> AsyncIterator[str]:
         """Every record of a sequence up to now, as JSON, oldest first.
 
-        A line each, they are a file that `folio verify` checks.
+        Written one per line, they are a file that `folio verify` checks.
         """
         return self._follow(RecordReading(prefix, given))
 
     def events(self, **given: Unpack[options.EventsOptions]) -> AsyncIterator[records.Event]:
-        """What happened to the sequences, oldest first, and then whatever happens, without an end.
+        """Yields past events, oldest first, and then new ones as they happen.
 
-        When a node fails, the next one goes on: no event is missed, and none comes twice.
+        If a node fails, it continues on another: no event is missed or repeated.
         """
         return self._follow(EventReading(given))
 
     async def close(self) -> None:
-        """Ends the connections; calls under way fail."""
+        """Closes the connections. Calls in flight fail."""
         connections = self._connections.close()
         await asyncio.gather(*(connection.stub.GetNext.close() for connection in connections))
         for connection in connections:
@@ -100,25 +100,25 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
             await asyncio.sleep(reading.pause_seconds())
 
     async def _run(
-        self, call: calls.Call[calls.Result], ask: Callable[[Course[calls.Result], Any], Any] = Course.send
+        self, call: calls.Call[calls.Result], ask: Callable[[Invocation[calls.Result], Any], Any] = Invocation.send
     ) -> calls.Result:
-        course = self._begin(call)
-        while (connection := self._connections.acquire(course.address)) is not None:
-            began, timeout_seconds = time.monotonic(), course.timeout_seconds()
+        invocation = self._begin(call)
+        while (connection := self._connections.acquire(invocation.address)) is not None:
+            began, timeout_seconds = time.monotonic(), invocation.timeout_seconds()
             try:
-                answered = await _settled(ask(course, connection.stub))
+                answered = await _settled(ask(invocation, connection.stub))
             finally:
                 for unused in self._connections.release(connection, began, timeout_seconds):
                     await unused.channel.close()
             if answered.cancelled():
-                raise course.closed(under_way=True)
+                raise invocation.closed(in_flight=True)
             try:
-                return course.succeeded(answered.result())
+                return invocation.succeeded(answered.result())
             except grpc.RpcError as failure:
-                pause_seconds = course.failed(failure, connection)
+                pause_seconds = invocation.failed(failure, connection)
             if not self._connections.is_closed:
                 await asyncio.sleep(pause_seconds)
-        raise course.closed()
+        raise invocation.closed()
 
 
 async def _settled(call: Any) -> asyncio.Future[Any]:
@@ -136,12 +136,12 @@ async def _settled(call: Any) -> asyncio.Future[Any]:
     return answered
 
 
-async def _opened(course: Course[Any], stub: Any) -> Any:
+async def _opened(invocation: Invocation[Any], stub: Any) -> Any:
     """A stream and its first response, which comes at once where a node can serve."""
-    stream = course.open(stub)
+    stream = invocation.open(stub)
     try:
-        # gRPC has a limit for a whole stream only.
-        return stream, await asyncio.wait_for(stream.read(), course.timeout_seconds())
+        # gRPC's deadline would limit the whole stream, not its first response.
+        return stream, await asyncio.wait_for(stream.read(), invocation.timeout_seconds())
     except asyncio.TimeoutError as late:
         stream.cancel()
         nothing = grpc.aio.Metadata()

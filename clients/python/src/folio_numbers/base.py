@@ -1,4 +1,4 @@
-"""What the client for threads and the one for asyncio share: everything but the waiting."""
+"""The logic that the threaded and the asyncio client share. It never blocks."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .errors import FolioError, FolioErrorCode
 from .failover import Attempts, RetryLimits, is_about_node, is_late_turn, require_deadline
 from .grpc_failure import explain_unreached, folio_error_of
 from .lanes import Lane, Lanes
-from .rotation import Rotation
+from .balancer import Balancer
 from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 from .tls import TlsOptions, credentials_of
 
@@ -40,7 +40,7 @@ class BaseClient:
                 all fail over.
             deadline_ms: how long a call may take with all its attempts
             tls: True: with the authorities that gRPC trusts. Default: plain text.
-            channel_credentials: for what `tls` does not cover; wins over it
+            channel_credentials: credentials that `tls` can't express; they override it
         """
         if isinstance(addresses, str):
             raise TypeError('addresses must be a list of "host:port"')
@@ -49,7 +49,7 @@ class BaseClient:
         for address in addresses:
             _require_address(address)
         require_deadline(deadline_ms)
-        self._rotation = Rotation(addresses)
+        self._balancer = Balancer(addresses)
         self._lanes = Lanes()
         self._api_key = api_key
         self._deadline_ms = deadline_ms
@@ -58,11 +58,11 @@ class BaseClient:
         self._uses_tls = credentials is not None
         self._connections = Connections(self._transport, self._draws, credentials)
 
-    def _begin(self, call: Call[Result]) -> Course[Result]:
+    def _begin(self, call: Call[Result]) -> Invocation[Result]:
         require_usable_grpc()
         deadline_ms = self._deadline_ms if call.deadline_ms is None else call.deadline_ms
-        attempts = Attempts(self._retry, deadline_ms, call.repeatability, len(self._rotation.addresses))
-        return Course(call, self._api_key, attempts, self._rotation, self._lanes, self._uses_tls)
+        attempts = Attempts(self._retry, deadline_ms, call.repeatability, len(self._balancer.addresses))
+        return Invocation(call, self._api_key, attempts, self._balancer, self._lanes, self._uses_tls)
 
 
 def _require_address(address: str) -> None:
@@ -72,15 +72,15 @@ def _require_address(address: str) -> None:
         raise FolioError("VALIDATION_ERROR", message, field="addresses")
 
 
-class Course(Generic[Result]):
-    """The way of one call from node to node."""
+class Invocation(Generic[Result]):
+    """The state of one call across its attempts."""
 
     def __init__(
         self,
         call: Call[Result],
         api_key: Optional[str],
         attempts: Attempts,
-        rotation: Rotation,
+        balancer: Balancer,
         lanes: Lanes,
         uses_tls: bool,
     ) -> None:
@@ -88,34 +88,34 @@ class Course(Generic[Result]):
         self._uses_tls = uses_tls
         self._metadata = call.metadata(api_key)
         self._attempts = attempts
-        self._rotation = rotation
+        self._balancer = balancer
         self._lanes = lanes
         #: Never released if the caller gives up.
         self._lane = self._enter(lanes.take()) if call.needs_lane() else None
         self._may_renew = self._lane is not None
         #: The node to ask now.
-        self.address = rotation.take(is_draw=call.is_draw, is_retry=False)
+        self.address = balancer.take(is_draw=call.is_draw, is_retry=False)
 
     def _enter(self, lane: Lane) -> Lane:
         self._call.request.idempotency_key = lane.new_key()
         return lane
 
     def send(self, stub: SequentialIDServiceStub) -> Any:
-        """The answer, or with grpc.aio what to await for it."""
+        """Returns the response, or with grpc.aio an awaitable."""
         rpc = getattr(stub, self._call.rpc)
         return rpc(self._call.request, timeout=self.timeout_seconds(), metadata=self._metadata)
 
     def open(self, stub: SequentialIDServiceStub) -> Any:
-        """The stream of answers, which has no end of its own."""
+        """Opens a server stream, without a deadline."""
         return getattr(stub, self._call.rpc)(self._call.request, metadata=self._metadata)
 
     def timeout_seconds(self) -> Optional[float]:
-        """How long the node has for its answer, or the first one; None if that has no end."""
+        """The timeout for the response, or a stream's first one; None if there is none."""
         return self._attempts.timeout_seconds()
 
     def succeeded(self, answer: Any) -> Result:
-        self._rotation.has_reached_node = True
-        self._rotation.succeeded(self.address, answer.at_leader if self._call.is_draw else None)
+        self._balancer.has_reached_node = True
+        self._balancer.succeeded(self.address, answer.at_leader if self._call.is_draw else None)
         if self._lane is not None:
             self._lanes.release(self._lane, None)
         return self._call.read(answer)
@@ -137,17 +137,17 @@ class Course(Generic[Result]):
             self._lane = self._enter(self._lanes.renew())
             return 0.0
         if is_about_node(error):
-            self._rotation.failed(self.address)
-        self._rotation.has_reached_node |= not error.is_unreached
-        pause_seconds = self._attempts.pause_seconds(error, self._rotation.has_reached_node)
+            self._balancer.failed(self.address)
+        self._balancer.has_reached_node |= not error.is_unreached
+        pause_seconds = self._attempts.pause_seconds(error, self._balancer.has_reached_node)
         if pause_seconds is None:
             raise self._ended(error if self._attempts.reached_node else self._explained(error)) from failure
-        self.address = self._rotation.take(is_draw=self._call.is_draw, is_retry=True)
+        self.address = self._balancer.take(is_draw=self._call.is_draw, is_retry=True)
         return pause_seconds
 
-    def closed(self, *, under_way: bool = False) -> FolioError:
-        """What the call ends with because its client was closed: while a node was asked, or before."""
-        code: FolioErrorCode = "OUTCOME_UNKNOWN" if under_way else "NOT_EXECUTED"
+    def closed(self, *, in_flight: bool = False) -> FolioError:
+        """The error of a call whose client was closed, during an attempt or before one."""
+        code: FolioErrorCode = "OUTCOME_UNKNOWN" if in_flight else "NOT_EXECUTED"
         return self._ended(FolioError(code, "the client is closed", request_id=self._call.request_id))
 
     def _ended(self, last: FolioError) -> FolioError:
@@ -158,5 +158,5 @@ class Course(Generic[Result]):
 
     def _explained(self, error: FolioError) -> FolioError:
         """For a call that reached no node. gRPC's own message becomes the second line."""
-        hint = explain_unreached(self._rotation.addresses, self._uses_tls, error.message)
+        hint = explain_unreached(self._balancer.addresses, self._uses_tls, error.message)
         return FolioError(error.code, f"{hint}\n{error.message}", request_id=error.request_id, is_unreached=True)

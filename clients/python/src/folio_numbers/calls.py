@@ -1,6 +1,6 @@
-"""Each call of the API as a value: what to ask, how often it may be asked, and how to read the answer.
+"""Describes each call as a value: its request, when it may be retried, and how to read its response.
 
-What is one request and one answer stands in plain_calls.py.
+The generated unary calls are in plain_calls.py.
 """
 
 from __future__ import annotations
@@ -99,18 +99,18 @@ def import_numbers(
     prefix: str, numbers: Sequence[options.OldNumber], behind: Sequence[str], reason: str, given: options.ImportOptions
 ) -> Call[records.ImportedNumbers]:
     asked: dict[str, object] = {"prefix": prefix, "numbers": numbers, "behind": behind, "reason": reason, **given}
-    # What was taken over before is not taken over again.
+    # An import is idempotent, so it is retried like a read.
     return read("ImportNumbers", wire.ImportNumbersRequest(), asked, records.imported_numbers_of)
 
 
 def export_records(prefix: str, after: Optional[str], given: options.ExportOptions) -> Call[Any]:
-    """Answers the stream and its first response."""
+    """The result is the stream and its first response."""
     asked: dict[str, object] = {"prefix": prefix, "after": after, **given}
     return read("ExportRecords", wire.ExportRecordsRequest(), asked, lambda opened: opened)
 
 
 def watch(given: options.EventsOptions) -> Call[Any]:
-    """Answers the stream and its first response."""
+    """The result is the stream and its first response."""
     return read("Watch", wire.WatchRequest(), given, lambda opened: opened)
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Callable, Iterator, Optional, Sequence, T
 import grpc
 
 from . import calls, options, records
-from .base import BaseClient, Course
+from .base import BaseClient, Invocation
 from .draws import Draws
 from .errors import FolioError
 from .importing import Importing
@@ -25,8 +25,8 @@ class FolioClient(PlainCalls, BaseClient):
     """Folio over gRPC. Threads may share one; close it, or use it in a `with` statement.
 
     Every call raises FolioError only, after the retries that are safe for it: reads and draws with an idempotency key
-    are repeated until the deadline; resets, changes and draws without a key only where a node said, or the connection
-    shows, that they were not executed. options.py lists the keyword arguments of each call.
+    are retried until the deadline. Other calls are retried only if they certainly weren't executed. options.py lists
+    the keyword arguments of each call.
     """
 
     _transport = grpc
@@ -35,9 +35,9 @@ class FolioClient(PlainCalls, BaseClient):
     def import_numbers(
         self, prefix: str, numbers: Sequence[options.OldNumber], *, reason: str, **given: Unpack[options.ImportOptions]
     ) -> records.ImportedNumbers:
-        """Takes over numbers that another system issued (administrators), ascending; their series count on behind them.
+        """Imports numbers that another system issued (operators), ascending. Their series continue after them.
 
-        A list of any length is sent in several calls. Whatever fails, send all of it again: nothing is taken over twice.
+        A long list is sent in several calls. After a failure, send the whole list again: nothing is imported twice.
         """
         importing = Importing(prefix, numbers, reason, given)
         try:
@@ -50,19 +50,19 @@ class FolioClient(PlainCalls, BaseClient):
     def export_records(self, prefix: str, **given: Unpack[options.ExportOptions]) -> Iterator[str]:
         """Every record of a sequence up to now, as JSON, oldest first.
 
-        A line each, they are a file that `folio verify` checks.
+        Written one per line, they are a file that `folio verify` checks.
         """
         return self._follow(RecordReading(prefix, given))
 
     def events(self, **given: Unpack[options.EventsOptions]) -> Iterator[records.Event]:
-        """What happened to the sequences, oldest first, and then whatever happens, without an end.
+        """Yields past events, oldest first, and then new ones as they happen.
 
-        When a node fails, the next one goes on: no event is missed, and none comes twice.
+        If a node fails, it continues on another: no event is missed or repeated.
         """
         return self._follow(EventReading(given))
 
     def close(self) -> None:
-        """Ends the connections; calls under way fail."""
+        """Closes the connections. Calls in flight fail."""
         for connection in self._connections.close():
             connection.channel.close()
 
@@ -93,35 +93,35 @@ class FolioClient(PlainCalls, BaseClient):
             time.sleep(reading.pause_seconds())
 
     def _run(
-        self, call: calls.Call[calls.Result], ask: Callable[[Course[calls.Result], Any], Any] = Course.send
+        self, call: calls.Call[calls.Result], ask: Callable[[Invocation[calls.Result], Any], Any] = Invocation.send
     ) -> calls.Result:
-        course = self._begin(call)
-        while (connection := self._connections.acquire(course.address)) is not None:
-            began, timeout_seconds = time.monotonic(), course.timeout_seconds()
+        invocation = self._begin(call)
+        while (connection := self._connections.acquire(invocation.address)) is not None:
+            began, timeout_seconds = time.monotonic(), invocation.timeout_seconds()
             try:
-                answer = ask(course, connection.stub)
+                answer = ask(invocation, connection.stub)
             except grpc.RpcError as failure:
-                pause_seconds = course.failed(failure, connection)
+                pause_seconds = invocation.failed(failure, connection)
             except ValueError:
-                # So gRPC says that another thread closed the channel meanwhile.
+                # gRPC raises this if another thread has closed the channel.
                 if not self._connections.is_closed:
                     raise
                 break
             else:
-                return course.succeeded(answer)
+                return invocation.succeeded(answer)
             finally:
                 for unused in self._connections.release(connection, began, timeout_seconds):
                     unused.channel.close()
             if not self._connections.is_closed:
                 time.sleep(pause_seconds)
-        raise course.closed()
+        raise invocation.closed()
 
 
-def _opened(course: Course[Any], stub: Any) -> Any:
+def _opened(invocation: Invocation[Any], stub: Any) -> Any:
     """A stream and its first response, which comes at once where a node can serve."""
-    stream = course.open(stub)
-    # gRPC has a limit for a whole stream only.
-    silence = threading.Timer(course.timeout_seconds() or threading.TIMEOUT_MAX, stream.cancel)
+    stream = invocation.open(stub)
+    # gRPC's deadline would limit the whole stream, not its first response.
+    silence = threading.Timer(invocation.timeout_seconds() or threading.TIMEOUT_MAX, stream.cancel)
     silence.daemon = True
     silence.start()
     try:

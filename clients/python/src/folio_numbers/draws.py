@@ -1,4 +1,4 @@
-"""Single draws at one node: each a call of its own, or many on a stream while many are under way."""
+"""Sends single draws to one node: as unary calls, or on a shared stream while many are in flight."""
 
 from __future__ import annotations
 
@@ -17,25 +17,25 @@ from .grpc_failure import FailedDraw, folio_error_of
 from .stubs.sequentialid import sequential_id_pb2 as wire
 from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 
-#: With more draws than that under way at a node they share a stream: a call costs more than the number itself.
+#: With more draws than this in flight at a node, they share a stream: a unary call costs more than the draw.
 CALLS_MAX = 8
-#: With requests of this size, so many draws fit into a message that a node takes.
+#: This many draws of the largest size fit in a message that a node accepts.
 DRAWS_PER_MESSAGE_MAX = 64
 DRAW_BYTES_MAX = 4096
 #: Nodes end streams after 45 s.
 LIFE_SECONDS = 30.0
 #: How long a closing client waits for a stream to end. Nodes end an idle one at once.
 ENDING_SECONDS = 1.0
-#: Where streams do not seem to work (an older node, a proxy between) draws are calls of their own for so long.
+#: If streams don't seem to work (an older node, a proxy), draws use unary calls for this long.
 AVOIDED_SECONDS = 60.0
 
 Metadata = tuple[tuple[str, str], ...]
-#: Of a number, or None: the draw has to be a call of its own.
+#: Resolves to a number, or to None if the draw has to be a unary call.
 Answered = Union["concurrent.futures.Future[Any]", "asyncio.Future[Any]"]
 
 
 class DrawStream:
-    """The draws on one StreamNext: everything but the waiting."""
+    """The state of one StreamNext call. It never blocks."""
 
     def __init__(self, address: str, ready: Any, avoid: Callable[[], None]) -> None:
         """
@@ -44,7 +44,7 @@ class DrawStream:
             avoid: called when streams do not seem to work
         """
         self.ready = ready
-        #: gRPC's, once it is made, and with asyncio what reads it.
+        #: The gRPC call once it is opened, and with asyncio the task that reads it.
         self.call: Any = None
         self.receiver: Any = None
         self._address = address
@@ -58,11 +58,11 @@ class DrawStream:
         self._waiting: dict[str, Answered] = {}
 
     def seconds_left(self) -> float:
-        """How long it takes draws."""
+        """How much longer the stream accepts draws."""
         return 0.0 if self._is_ended else max(0.0, self._ends_at - time.monotonic())
 
     def add(self, draw: wire.StreamedDraw, answered: Answered) -> bool:
-        """False if it has ended, or another draw is called the same: callers may choose the names."""
+        """Queues a draw. False if the stream has ended, or another draw has the same request id."""
         with self._lock:
             if self._is_ended or draw.request_id in self._waiting:
                 return False
@@ -72,7 +72,7 @@ class DrawStream:
             return True
 
     def take(self) -> wire.StreamNextRequest:
-        """What is to be sent now."""
+        """Dequeues the next message to send."""
         with self._lock:
             first = list(islice(self._unsent, DRAWS_PER_MESSAGE_MAX))
             request = wire.StreamNextRequest(draws=[self._unsent.pop(request_id) for request_id in first])
@@ -82,7 +82,7 @@ class DrawStream:
 
     @contextmanager
     def waiting(self, request_id: str, answered: Answered) -> Iterator[None]:
-        """For as long as the caller waits for the answer."""
+        """Wraps the caller's wait, and withdraws the draw if the caller gives up."""
         began = time.monotonic()
         try:
             yield
@@ -121,7 +121,7 @@ class DrawStream:
                     answered.set_exception(FailedDraw(self._refusal(answer)))
 
     def _refusal(self, answer: wire.StreamedAnswer) -> FolioError:
-        """What a call of its own would have failed with."""
+        """The error that a unary call would have raised."""
         failure, request_id = answer.failure, answer.request_id
         if failure.code not in FOLIO_ERROR_CODES:
             message = f"{self._address}: an answer that says nothing"
@@ -140,7 +140,7 @@ class DrawStream:
             return all(answered.done() for answered in self._waiting.values())
 
     def end(self, error: Optional[BaseException] = None) -> None:
-        """By the node, or with the connection."""
+        """Settles the waiting draws after the node or a lost connection ended the stream."""
         with self._lock:
             # A node that is down says nothing about streams, and may come back as the leader.
             is_down = isinstance(error, grpc.RpcError) and folio_error_of(error, self._address, "").is_unreached
@@ -154,49 +154,49 @@ class DrawStream:
                 if answered.done():
                     continue
                 if isinstance(error, asyncio.CancelledError):
-                    # As a call of its own ends when its channel is closed.
+                    # As a unary call ends when its channel is closed.
                     answered.cancel()
                 elif request_id in self._unsent or _says_nothing_happened(error):
                     answered.set_result(None)
                 else:
-                    # How a stream ends says nothing of each draw on it, unless Folio says it.
+                    # A stream's status says nothing about its draws, unless it has Folio's error details.
                     answered.set_exception(FailedDraw(folio_error_of(error, self._address, request_id, {})))
             self._waiting.clear()
 
 
 def _says_nothing_happened(error: Any) -> bool:
-    """A node answers all that it looks at before it ends a stream well."""
+    """A node responds to every draw that it has read before it ends a stream with OK."""
     return error is None or error.code() is grpc.StatusCode.UNIMPLEMENTED
 
 
 class BaseDraws:
-    """Stands for GetNext of a node's stub."""
+    """Replaces GetNext in a node's stub."""
 
     def __init__(self, address: str, stub: SequentialIDServiceStub) -> None:
         self._address = address
         self._call_alone = stub.GetNext
         self._open_stream = stub.StreamNext
         self._lock = threading.Lock()
-        self._under_way = 0
+        self._in_flight = 0
         self._stream: Optional[DrawStream] = None
         self.avoided_until = 0.0
 
     @contextmanager
     def _entered(self) -> Iterator[bool]:
-        """Whether so many are under way that they share a stream."""
+        """Counts a draw in flight, and yields whether there are enough to share a stream."""
         with self._lock:
-            self._under_way += 1
-            are_many = self._under_way > CALLS_MAX
+            self._in_flight += 1
+            are_many = self._in_flight > CALLS_MAX
         try:
             yield are_many
         finally:
             with self._lock:
-                self._under_way -= 1
+                self._in_flight -= 1
 
     def _join(
         self, request: wire.GetNextRequest, timeout: Optional[float], metadata: Metadata, answered: Answered
     ) -> Optional[DrawStream]:
-        """The stream that takes the draw; None: it has to be a call of its own."""
+        """The stream that takes the draw; None: it has to be a unary call."""
         headers = dict(metadata)
         request_id = headers.pop("x-request-id")
         if request.ByteSize() > DRAW_BYTES_MAX:
@@ -284,7 +284,7 @@ class AsyncDraws(BaseDraws):
         return stream
 
     async def close(self) -> None:
-        """Before the channel: gRPC complains of calls that outlive their event loop."""
+        """Call it before closing the channel: gRPC complains of calls that outlive their event loop."""
         if self._stream is not None and self._stream.finish():
             await asyncio.wait([self._stream.receiver], timeout=ENDING_SECONDS)
 

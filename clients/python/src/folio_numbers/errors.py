@@ -1,4 +1,4 @@
-"""The one exception that calls end with."""
+"""The only exception that calls raise."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ FOLIO_ERROR_CODES: frozenset[str] = frozenset(get_args(FolioErrorCode))
 class FolioError(Exception):
     """Why a call did not succeed.
 
-    NOT_EXECUTED: certainly nothing happened, or the call changes nothing, so that it may be repeated freely.
-    OUTCOME_UNKNOWN: it may or may not have happened; repeat it with the same idempotency key.
+    NOT_EXECUTED: nothing happened, so it is safe to retry.
+    OUTCOME_UNKNOWN: it may have happened, so retry with the same document or idempotency key.
     """
 
     def __init__(
@@ -49,11 +49,11 @@ class FolioError(Exception):
         self.message = message
         #: The field of the request that it is about; "" if it is about no single one.
         self.field = field
-        #: What to look for in the node's logs; "" if the call carried none.
+        #: The id to search for in the node's logs; "" if the call carried none.
         self.request_id = request_id
         #: Only with NOT_EXECUTED and RATE_LIMIT_EXCEEDED: when a retry may succeed.
         self.retry_after_ms = retry_after_ms
-        #: The key to repeat the call with, where its outcome is not known and it had one.
+        #: The key to retry with, if the outcome is unknown and the call had one.
         self.idempotency_key = idempotency_key
         #: No connection to a node was made.
         self.is_unreached = is_unreached

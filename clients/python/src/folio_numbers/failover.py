@@ -1,4 +1,4 @@
-"""What may be done with a call that failed, and when. Pure: the caller does the waiting."""
+"""Decides whether and when a failed call is retried. The caller does the waiting."""
 
 from __future__ import annotations
 
@@ -12,20 +12,20 @@ from typing import Literal, Optional
 from .errors import FolioError
 
 #: Whether a call can be retried after an unknown outcome.
-#: "read": it changes nothing; repeating is always right.
-#: "keyed": an idempotency key or a document makes a repetition give the first answer.
-#: "once": repeating could do it twice, so it is repeated only after a certain refusal.
+#: "read": it changes nothing, so a retry is always safe.
+#: "keyed": an idempotency key or a document makes a retry return the first response.
+#: "once": a retry could execute it twice, so it is retried only if it certainly wasn't executed.
 Repeatability = Literal["read", "keyed", "once"]
 
 #: How often a client that has never reached a node tries to connect. Its addresses are more likely wrong than the
 #: cluster down.
 FIRST_CONTACT_ATTEMPTS = 12
-#: A repeatable call does not give all of its time to one node that hangs: so many attempts fit the deadline.
+#: A call that is safe to retry splits its deadline into this many attempts, so that a frozen node can't use it all.
 REPEATABLE_ATTEMPTS_IN_DEADLINE = 3
 #: A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown.
 #: A deadline that is shorter than two of them is halved all the same.
 ATTEMPT_MIN_MS = 1000.0
-#: For the same reason none begins with less than this left, or a quarter of the deadline if that is shorter.
+#: No attempt starts with less time left than this, or than a quarter of the deadline if that is shorter.
 LAST_ATTEMPT_MIN_MS = 1000.0
 
 
@@ -100,10 +100,10 @@ class Attempts:
         return max(asked_ms, random.uniform(0, ceiling_ms))
 
     def outcome(self, last: FolioError) -> FolioError:
-        """What the call ends with when this was its last error.
+        """Picks the error that the call ends with.
 
-        A refusal after an attempt of unknown fate does not make that fate known: the attempt may still be waiting
-        somewhere. Only a key that belongs to another request does so in every attempt. A read has no fate.
+        A rejection doesn't settle an earlier attempt with an unknown outcome: that one may still be applied. Only
+        IDEMPOTENCY_MISMATCH holds for every attempt.
         """
         if self._repeatability == "read":
             if last.code != "OUTCOME_UNKNOWN":

@@ -1,4 +1,4 @@
-"""Between the values that callers have and the fields of messages."""
+"""Converts between callers' values and protobuf fields."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ _FLAG = FieldDescriptor.CPPTYPE_BOOL
 
 
 def present(message: Any, name: str) -> Any:
-    """A part that no answer is without."""
+    """Asserts that a response has a required part."""
     if message.HasField(name):
         return getattr(message, name)
     raise FolioError("INTERNAL_ERROR", f"the answer lacks its {name}", field=name)
 
 
 def fill(message: Message, given: Mapping[str, Any]) -> None:
-    """Sets what is given. A value that does not fit its field never leaves the client.
+    """Sets the given fields. A value that does not fit its field never leaves the client.
 
     Raises:
         FolioError: VALIDATION_ERROR, with the field
-        TypeError: for an option that there is not
+        TypeError: for an unknown option
     """
     for name, value in given.items():
         if value is None:

@@ -1,4 +1,4 @@
-"""What a failed RPC means."""
+"""Translates a failed RPC into a FolioError."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from google.protobuf.message import DecodeError
 from .errors import FOLIO_ERROR_CODES, FolioError, FolioErrorCode
 from .stubs.folio_client.status_details_pb2 import ErrorInfo, RetryInfo, Status
 
-#: What gRPC says of a call that never left this process, or that the node certainly did not look at. Every other loss
-#: of a connection leaves the fate of the call open.
+#: gRPC's messages for a call that never left this process, or that the node certainly didn't read. Every other loss
+#: of a connection means that the outcome is unknown.
 _NEVER_SENT = re.compile(
     r"failed to connect to all addresses|empty address list|(DNS|Name) resolution failed|errors resolving "
     r"|connections to all backends failing|.*RST_STREAM with error code 7\b"
 )
 
-#: Statuses without ErrorInfo: from gRPC itself, a proxy, or a server that is not Folio. All others leave the fate of
-#: the call open.
+#: Statuses without ErrorInfo: from gRPC itself, a proxy, or a server that is not Folio. All others mean that the
+#: outcome is unknown.
 _CODE_OF_STATUS: Mapping[grpc.StatusCode, FolioErrorCode] = {
     grpc.StatusCode.INVALID_ARGUMENT: "VALIDATION_ERROR",
     grpc.StatusCode.UNAUTHENTICATED: "UNAUTHENTICATED",
@@ -34,7 +34,7 @@ _CODE_OF_STATUS: Mapping[grpc.StatusCode, FolioErrorCode] = {
 
 
 class FailedDraw(grpc.RpcError):  # type: ignore[misc]
-    """What a draw on a stream fails with: it has no status of its own."""
+    """The failure of a draw on a stream, which has no gRPC status."""
 
     def __init__(self, error: FolioError) -> None:
         super().__init__(error)
@@ -69,7 +69,7 @@ def folio_error_of(
 
 
 def _status_details(trailers: Any) -> Optional[tuple[ErrorInfo, Optional[float]]]:
-    """Folio's own word on the error; None if there is none, or none that can be read: then the status alone counts."""
+    """Reads Folio's error details. None if they are missing or unreadable: then only the status counts."""
     encoded = next((value for name, value in trailers if name == "grpc-status-details-bin"), None)
     if encoded is None:
         return None

@@ -1,4 +1,4 @@
-"""A list of an old system's numbers on its way: a call takes a thousand of them."""
+"""Splits an import into calls of a thousand numbers, and sums up their results."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Importing:
         self._repeated = 0
 
     def next_call(self) -> Optional[calls.Call[records.ImportedNumbers]]:
-        """None: all of them were sent. Where there are none, the node says so."""
+        """None once all numbers were sent. An empty list is sent too, for the node to reject."""
         if 0 < self._end >= len(self._numbers):
             return None
         self._begin = self._end
@@ -47,7 +47,7 @@ class Importing:
         return records.ImportedNumbers(self._taken_over, self._repeated, tuple(self._series.values()))
 
     def failure(self, error: FolioError) -> FolioError:
-        """A node knows the places in its call only."""
+        """Turns an index within one call into the index within the whole list."""
 
         def in_list(text: str) -> str:
             return re.sub(r"^numbers/(\d+)", lambda place: f"numbers/{self._begin + int(place[1])}", text)

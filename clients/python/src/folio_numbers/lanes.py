@@ -20,7 +20,7 @@ class Lane:
     """Carries one draw at a time; the cluster keeps only its newest key."""
 
     name: str
-    #: Of its next draw.
+    #: The turn of the lane's next draw.
     turn: int = 1
     answered_at: float = -math.inf
 

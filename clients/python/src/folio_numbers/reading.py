@@ -1,4 +1,4 @@
-"""How far a stream of responses was read, however often it breaks off."""
+"""Tracks the position in a server stream, so that it can be reopened."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .stubs.sequentialid import sequential_id_pb2 as wire
 
 Item = TypeVar("Item")
 
-#: Before a stream that broke off without any news is opened again.
+#: The pause before reopening a stream that ended without progress.
 REOPEN_SECONDS = 0.1
 
 
@@ -22,7 +22,7 @@ class Reading(Generic[Item]):
         self._begun: Optional[str] = None
 
     def call(self) -> calls.Call[Any]:
-        """Opens the stream behind what was read."""
+        """Opens the stream after what was read."""
         self._begun = self._after
         return self._call(self._after)
 
@@ -32,7 +32,7 @@ class Reading(Generic[Item]):
         return self._items(response)
 
     def pause_seconds(self) -> float:
-        """Before the stream is opened again."""
+        """The pause before the stream is reopened."""
         return REOPEN_SECONDS if self._after == self._begun else 0.0
 
     def _call(self, after: Optional[str]) -> calls.Call[Any]:
@@ -43,7 +43,7 @@ class Reading(Generic[Item]):
 
 
 class EventReading(Reading[records.Event]):
-    """Has no end."""
+    """Reads events, without an end."""
 
     def __init__(self, given: options.EventsOptions) -> None:
         super().__init__(given.get("after"))

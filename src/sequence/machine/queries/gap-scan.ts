@@ -112,7 +112,12 @@ export class GapScan {
   }
 
   /** Yields each draw's issued numbers, and only the first counter of any other stretch, so that a page can end there. */
-  async *#issuedByDraw(series: Series, from: number, since: number, steadyTime: number): AsyncGenerator<[number, Gap?]> {
+  async *#issuedByDraw(
+    series: Series,
+    from: number,
+    since: number,
+    steadyTime: number,
+  ): AsyncGenerator<[number, Gap?]> {
     for await (const stretch of this.#stretchesOf(series, from, steadyTime, false)) {
       // A stretch is drawn in order, so one lookup passes over all that was drawn before a system began to confirm.
       if (stretch.state !== "issued" || (since > 0 && (await this.#wasDrawnBefore(series, stretch, since)))) {

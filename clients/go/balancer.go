@@ -6,29 +6,30 @@ import (
 	"time"
 )
 
-// restTime is how long a node that failed is passed over while others are at hand.
+// restTime is how long a node that failed is skipped while others are available.
 const restTime = time.Second
 
-// rotation spreads calls over the nodes in turn, and sends draws to the leader; a node that failed rests for a moment.
-type rotation struct {
+// balancer spreads calls round-robin, and sends draws to the leader. A node that failed is skipped for a moment.
+type balancer struct {
 	nodes []*node
 
 	// mutex also guards restingUntil of each node.
 	mutex sync.Mutex
-	// Draws go round separately: between other calls they might never reach the leader.
+	// Draws have their own position: interleaved with other calls, they might never reach the leader.
 	position, drawPosition int
 	// leader according to its latest answer to a draw; nil if unknown.
 	leader *node
 	closed bool
 }
 
-func newRotation(nodes []*node) *rotation {
+func newBalancer(nodes []*node) *balancer {
 	first := rand.Intn(len(nodes))
-	return &rotation{nodes: nodes, position: first, drawPosition: first}
+	return &balancer{nodes: nodes, position: first, drawPosition: first}
 }
 
-// take gives the node for an attempt. Retries go round: late answers of a leader that is stopping must not pull them back.
-func (r *rotation) take(call call, failures int) *node {
+// take returns the node for an attempt. Retries ignore the known leader: late responses of a stopping leader must not
+// pull them back.
+func (r *balancer) take(call call, failures int) *node {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	switch {
@@ -41,8 +42,8 @@ func (r *rotation) take(call call, failures int) *node {
 	}
 }
 
-// next gives the next node that is not resting; if all are, the one that has rested longest.
-func (r *rotation) next(position *int) *node {
+// next returns the next node that is not resting; if all are, the one that has rested longest.
+func (r *balancer) next(position *int) *node {
 	now := time.Now()
 	chosen := *position
 	for offset := range r.nodes {
@@ -59,20 +60,20 @@ func (r *rotation) next(position *int) *node {
 	return r.nodes[chosen]
 }
 
-// close: calls under way end, and are not repeated.
-func (r *rotation) close() {
+// close: calls in flight end, and are not repeated.
+func (r *balancer) close() {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.closed = true
 }
 
-func (r *rotation) isClosed() bool {
+func (r *balancer) isClosed() bool {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	return r.closed
 }
 
-func (r *rotation) failed(node *node) {
+func (r *balancer) failed(node *node) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	node.restingUntil = time.Now().Add(restTime)
@@ -81,7 +82,7 @@ func (r *rotation) failed(node *node) {
 	}
 }
 
-func (r *rotation) succeeded(node *node, response any) {
+func (r *balancer) succeeded(node *node, response any) {
 	drawn, isDraw := response.(interface{ GetAtLeader() bool })
 	r.mutex.Lock()
 	defer r.mutex.Unlock()

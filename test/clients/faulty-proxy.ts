@@ -7,7 +7,7 @@ import { SequentialIDServiceService } from "../../src/generated/sequentialid/seq
 const HOST = "127.0.0.1";
 
 /**
- * What becomes of a call on its way. "lose": the node does it, and its answer is lost with the connection; "refuse": it is
+ * The fault that the proxy injects into a call. "lose": the node does it, and its answer is lost with the connection; "refuse": it is
  * sent back before the node sees it; "unknown": the same, as by a node that has no such call; "cut": its answer breaks off
  * with the connection; "hang": it goes nowhere, and nothing is heard.
  */
@@ -20,8 +20,8 @@ export interface Certificate {
   readonly key: string;
 }
 
-/** Between a client and the gRPC port of a node. */
-export interface Way {
+/** An HTTP/2 proxy between a client and a node's gRPC port. */
+export interface FaultyProxy {
   readonly address: string;
   /** How many calls have come. */
   asked(): number;
@@ -30,7 +30,7 @@ export interface Way {
   close(): Promise<void>;
 }
 
-export interface WayOptions {
+export interface ProxyOptions {
   /** For the first call, the second, ...; all others pass. */
   readonly faults?: readonly Fault[];
   /** For every call instead. */
@@ -44,7 +44,7 @@ export interface WayOptions {
   readonly mutual?: boolean;
 }
 
-export async function wayTo(node: string, options: WayOptions = {}): Promise<Way> {
+export async function faultyProxyTo(node: string, options: ProxyOptions = {}): Promise<FaultyProxy> {
   const { faults = [], always, streams, gathers = 0, tls, mutual } = options;
   const server =
     tls === undefined
@@ -64,7 +64,7 @@ export async function wayTo(node: string, options: WayOptions = {}): Promise<Way
     asked += 1;
     const body = isStream ? drawsCounted(stream, arrivals) : stream;
     if (!isStream) arrivals.add(1);
-    // A caller that hangs up, or whose connection is cut, is no error of this way's.
+    // A caller that hangs up, or whose connection is cut, is no error of this proxy's.
     stream.on("error", () => undefined);
     if (fault === "refuse") stream.close(http2.constants.NGHTTP2_REFUSED_STREAM);
     else if (fault === "unknown") stream.respond(UNIMPLEMENTED, { endStream: true });

@@ -1,4 +1,4 @@
-"""Which node is asked next."""
+"""Picks the node for each attempt."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ import threading
 import time
 from typing import Optional, Sequence
 
-#: How long a node that failed is passed over while others are at hand.
+#: How long a node that failed is skipped while others are available.
 REST_SECONDS = 1.0
 
 
-class Rotation:
-    """Spreads calls over the nodes in turn, and sends draws to the leader; a node that failed rests for a moment.
+class Balancer:
+    """Spreads calls round-robin, and sends draws to the leader. A node that failed is skipped for a moment.
 
     Threads may share it.
     """
@@ -21,14 +21,14 @@ class Rotation:
         self.addresses = tuple(addresses)
         self.has_reached_node = False
         self._resting_until = [0.0] * len(self.addresses)
-        #: Draws go round separately: between other calls they might never reach the leader.
+        #: Draws have their own position: interleaved with other calls, they might never reach the leader.
         self._positions = dict.fromkeys(("draws", "others"), random.randrange(len(self.addresses)))
-        #: According to its latest answer to a draw.
+        #: The node whose latest response to a draw said that it leads.
         self._leader: Optional[str] = None
         self._lock = threading.Lock()
 
     def take(self, *, is_draw: bool, is_retry: bool) -> str:
-        """Retries go round: late answers of a leader that is stopping must not pull them back."""
+        """Retries ignore the known leader: late responses of a stopping leader must not pull them back."""
         with self._lock:
             if is_draw and not is_retry and self._leader is not None:
                 return self._leader
