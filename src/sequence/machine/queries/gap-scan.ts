@@ -31,12 +31,10 @@ const ROWS_PER_SCAN = 100;
 const SAME_COUNTER_MAX = 50;
 const RUNS_PER_SLICE = 100;
 /** A page ends here even if it has no gap: its `next` goes on. */
-const STRETCHES_PER_PAGE = 50_000;
-/** Looking up a draw reads the journal, so it counts as this many stretches. */
-const LOOKUP_COST = 10;
+export const STRETCHES_PER_PAGE = 50_000;
 
 /** Slots that stand together and are the same; without a mark those of a run are issued, and those between runs skipped. */
-interface Stretch extends SlotRange {
+export interface Stretch extends SlotRange {
   readonly state: SlotState;
   readonly mark: SlotMark | undefined;
   /** Of skipped ones: what passed over them, where that is known. */
@@ -79,9 +77,9 @@ export class GapScan {
     const listsUnused = states.includes("released") && this.#declaresUnused(prefix);
     const wanted = listsUnused ? [...states, "skipped"] : states;
     let seen = 0;
-    for await (const series of this.#seriesOf(prefix, after)) {
+    for await (const series of this.seriesOf(prefix, after)) {
       const from = counterAfter(after, series);
-      for await (const stretch of this.#stretchesOf(series, from, steadyTime, wanted.includes("skipped"))) {
+      for await (const stretch of this.stretchesOf(series, from, steadyTime, wanted.includes("skipped"))) {
         const { period, scopeKey, epoch } = series;
         const place = { period, scopeKey, epoch, counter: stretch.first - 1 };
         if (gaps.length === limit || ++seen > STRETCHES_PER_PAGE) return { kind: "gaps", gaps, next: place };
@@ -91,62 +89,6 @@ export class GapScan {
       }
     }
     return { kind: "gaps", gaps, next: undefined };
-  }
-
-  /** Numbers that are still `issued`, one entry per draw. Imported numbers are left out: another system issued them. */
-  async unconfirmed({ prefix, after, limit, unconfirmed }: GapsQuery, steadyTime: number): Promise<GapsAnswer> {
-    const { since = 0, before = Number.POSITIVE_INFINITY } = unconfirmed ?? {};
-    const gaps: Gap[] = [];
-    let work = 0;
-    for await (const series of this.#seriesOf(prefix, after)) {
-      const { period, scopeKey, epoch } = series;
-      for await (const [first, gap] of this.#issuedByDraw(series, counterAfter(after, series), since, steadyTime)) {
-        const next = { period, scopeKey, epoch, counter: first - 1 };
-        if (gaps.length === limit || work > STRETCHES_PER_PAGE) return { kind: "gaps", gaps, next };
-        work += gap === undefined ? 1 : LOOKUP_COST;
-        const { kind, time = since } = gap?.draw ?? {};
-        if (gap !== undefined && kind !== "takenOver" && time >= since && time < before) gaps.push(gap);
-      }
-    }
-    return { kind: "gaps", gaps, next: undefined };
-  }
-
-  /** Yields each draw's issued numbers, and only the first counter of any other stretch, so that a page can end there. */
-  async *#issuedByDraw(
-    series: Series,
-    from: number,
-    since: number,
-    steadyTime: number,
-  ): AsyncGenerator<[number, Gap?]> {
-    for await (const stretch of this.#stretchesOf(series, from, steadyTime, false)) {
-      // A stretch is drawn in order, so one lookup passes over all that was drawn before a system began to confirm.
-      if (stretch.state !== "issued" || (since > 0 && (await this.#wasDrawnBefore(series, stretch, since)))) {
-        yield [stretch.first];
-        continue;
-      }
-      for (let first = stretch.first; first <= stretch.last; ) {
-        const gap = await this.#drawAt(series, { ...stretch, first });
-        yield [first, gap];
-        first = gap.last + stretch.step;
-      }
-    }
-  }
-
-  async #wasDrawnBefore(series: Series, { last, mark }: Stretch, time: number): Promise<boolean> {
-    const draw = mark === undefined ? (await this.#lifeOf(series, last))?.draw : undefined;
-    return draw?.kind === "drawn" && draw.time < time;
-  }
-
-  /** The slots at the start of a stretch that one command drew. */
-  async #drawAt(series: Series, { first, last: end, step, state }: Stretch): Promise<Gap> {
-    const { period, scopeKey, epoch } = series;
-    const life = await this.#lifeOf(series, first);
-    const range = life?.draw.ranges?.find((one) => one.first <= first && first <= one.last);
-    const last = Math.min(end, range?.last ?? first);
-    const render = life && this.#machine.history.renderers.renderer(life.definition, life.date, life.scope);
-    const numbers = render && { first: render(first), last: render(last) };
-    const slots = { period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
-    return { ...slots, numbers, draw: life?.draw, changes: life?.changes ?? [] };
   }
 
   async #gapOf(series: Series, { first, last, step, state, mark, passing }: Stretch): Promise<Gap> {
@@ -160,7 +102,7 @@ export class GapScan {
       changes: passing === undefined ? [] : [passing],
     };
     if (mark === undefined && !isDeclared) return unwritten;
-    const life = await (mark === undefined ? this.#importAfter(series, first) : this.#lifeOf(series, first));
+    const life = await (mark === undefined ? this.#importAfter(series, first) : this.lifeOf(series, first));
     if (life === undefined) return unwritten;
     const render = this.#machine.history.renderers.renderer(life.definition, life.date, life.scope);
     return {
@@ -176,14 +118,14 @@ export class GapScan {
     return sequence !== undefined && declaresUnused(sequence.definition);
   }
 
-  async #lifeOf({ prefix, period, scopeKey, epoch }: Series, counter: number): Promise<SlotLife | undefined> {
+  async lifeOf({ prefix, period, scopeKey, epoch }: Series, counter: number): Promise<SlotLife | undefined> {
     return (await this.#lives.of(prefix, { period, scopeKey, counter })).findLast((one) => one.epoch === epoch);
   }
 
   /** The imported number that ends a gap. Slots before the series' first number are no gap of a list. */
   async #importAfter(series: Series, skipped: number): Promise<SlotLife | undefined> {
     const [first, next] = [0, skipped].map((counter) => runFrom(this.#machine.tables, series, counter)?.first);
-    const life = next === undefined || next === first ? undefined : await this.#lifeOf(series, next);
+    const life = next === undefined || next === first ? undefined : await this.lifeOf(series, next);
     return life?.draw.kind === "takenOver" ? life : undefined;
   }
 
@@ -224,7 +166,7 @@ export class GapScan {
     for await (const one of prefixes) {
       if (after !== undefined && one < after.prefix) continue;
       const from = one === after?.prefix ? after : undefined;
-      for await (const series of this.#seriesOf(one, from)) {
+      for await (const series of this.seriesOf(one, from)) {
         if (from?.period !== series.period || from.scopeKey !== series.scopeKey) yield series;
       }
     }
@@ -236,7 +178,7 @@ export class GapScan {
     const problems = repeated.numbers.length === 0 ? [] : [repeatedText(repeated)];
     let first: number | undefined;
     let last = -1;
-    for await (const stretch of this.#stretchesOf(series, 0, steadyTime)) {
+    for await (const stretch of this.stretchesOf(series, 0, steadyTime)) {
       if (stretch.first <= last) problems.push(`${stretch.first} was handed out twice`);
       if (stretch.state !== "unreached") states[stretch.state] += sizeOf(stretch);
       first ??= stretch.first;
@@ -247,7 +189,7 @@ export class GapScan {
   }
 
   /** From the given one on, by their keys. */
-  async *#seriesOf(prefix: string, after: Pick<GapPlace, "period" | "scopeKey"> | undefined): AsyncGenerator<Series> {
+  async *seriesOf(prefix: string, after: Pick<GapPlace, "period" | "scopeKey"> | undefined): AsyncGenerator<Series> {
     const { tables } = this.#machine;
     // Frequently changed state only becomes rows when it is flushed.
     tables.flush();
@@ -262,7 +204,7 @@ export class GapScan {
   }
 
   /** @param withSkipped false: they are left out, which saves looking for what passed over them */
-  async *#stretchesOf(series: Series, from: number, steadyTime: number, withSkipped = true): AsyncGenerator<Stretch> {
+  async *stretchesOf(series: Series, from: number, steadyTime: number, withSkipped = true): AsyncGenerator<Stretch> {
     // A copy, since apply changes them meanwhile.
     const walk = { series, from, steadyTime, withSkipped, fills: [...this.#machine.tables.fills.of(series)] };
     const begin = this.#runBefore(series, from);
@@ -381,7 +323,7 @@ function repeatedText({ numbers, mayBeMore }: RepeatedNumbers): string {
 }
 
 /** Where a page begins in the series. */
-function counterAfter(after: GapPlace | undefined, { period, scopeKey, epoch }: Series): number {
+export function counterAfter(after: GapPlace | undefined, { period, scopeKey, epoch }: Series): number {
   return after?.period === period && after.scopeKey === scopeKey && after.epoch === epoch ? after.counter + 1 : 0;
 }
 

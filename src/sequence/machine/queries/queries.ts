@@ -49,6 +49,7 @@ import { GapScan } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
 import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
+import { UnconfirmedScan } from "./unconfirmed.js";
 
 /** A series as it stands now, for a status or a preview. */
 interface Standing {
@@ -174,7 +175,9 @@ export class SequenceQueries {
       case "periodReport":
         return this.#periods.report(sequence, query, pause);
       case "gaps":
-        return this.#survey(pause)[query.unconfirmed ? "unconfirmed" : "gaps"](query, this.#steadyTime(now));
+        return query.unconfirmed === undefined
+          ? this.#survey(pause).gaps(query, this.#steadyTime(now))
+          : new UnconfirmedScan(this.#survey(pause), this.#renderers).page(query, this.#steadyTime(now));
       case "counter":
         return this.#numberAt(sequence, query, { now, level, pause });
     }
