@@ -31,9 +31,9 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
       seed,
       count: LIVES_PER_SEED,
       shrinks: true,
-      onLife: ({ calls }) => {
+      onLife: ({ books }) => {
         total.lives++;
-        total.commands += calls.length;
+        total.commands += books.calls.length;
       },
     });
     if (failure === undefined) continue;

@@ -116,6 +116,7 @@ export class Books {
   /** The newest key of each lane, by caller and lane. */
   readonly lanes = new Map<string, { readonly turn: number; readonly key: string; readonly use: KeyUse }>();
   readonly tickets: Ticket[] = [];
+  readonly calls: Call[] = [];
   cluster = { isSeeded: false, autoCreate: true, retentionMs: DAY_MS, keysMax: 5_000_000, timeZone: "UTC" };
   keysStored = 0;
   /** The level of the first call, and of the newest. */

@@ -6,8 +6,8 @@ import fc from "fast-check";
 import type { Command, Draw, Provenance, ScopeValues } from "../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import * as build from "../world.js";
-import { type Books, findSeries } from "./books.js";
-import { DAY_MS, periodName } from "./calendar.js";
+import { type Books, type Call, findSeries } from "./books.js";
+import { DAY_MS, periodName, scopeName } from "./calendar.js";
 import { CHANGES, COUNTING, FAR_EAST_ZONE, FIELDS, type Fields, FORMATS, pick, rarely, recent } from "./values.js";
 
 /** What a step may look at to build its command. */
@@ -43,7 +43,13 @@ const SEQUENCE_STEPS = {
     const { count, contiguous } = fields;
     return build.draw("", { ...requestOf(fields, scene), count, contiguous, batch: isBatch || count !== 1 });
   }),
-  retry: kind(12, { back: recent }, ({ back }, _fields, { sent }) => newest(sent.filter(isRepeatable), back)),
+  retry: kind(8, { back: recent }, ({ back }, _fields, { sent }) => newest(sent.filter(isRepeatable), back)),
+  retryOfEnded: kind(7, { ended: pick(0, 0, 1, 2), back: pick(0, 0, 1) }, ({ ended, back }, _fields, { books }) => {
+    const end = newest(books.calls.filter(({ result }) => result.kind === "voided" || result.kind === "released"), ended);
+    const isAbout = ({ numbers, result }: Call) =>
+      !["voided", "released"].includes(result.kind) && numbers.some(({ counter }) => counter === end?.numbers[0]?.counter);
+    return newest(books.calls.filter(isAbout), back)?.command;
+  }),
   changedRetry: kind(
     12,
     {
@@ -103,39 +109,46 @@ const SEQUENCE_STEPS = {
     return number && { kind: "correctDate", ...number, fullNumber: "", documentDate, reason: "a typo" };
   }),
   import: kind(
-    10,
-    { back: recent, steps: fc.integer({ min: -6, max: 4 }), offset: rarely(0, 5, 1), isChained: rarely(false, true) },
-    ({ back, steps, offset, isChained }, fields, scene) => {
+    13,
+    {
+      back: recent,
+      steps: pick(-6, -3, -2, -1, -1, -1, 0, 0, 0, 1, 1, 2, 4),
+      isOffStep: pick(false, true),
+      isSameDate: pick(true, true, false),
+      isChained: rarely(false, true),
+    },
+    ({ back, steps, isOffStep, isSameDate, isChained }, fields, scene) => {
       const { idempotencyKey: _, ...request } = requestOf(fields, scene);
       const { settings, version, holdings } = scene.books.sequenceOrNew(request.prefix);
-      const anchor = newest(holdings, back)?.counter ?? settings.start + 3 * settings.step;
-      const first = Math.max(0, anchor + steps * settings.step + (settings.step > 1 ? offset : 0));
-      const isDateAssumed = fields.date === "";
-      const more = {
-        count: fields.count,
-        expectedVersion: version,
-        isDateAssumed,
-        ...(isChained && { behind: anchor }),
-      };
-      return build.takeOver("", first, { ...request, ...more });
+      const { counter = settings.start + 3 * settings.step, date = "" } = newest(holdings, back) ?? {};
+      const first = Math.max(0, counter + steps * settings.step + (isOffStep ? Math.floor(settings.step / 2) : 0));
+      return build.takeOver("", first, {
+        ...request,
+        ...{ count: fields.count, expectedVersion: version, isDateAssumed: fields.date === "" },
+        ...(isSameDate && { documentDate: date }),
+        ...(isChained && { behind: counter }),
+      });
     },
   ),
   reset: kind(
-    6,
+    8,
     {
-      by: pick(-9, -2, -1, 0, 1, 3, 5, 5, 15, 40),
-      force: rarely(false, true),
+      halfSteps: pick(-12, -4, -1, 0, 2, 3, 5, 6, 9, 20),
+      force: pick(false, false, true),
       isRestore: rarely(false, true),
       version,
     },
-    ({ by, force, isRestore, version }, fields, scene) => {
+    ({ halfSteps, force, isRestore, version }, fields, scene) => {
       const { prefix, provenance, scope, documentDate } = requestOf(fields, scene);
       const sequence = scene.books.sequenceOrNew(prefix);
       const period = fields.date === "" || fields.date === "1-02-30" ? "" : periodName(documentDate, sequence.settings);
-      const highest = Math.max(0, ...[...sequence.series.values()].map(({ current = 0 }) => current));
+      const { settings } = sequence;
+      const series = findSeries(sequence, period || periodName(scene.books.today(sequence), settings), scopeName(settings, scope));
+      const { current = settings.start } = series ?? {};
+      const distance = Math.trunc(halfSteps * settings.step / 2);
       const more = { provenance, scope, period, ...expectedVersion(version, sequence.version) };
-      if (isRestore) return build.reset(prefix, highest + Math.abs(by), { ...more, mayBeIssued: true });
-      return build.reset(prefix, Math.max(0, highest + by), { ...more, force });
+      if (isRestore) return build.reset(prefix, current + Math.abs(distance), { ...more, mayBeIssued: true });
+      return build.reset(prefix, Math.max(0, current + distance), { ...more, force });
     },
   ),
   configure: kind(5, { change: pick(...CHANGES), ifAbsent: rarely(false, true), version }, configureOf),
@@ -251,8 +264,7 @@ export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
     level: pick(...levels),
     definition: firstDefinition,
     skipped: fc.subarray([...Object.keys(STEPS).filter((name) => name !== "draw"), "wait"], { maxLength: 12 }),
-    // Removing steps is what makes a failure readable, and shrinking their fields as well would take minutes.
-    steps: fc.array(fc.noShrink(step), { maxLength: 160, size: "max" }),
+    steps: fc.array(step, { maxLength: 160, size: "max" }),
   });
 }
 

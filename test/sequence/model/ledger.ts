@@ -46,6 +46,7 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
 /** @throws Discrepancy if the result contradicts the manual or the earlier calls */
 export function judge(books: Books, call: Call): void {
   const { time, steadyTime, level } = call;
+  books.calls.push(call);
   books.firstLevel ??= level;
   Object.assign(books, { time, steadyTime, level });
   (JUDGES[call.command.kind] as (books: Books, call: Call) => void)(books, call);

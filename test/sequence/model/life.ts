@@ -1,11 +1,12 @@
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Command, type CommandResult, levelOf } from "../../../src/sequence/command.js";
 import { configure, World } from "../world.js";
-import { Books, type Call, insist, MANUAL_LEVEL } from "./books.js";
+import { Books, Discrepancy, insist, MANUAL_LEVEL } from "./books.js";
 import { type Life, type Scene, type Step, toCommand } from "./generator.js";
 import { judge } from "./ledger.js";
 import { describe, numbersIn } from "./observe.js";
 import { compareReads } from "./reads.js";
+import { compareReports } from "./reports.js";
 
 /** In the past, because reports decide by the real clock which reservations have expired. */
 const YEAR = 2020;
@@ -14,7 +15,6 @@ const YEAR = 2020;
 export class LifeRun {
   readonly world = new World();
   readonly books = new Books();
-  readonly calls: Call[] = [];
   /** A fault below MANUAL_LEVEL ended the life. Those levels can't be mended, since old logs must replay unchanged. */
   isAbandoned = false;
   readonly #sent: Command[] = [];
@@ -22,8 +22,8 @@ export class LifeRun {
   readonly #transcript: (() => string)[] = [];
   #entry: Command[] = [];
 
-  /** @throws Error with every call so far, if Folio and the ledger disagree or Folio throws */
-  async play({ level, definition, skipped, steps }: Life): Promise<void> {
+  /** @returns every call so far and what went wrong, if Folio and the ledger disagree or Folio throws */
+  async play({ level, definition, skipped, steps }: Life): Promise<string | undefined> {
     const { world, books } = this;
     world.time = Date.UTC(YEAR, 11, 31, 8);
     world.level = level;
@@ -35,11 +35,12 @@ export class LifeRun {
       await this.#take({ does: "raiseLevel" });
       this.#transcript.push(() => "final reads");
       await compareReads(world, books);
+      await compareReports(world, books);
+      return undefined;
     } catch (cause) {
       this.isAbandoned = world.level < MANUAL_LEVEL;
-      if (this.isAbandoned) return;
-      const lines = [...this.#transcript.map((line) => line()), `=> ${cause}`];
-      throw new Error(lines.join("\n"), { cause });
+      const problem = cause instanceof Discrepancy ? cause.message : String((cause as Error).stack);
+      return this.isAbandoned ? undefined : [...this.#transcript.map((line) => line()), `=> ${problem}`].join("\n");
     } finally {
       await world.state.close();
     }
@@ -80,7 +81,6 @@ export class LifeRun {
       const result = results[ordinal];
       insist(result !== undefined, "a command has no result");
       const call = { command, result, numbers: numbersIn(result), id: idOf(ordinal), time, steadyTime, level };
-      this.calls.push(call);
       judge(this.books, call);
     }
   }

@@ -6,13 +6,13 @@ import { playLives } from "./run.js";
 
 const LIVES = 120;
 
-/** What the lives did successfully: command kinds, the fields that they used, and the settings that they changed. */
+/** What the lives did successfully: the kinds of commands, and the settings that they changed. */
 const produced = new Set<string>();
 let abandoned = 0;
 
-function note({ calls, isAbandoned }: LifeRun): void {
+function note({ books, isAbandoned }: LifeRun): void {
   if (isAbandoned) abandoned++;
-  for (const { command, result } of calls) {
+  for (const { command, result } of books.calls) {
     if (result.kind === "refused") continue;
     produced.add(command.kind);
     if (command.kind === "configure") for (const name of Object.keys(command.change)) produced.add(name);
@@ -27,5 +27,5 @@ t.test("random lives of sequences agree with the ledger", async (t) => {
 
 t.test("the lives use every command and every setting", async (t) => {
   const missing = [...Object.keys(COMMANDS), ...SETTING_NAMES].filter((name) => !produced.has(name));
-  t.same(missing, [], "add what is missing to generator.ts");
+  t.same(missing, [], "add what is missing to generator.ts or values.ts");
 });

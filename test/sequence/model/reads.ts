@@ -3,7 +3,8 @@ import { ExportCheck } from "../../../src/admin/verify/export.js";
 import type { ExportAnswer, Query, QueryAnswer } from "../../../src/sequence/query.js";
 import type { Gap, GapPlace } from "../../../src/sequence/slot-query.js";
 import type { World } from "../world.js";
-import { type Books, expectSame, insist, MANUAL_LEVEL, type Sequence, type Series } from "./books.js";
+import { type Books, expectSame, findSeries, insist, MANUAL_LEVEL, type Sequence, type Series } from "./books.js";
+import { scopeName } from "./calendar.js";
 import { countersFrom, textsOf } from "./numbers.js";
 import { numbersIn } from "./observe.js";
 
@@ -15,6 +16,7 @@ export async function compareReads(world: World, books: Books): Promise<void> {
     await compareLookups(world, books, sequence);
     await compareDocuments(world, books, sequence);
     await compareSlots(world, books, sequence);
+    await compareStatus(world, books, sequence);
   }
 }
 
@@ -22,7 +24,7 @@ export function same(what: string, actual: unknown, expected: unknown): void {
   expectSame({ level: MANUAL_LEVEL }, what, actual, expected);
 }
 
-async function read<Kind extends QueryAnswer["kind"]>(world: World, query: Query & { readonly kind: Kind }) {
+export async function read<Kind extends QueryAnswer["kind"]>(world: World, query: Query & { readonly kind: Kind }) {
   const answer = await world.query(query);
   insist(answer.kind === query.kind, `${query.kind} answered ${answer.kind}`);
   return answer as Extract<QueryAnswer, { readonly kind: Kind }>;
@@ -52,6 +54,15 @@ async function compareDocuments(world: World, books: Books, { prefix }: Sequence
     const expected = books.document(prefix, documentRef)?.holdings ?? [];
     same(`numbers of the document ${documentRef}`, textsOf(drawn ? numbersIn(drawn) : []), textsOf(expected));
   }
+}
+
+async function compareStatus(world: World, books: Books, sequence: Sequence): Promise<void> {
+  const { prefix, settings, holdings } = sequence;
+  const scope = { site: "HQ", partition: "HQ", documentType: "HQ" };
+  const { period, released, reserved, totalGenerated } = await read(world, { kind: "status", prefix, scope });
+  const slots = [...(findSeries(sequence, period, scopeName(settings, scope))?.slots.values() ?? [])];
+  const count = (state: string) => slots.filter((holding) => books.stateOf(holding) === state).length;
+  same("status", [released, reserved, totalGenerated], [count("released"), count("reserved"), holdings.length]);
 }
 
 async function listGaps(world: World, prefix: string): Promise<Gap[]> {
@@ -116,18 +127,26 @@ function checkHoles({ slots, sequence, hasOldImports, current = 0 }: Series, ski
   }
 }
 
-/** The export verifies, leaves no number unaccounted for, and has a record for every draw. */
-async function compareExport(world: World, { prefix, holdings }: Sequence): Promise<void> {
+export async function exportLines(world: World, prefix: string): Promise<string[]> {
   const lines: string[] = [];
   for (let after: number | undefined = 0; after !== undefined; ) {
     const page: ExportAnswer = await read(world, { kind: "export", prefix, after, until: 0 });
     lines.push(...page.lines);
     after = page.next;
   }
-  const check = new ExportCheck([], false);
-  for (const line of lines) check.read(line);
-  const { faults, accounts } = check.end();
-  same("faults in the export", [...faults, ...accounts.flatMap(({ missing }) => missing)], []);
+  return lines;
+}
+
+/** The export and its second half verify and leave no number unaccounted for, and every draw has its record. */
+async function compareExport(world: World, { prefix, holdings }: Sequence): Promise<void> {
+  const lines = await exportLines(world, prefix);
+  const middle = lines.findIndex((line, place) => place >= lines.length / 2 && line.includes('"link"')) + 1;
+  for (const from of new Set([0, middle % lines.length])) {
+    const check = new ExportCheck([], from > 0);
+    for (const line of lines.slice(from)) check.read(line);
+    const { faults, accounts } = check.end();
+    same(`faults in the export from line ${from}`, [...faults, ...accounts.flatMap(({ missing }) => missing)], []);
+  }
   const records = new Map(lines.map((line) => JSON.parse(line)).map((record) => [record.message_id, record]));
   for (const drawId of new Set(holdings.map((holding) => holding.drawId))) {
     const { ranges = [], step = 1 } = records.get(drawId) ?? {};

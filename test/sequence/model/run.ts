@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { lives } from "./generator.js";
+import { type Life, lives } from "./generator.js";
 import { LifeRun } from "./life.js";
 
 /** Half of the lives start at an older level, which rises in the middle. */
@@ -17,17 +17,37 @@ export interface LivesOptions {
 
 /** Plays random lives. Returns the calls of the first that fails and what went wrong, or undefined if all hold. */
 export async function playLives({ seed, count, shrinks, onLife }: LivesOptions): Promise<string | undefined> {
-  let hasFailed = false;
+  let failure: Failure | undefined;
   const property = fc.asyncProperty(lives(LEVELS), async (life) => {
-    const run = new LifeRun();
-    await run.play(life).catch((error) => {
-      hasFailed = true;
-      throw error;
-    });
-    if (!hasFailed) onLife?.(run);
+    failure = await findFailure(life, onLife);
+    return failure === undefined;
   });
-  const outcome = await fc.check(property, { seed, numRuns: count, unbiased: true, endOnFailure: !shrinks });
-  if (!outcome.failed) return undefined;
-  const { errorInstance: error } = outcome;
-  return error instanceof Error ? error.message : String(error);
+  const outcome = await fc.check(property, { seed, numRuns: count, unbiased: true, endOnFailure: true });
+  if (failure === undefined) return outcome.failed ? String(outcome.errorInstance) : undefined;
+  return (shrinks ? await shrink(failure) : failure).text;
+}
+
+interface Failure {
+  readonly life: Life;
+  readonly text: string;
+}
+
+async function findFailure(life: Life, onLife?: LivesOptions["onLife"]): Promise<Failure | undefined> {
+  const run = new LifeRun();
+  const text = await run.play(life);
+  if (text !== undefined) return { life, text };
+  onLife?.(run);
+  return undefined;
+}
+
+/** Removes ever smaller chunks of steps while the life still fails. fast-check's own shrinking takes minutes on lives this long. */
+async function shrink(failure: Failure): Promise<Failure> {
+  let smallest = failure;
+  for (const size of [32, 16, 8, 4, 2, 1, 1]) {
+    for (let end = smallest.life.steps.length; end > 0; end -= size) {
+      const steps = smallest.life.steps.filter((_, place) => place < end - size || place >= end);
+      smallest = (await findFailure({ ...smallest.life, steps })) ?? smallest;
+    }
+  }
+  return smallest;
 }

@@ -32,6 +32,8 @@ export type Fields = {
 
 export const FORMATS: readonly DefinitionChange[] = [
   { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global" },
+  { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global" },
+  { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global" },
   { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global" },
   { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global" },
   { template: "{PREFIX}{YYYY}{MM}/{SEQ:2}", resetRule: "monthly" },
@@ -55,6 +57,7 @@ export const FAR_EAST_ZONE = {
 const each = <Name extends keyof DefinitionChange>(name: Name, ...values: DefinitionChange[Name][]) =>
   values.map((value): DefinitionChange => ({ [name]: value }));
 
+/** The settings that a life may start with. */
 export const COUNTING = [
   ...each("gapPolicy", "reuse", "reuse", "reuse", "keep"),
   ...each("step", 1, 2, 10, 10),
