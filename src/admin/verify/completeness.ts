@@ -51,10 +51,9 @@ export class NumberAccounts {
       kind === "reserved" ||
       (kind === "confirmed" && record["drawn"] === true)
     ) {
-      const reused = rangesOf(record["reused"]);
-      const fresh = rangesOf(record["ranges"]).filter(
-        (range) => !reused.some(({ first, last }) => first <= range.first && range.last <= last),
-      );
+      // Reused numbers lie below the fresh ones, and one range can join several reused pieces.
+      const highestReused = rangesOf(record["reused"]).at(-1)?.last ?? -1;
+      const fresh = rangesOf(record["ranges"]).filter(({ last }) => last > highestReused);
       for (const range of fresh) this.#draw(this.#seriesOf(record), range, Number(record["step"] ?? 1));
     }
   }
