@@ -237,7 +237,7 @@ function importNumbers(
   const series = state.series(prefix, place.period, place.scopeKey);
   invariant(series !== undefined, "a series exists from its first number on");
   for (const fill of fresh === undefined ? added : parts.skipped) {
-    addFill(state, series, fill, context);
+    addFill(state, series, fill, index);
     enterDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
     enterAudit(state, sequence, index);
   }

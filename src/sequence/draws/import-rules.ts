@@ -3,8 +3,17 @@ import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
-import { FILL_LEVEL, FILLS_MAX, hasRoomFor, isOfEpoch, PARTS_MAX, type Parts, splitIntoParts } from "../slots/fills.js";
-import { fillFrom, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
+import {
+  FILL_LEVEL,
+  FILLS_MAX,
+  findOffStep,
+  hasRoomFor,
+  isOfEpoch,
+  PARTS_MAX,
+  type Parts,
+  splitIntoParts,
+} from "../slots/fills.js";
+import { fillFrom, markOf, OFF_STEP_LEVEL, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
 import { parseFingerprint } from "../state/idempotency-record.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
@@ -186,7 +195,28 @@ export function orderProblem(
       return refused("CONFLICT", "first", detail);
     }
   }
-  return fillProblem(state, old, fills, level) ?? behindProblem(state, old, level);
+  const added = unreached === undefined ? skipped : [...skipped, unreached];
+  return (
+    offStepProblem(state, old, added, level) ??
+    fillProblem(state, old, fills, level) ??
+    behindProblem(state, old, level)
+  );
+}
+
+function offStepProblem(
+  state: SequenceState,
+  old: ImportRequest,
+  added: readonly SlotRange[],
+  level: number,
+): Refused | undefined {
+  if (level < OFF_STEP_LEVEL || old.found === undefined) return undefined;
+  for (const part of added) {
+    const counter = findOffStep(state, old.found, old.range, part);
+    if (counter === undefined) continue;
+    const detail = `${written(old, counter)} would lie between two numbers that are one step apart: import irregular numbers with a step of 1`;
+    return refused("CONFLICT", "first", detail);
+  }
+  return undefined;
 }
 
 function fillProblem(
@@ -208,7 +238,7 @@ function fillProblem(
     const detail = `${written(old, first)} may have been issued before ${given.prefix} was redefined or reset by force`;
     return refused("CONFLICT", "first", detail);
   }
-  if (hasRoomFor(state, found, fills, level)) return undefined;
+  if (hasRoomFor(state, found, fills)) return undefined;
   return refused("CONFLICT", "first", `imports can fill at most ${FILLS_MAX} separate ranges of one series`);
 }
 

@@ -1,8 +1,7 @@
-import type { CommandContext } from "../apply-context.js";
-import type { Series } from "../state/series.js";
+import type { NumberRange, Series } from "../state/series.js";
 import { placeFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { OFF_STEP_LEVEL, runFrom } from "./slots.js";
+import { runFrom, runOf } from "./slots.js";
 
 /** From this level on an import may fill skipped slots. */
 export const FILL_LEVEL = 6;
@@ -44,35 +43,55 @@ export function isOfEpoch(state: SequenceState, series: Series, counter: number,
   return counter >= start && state.fills.isSlotIndexed(series, start);
 }
 
-/**
- * Whether the fill extends the one before it. A run only grows at its end, because its marks are stored by their distance
- * from its first slot, and never across another run.
- */
-function extendsFill(state: SequenceState, series: Series, { first, step }: SlotRange, level: number): boolean {
-  const fills = state.fills.of(series);
-  const before = fills[placeFrom(fills, first) - 1];
-  if (before?.step !== step || before.last + step !== first) return false;
-  return level < OFF_STEP_LEVEL || (runFrom(state, series, before.last + 1)?.first ?? first) >= first;
+/** A run only grows at its end: its marks are stored by their distance from its first slot. */
+function continues(run: SlotRange | undefined, { first, step }: SlotRange): boolean {
+  return run?.step === step && run.last + step === first;
 }
 
 /** Whether the series stays within FILLS_MAX. Fills that extend a run take no room. */
-export function hasRoomFor(state: SequenceState, series: Series, fills: readonly SlotRange[], level: number): boolean {
-  const added = fills.filter((fill) => !extendsFill(state, series, fill, level));
-  return state.fills.of(series).length + added.length <= FILLS_MAX;
+export function hasRoomFor(state: SequenceState, series: Series, fills: readonly SlotRange[]): boolean {
+  const runs = state.fills.of(series);
+  const added = fills.filter((fill) => !continues(runs[placeFrom(runs, fill.first) - 1], fill));
+  return runs.length + added.length <= FILLS_MAX;
+}
+
+/**
+ * The number that would lie between two others that are one step apart, once a part of the list is imported. Runs, pools and
+ * reports store such neighbours as one range, which would hide it.
+ */
+export function findOffStep(
+  state: SequenceState,
+  series: Series,
+  list: NumberRange,
+  part: SlotRange,
+): number | undefined {
+  const { first, last, step } = part;
+  const has = (counter: number) =>
+    (counter >= list.first && counter <= list.last) || runOf(state, series, counter) !== undefined;
+  const inner = {
+    first: has(first - step) ? first - step + 1 : first,
+    last: has(last + step) ? last + step - 1 : last,
+  };
+  const run = runFrom(state, series, inner.first);
+  const enclosed = run && within(run, inner);
+  if (enclosed !== undefined) return enclosed.first;
+  const next = runFrom(state, series, last + 1);
+  const before = next && next.first - next.step;
+  return before !== undefined && before < first && runOf(state, series, before) !== undefined ? first : undefined;
 }
 
 /** Issues slots that no run has. The caller puts the series. */
-export function addFill(state: SequenceState, series: Series, fill: SlotRange, context: CommandContext): void {
+export function addFill(state: SequenceState, series: Series, fill: SlotRange, entry: number): void {
   const { first, last, step } = fill;
   const fills = state.fills.of(series);
   const place = placeFrom(fills, first);
   const before = fills[place - 1];
-  if (before !== undefined && extendsFill(state, series, fill, context.level)) fills[place - 1] = { ...before, last };
+  if (before !== undefined && continues(before, fill)) fills[place - 1] = { ...before, last };
   else fills.splice(place, 0, { first, last, step });
   series.hasFills = true;
   series.current = Math.max(series.current, last);
   series.guard = Math.max(series.guard, last);
   series.issued += sizeOf(fill);
   state.fills.put(series, fills);
-  state.fills.index(series, first, context.index);
+  state.fills.index(series, first, entry);
 }

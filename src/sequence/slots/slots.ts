@@ -21,7 +21,7 @@ type Runs = Pick<SequenceState, "sealedSegment"> & { readonly fills: Pick<Fills,
 
 /**
  * With a step above 1, a number can lie between two others that are one step apart. Below this level, fills and pool ranges
- * were joined across such a number and hid it.
+ * were joined across such a number and hid it. From it on, imports can't create such numbers, and existing ones are found.
  */
 export const OFF_STEP_LEVEL = 7;
 

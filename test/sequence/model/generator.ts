@@ -45,9 +45,13 @@ const SEQUENCE_STEPS = {
   }),
   retry: kind(8, { back: recent }, ({ back }, _fields, { sent }) => newest(sent.filter(isRepeatable), back)),
   retryOfEnded: kind(7, { ended: pick(0, 0, 1, 2), back: pick(0, 0, 1) }, ({ ended, back }, _fields, { books }) => {
-    const end = newest(books.calls.filter(({ result }) => result.kind === "voided" || result.kind === "released"), ended);
+    const end = newest(
+      books.calls.filter(({ result }) => result.kind === "voided" || result.kind === "released"),
+      ended,
+    );
     const isAbout = ({ numbers, result }: Call) =>
-      !["voided", "released"].includes(result.kind) && numbers.some(({ counter }) => counter === end?.numbers[0]?.counter);
+      !["voided", "released"].includes(result.kind) &&
+      numbers.some(({ counter }) => counter === end?.numbers[0]?.counter);
     return newest(books.calls.filter(isAbout), back)?.command;
   }),
   changedRetry: kind(
@@ -143,9 +147,13 @@ const SEQUENCE_STEPS = {
       const sequence = scene.books.sequenceOrNew(prefix);
       const period = fields.date === "" || fields.date === "1-02-30" ? "" : periodName(documentDate, sequence.settings);
       const { settings } = sequence;
-      const series = findSeries(sequence, period || periodName(scene.books.today(sequence), settings), scopeName(settings, scope));
+      const series = findSeries(
+        sequence,
+        period || periodName(scene.books.today(sequence), settings),
+        scopeName(settings, scope),
+      );
       const { current = settings.start } = series ?? {};
-      const distance = Math.trunc(halfSteps * settings.step / 2);
+      const distance = Math.trunc((halfSteps * settings.step) / 2);
       const more = { provenance, scope, period, ...expectedVersion(version, sequence.version) };
       if (isRestore) return build.reset(prefix, current + Math.abs(distance), { ...more, mayBeIssued: true });
       return build.reset(prefix, Math.max(0, current + distance), { ...more, force });

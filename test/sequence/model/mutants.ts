@@ -15,7 +15,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "joined-fills",
-    "fills are joined across a drawn number",
+    "imported numbers hide a drawn one between them",
     "slots/slots",
     "OFF_STEP_LEVEL = 7",
     "OFF_STEP_LEVEL = 99",

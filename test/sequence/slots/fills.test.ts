@@ -118,31 +118,46 @@ t.test("at the limit of filled ranges, only an import that adds a range is refus
   t.equal(world.number("A"), "A-100001");
 });
 
-for (const level of [6, 7]) {
-  t.test(`a drawn number between two that were imported at level ${level} keeps its document`, async (t) => {
-    const world = new World();
-    world.level = level;
-    world.configured("A", { ...PLAIN, start: 10, step: 10 });
-    world.reset("A", 15);
-    t.equal(world.number("A", { documentRef: "a" }), "A-25");
-    world.reset("A", 100);
-    for (const first of [20, 30]) t.match(world.apply(takeOver("A", first)), { repeated: false });
-    if (level === 6) t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "as it was decided then");
-    world.level = 7;
-    world.apply(voided("A", 30));
-    t.equal(world.number("A", { documentRef: "a" }), "A-25");
-    t.match(world.apply(voided("A", 25)), { kind: "voided" });
-    t.equal(world.number("A", { documentRef: "a" }), "A-110");
-    if (level === 6) return;
-    const validation = await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 });
-    t.same(validation.kind === "validation" && validation.series[0]?.problems, []);
-  });
+/** Step 10. The document a has A-25, and A-20 is imported. */
+function offStep(level: number): World {
+  const world = new World();
+  world.level = level;
+  world.configured("A", { ...PLAIN, start: 10, step: 10 });
+  world.reset("A", 15);
+  world.number("A", { documentRef: "a" });
+  world.reset("A", 100);
+  world.apply(takeOver("A", 20));
+  return world;
 }
+
+t.test("no import puts a number between two that are one step apart", async (t) => {
+  const world = offStep(7);
+  for (const command of [takeOver("A", 30), takeOver("A", 15), takeOver("A", 22, { count: 2 })]) {
+    t.match(world.refused(command), { code: "CONFLICT", detail: /would lie between two numbers/ });
+  }
+  t.match(world.apply(takeOver("A", 40)), { count: 1 });
+  t.equal(world.number("A", { documentRef: "a" }), "A-25");
+});
+
+t.test("a number that an import hid at level 6 keeps its document", async (t) => {
+  const world = offStep(6);
+  t.match(world.apply(takeOver("A", 30)), { repeated: false });
+  t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "as it was decided then");
+  world.level = 7;
+  world.apply(voided("A", 30));
+  t.equal(world.number("A", { documentRef: "a" }), "A-25");
+  t.match(world.apply(voided("A", 25)), { kind: "voided" });
+  t.equal(world.number("A", { documentRef: "a" }), "A-110");
+  const validation = await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 });
+  t.same(validation.kind === "validation" && validation.series[0]?.problems, []);
+});
 
 t.test("a released number between two others that are one step apart leaves them in the pool", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 10, step: 10, gapPolicy: "reuse" });
+  world.level = 6;
   for (const first of [10, 15, 20, 30]) world.apply(takeOver("A", first));
+  world.level = 7;
   for (const counter of [10, 20, 30, 15]) world.apply(release({ prefix: "A", counter }));
   t.same(
     [1, 2, 3, 4, 5].map(() => world.number("A")),

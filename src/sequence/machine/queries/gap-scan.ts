@@ -233,7 +233,10 @@ export class GapScan {
       if (fill === undefined || fill.first >= next.first) break;
       if (place % RUNS_PER_SLICE === 0) await this.#pause();
       yield* partsWithin(skipped, { first, last: fill.first - 1 });
-      yield* this.#inRun(series, fill, from, steadyTime);
+      // A fill from level 6 may span the next run (slots/slots.ts). Its rest follows that run.
+      for await (const stretch of this.#inRun(series, fill, first, steadyTime)) {
+        yield* partsWithin([stretch], { first, last: next.first - 1 });
+      }
       first = fill.last + 1;
     }
     yield* partsWithin(skipped, { first, last: next.first - 1 });
