@@ -5,21 +5,15 @@ import type { DrawStreamRpc, Rpc, StreamingRpc } from "./endpoint/rpc.js";
 import { EventFeed } from "./events/feed.js";
 import { ServingStatus } from "./grpc/health.js";
 import { addReflection } from "./grpc/reflection.js";
-import { RequestIds } from "./grpc/request-id.js";
-import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "./grpc/server.js";
-import { innerOptions, serverOptions } from "./grpc/server-options.js";
+import { type GrpcPortOptions, type GrpcServer, innerOptions, openGrpcPort, serverOptions } from "./grpc/server.js";
 import { olderDefinition, type PluginProtocol, sequentialIdDefinition } from "./grpc/service-definitions.js";
 import { streaming } from "./grpc/streaming.js";
-import { type UnaryEdge, unary } from "./grpc/unary.js";
+import { createGrpcContext, type GrpcHandlerOptions, type UnaryEdge, unary } from "./grpc/unary.js";
 import { sequenceRpcs } from "./grpc-service.js";
 import { olderRpcs } from "./legacy/counter-rpcs.js";
 import { drawStream } from "./numbers/draw-stream.js";
-import { RequestLog, type RequestLogOptions } from "./observability/request-log.js";
 
-export interface GrpcServerOptions
-  extends Omit<UnaryEdge, "requestIds" | "requestLog">,
-    RequestLogOptions,
-    Omit<GrpcPortOptions, "leaves" | "ends"> {
+export interface GrpcServerOptions extends GrpcHandlerOptions, Omit<GrpcPortOptions, "leaves" | "ends"> {
   readonly backend: Backend;
   readonly plugins: readonly PluginService[];
   readonly signer: CheckpointSigner;
@@ -34,7 +28,7 @@ export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
   const { backend } = options;
   const server = new Server(options.isBehindWorkers === true ? innerOptions : serverOptions);
   const serving = new ServingStatus(() => backend.cluster().ready);
-  const edge: UnaryEdge = { ...options, requestIds: new RequestIds(), requestLog: new RequestLog(options) };
+  const edge = createGrpcContext(options);
   const feed = new EventFeed(backend);
   const [leaving, closing] = [new AbortController(), new AbortController()];
   for (const [definition, rpcs] of services({ ...options, feed, leaving: leaving.signal }, closing.signal)) {

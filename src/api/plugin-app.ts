@@ -6,10 +6,9 @@ import type { CallerSecurity } from "../lib/tls/tls-server.js";
 import type { TrustedProxies } from "./auth/trusted-proxies.js";
 import type { RequestLog } from "./observability/request-log.js";
 import { documentation } from "./openapi/routes.js";
-import { listenEverywhere } from "./rest/listen.js";
+import { listenEverywhere, speakTls } from "./rest/listen.js";
 import { addressOf } from "./rest/request-context.js";
 import { endConnectionsOnClose } from "./rest/shutdown.js";
-import { speakTls } from "./rest/tls.js";
 import type { RestApp } from "./rest/types.js";
 
 /** What the HTTP ports of plugins have in common. */

@@ -4,9 +4,9 @@ import type { AuditValues } from "../../sequence/command-kind.js";
 import type { AuditRecord, EventRecord } from "../../sequence/query.js";
 import type { NumberRange } from "../../sequence/result.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { namedChange } from "../schema/field-names.js";
 import { snakeCase } from "../schema/problem.js";
 import { instant } from "../schema/responses.js";
+import { namedChange } from "../schema/setting-names.js";
 
 /** A record of the journal as the audit trail and the events show it. */
 

@@ -1,4 +1,5 @@
 import { hash, timingSafeEqual } from "node:crypto";
+import type { NamedKey } from "./caller-name.js";
 import type { Bearer, KnownTokens } from "./jwt.js";
 import { FixedWindowLimiter } from "./rate-limit.js";
 import { isRole, mayActAs, type Role } from "./roles.js";
@@ -33,11 +34,6 @@ export type Authorisation =
         readonly principal?: string;
       };
     };
-
-interface NamedKey {
-  readonly name: string;
-  readonly key: string;
-}
 
 /** The keys from the environment, with or without their caller's name. */
 export interface KeySettings {
@@ -224,7 +220,7 @@ export class ApiKeys {
     };
     if (!isDemoted || needed !== "administrator") return judged(authorisation, role, needed);
     const why = `the key of ${name} is held to sequences or sites, so it counts as an operator's`;
-    return { ok: false, refusal: { code: "FORBIDDEN", detail: why, principal: name } };
+    return refused("FORBIDDEN", why, name);
   }
 }
 
@@ -238,7 +234,7 @@ export function tokenIn(authorization: string | undefined): string | undefined {
 function judged(authorisation: Authorisation & { readonly ok: true }, role: Role, needed: Role): Authorisation {
   if (mayActAs(role, needed)) return authorisation;
   const detail = `this call needs the role ${needed}, and ${authorisation.principal} has the role ${role}`;
-  return { ok: false, refusal: { code: "FORBIDDEN", detail, principal: authorisation.principal } };
+  return refused("FORBIDDEN", detail, authorisation.principal);
 }
 
 function match(held: readonly HeldKey[], digest: Buffer): HeldKey | undefined {
@@ -278,6 +274,6 @@ function unknownKey(): Authorisation {
   return refused("UNAUTHENTICATED", "the key in X-API-Key is not known here");
 }
 
-function refused(code: "UNAUTHENTICATED" | "FORBIDDEN", detail: string): Authorisation {
-  return { ok: false, refusal: { code, detail } };
+function refused(code: "UNAUTHENTICATED" | "FORBIDDEN", detail: string, principal?: string): Authorisation {
+  return { ok: false, refusal: { code, detail, ...(principal !== undefined && { principal }) } };
 }

@@ -6,7 +6,6 @@ import type { EventsAnswer, EventsQuery } from "../../sequence/query.js";
 import { auditFilter, filterProperties } from "../audit/filter.js";
 import { numberedRecordOf, numberedRecordSchema } from "../audit/record-schema.js";
 import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
-import { whileAdmitted } from "../auth/stream-auth.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { untilClosed } from "../rest/disconnect.js";
@@ -163,4 +162,15 @@ async function firstEvents(
     if (page.records.length > 0 || !isPatient || count > 1) break;
   }
   return last;
+}
+
+/** Ends a stream as soon as the key or token that it started with is no longer valid. */
+async function* whileAdmitted<Page>(
+  pages: AsyncIterable<Page>,
+  isStillAuthorized: () => Promise<boolean>,
+): AsyncGenerator<Page, void, undefined> {
+  for await (const page of pages) {
+    if (!(await isStillAuthorized())) return;
+    yield page;
+  }
 }

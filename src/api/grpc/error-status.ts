@@ -1,29 +1,40 @@
+import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { Metadata, type StatusObject, status } from "@grpc/grpc-js";
 import type { StreamedFailure } from "../../generated/sequentialid/sequential_id.js";
 import type { Problem } from "../schema/problem.js";
-import { encodeRpcStatus } from "./rpc-status.js";
 
 /** Trailers must stay well below what HTTP/2 peers accept (8 KiB is usual); details may quote the caller. */
 const DETAIL_LENGTH_MAX = 1000;
 
-/** Converts a problem to a gRPC status, with ErrorInfo in `grpc-status-details-bin`. */
+/** Converts a problem to a gRPC status. Its trailer is a google.rpc.Status with an ErrorInfo and, if waiting helps, a RetryInfo. */
 export function statusOfProblem(problem: Problem, requestId: string): StatusObject {
-  const { status: code, message: details, field } = failureOf(problem);
-  const metadata = new Metadata();
-  metadata.set(
-    "grpc-status-details-bin",
-    encodeRpcStatus({
-      code,
-      message: details,
-      reason: problem.code,
-      metadata: {
-        ...(field === "" ? {} : { field }),
-        ...(requestId === "" ? {} : { request_id: requestId }),
-      },
-      retryAfterSeconds: problem.retryAfterSeconds,
-    }),
+  const { status: code, message, field, retryAfterSeconds } = failureOf(problem);
+  const entries = Object.entries({ field, request_id: requestId }).filter(([, value]) => value !== "");
+  const errorInfo = encode(
+    problem.code,
+    "folio",
+    entries.map((entry) => encode(...entry)),
   );
-  return { code, details, metadata };
+  const details = [encode("type.googleapis.com/google.rpc.ErrorInfo", errorInfo)];
+  // RetryInfo { Duration retry_delay = 1 }, Duration { int64 seconds = 1 }.
+  if (retryAfterSeconds > 0)
+    details.push(encode("type.googleapis.com/google.rpc.RetryInfo", encode(encode(retryAfterSeconds))));
+  const metadata = new Metadata();
+  metadata.set("grpc-status-details-bin", Buffer.from(encode(code, message, details)));
+  return { code, details: message, metadata };
+}
+
+/** Encodes a protobuf message whose fields are numbered from 1, in order. An array is a repeated field. */
+function encode(...fields: readonly (number | string | Uint8Array | readonly Uint8Array[])[]): Uint8Array {
+  const writer = new BinaryWriter();
+  for (const [index, field] of fields.entries()) {
+    for (const value of [field].flat()) {
+      if (typeof value === "number") writer.tag(index + 1, WireType.Varint).int64(value);
+      else
+        writer.tag(index + 1, WireType.LengthDelimited).bytes(typeof value === "string" ? Buffer.from(value) : value);
+    }
+  }
+  return writer.finish();
 }
 
 /** Converts a problem to the failure of one draw on a stream. */

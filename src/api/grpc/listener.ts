@@ -4,8 +4,20 @@ import type { ConnectionCap } from "../../lib/net/connection-limit.js";
 import { bindEverywhere, type Lookup } from "../../lib/net/listen-all.js";
 import type { IdleConnections } from "./idle-connections.js";
 
-/** A live session answers a ping every 30 seconds (server-options.ts). */
+/** A live session answers a ping every 30 seconds (server.ts). */
 const SILENT_MS_MAX = 120_000;
+
+interface ListenerOptions {
+  readonly take: (socket: Socket) => void;
+  /** undefined: no connection limit. */
+  readonly cap: ConnectionCap | undefined;
+  /** Lets the limit evict idle connections for new ones. */
+  readonly idle?: IdleConnections;
+  /** Resolves host names; undefined: the system's resolver. */
+  readonly lookup: Lookup | undefined;
+  /** How long a connection may send nothing at all. Default: two minutes. */
+  readonly silentMsMax?: number;
+}
 
 /**
  * Listens on every address of a host name and passes each connection to grpc-js (`createConnectionInjector`). grpc-js
@@ -17,26 +29,10 @@ export class Listener {
   readonly #sockets = new Map<Socket, number>();
   readonly #sweep: NodeJS.Timeout;
   #closed: Promise<unknown> | undefined;
-  readonly #take: (socket: Socket) => void;
-  readonly #cap: ConnectionCap | undefined;
-  readonly #idle: IdleConnections | undefined;
-  readonly #lookup: Lookup | undefined;
+  readonly #options: ListenerOptions;
 
-  constructor(options: {
-    readonly take: (socket: Socket) => void;
-    /** undefined: no connection limit. */
-    readonly cap: ConnectionCap | undefined;
-    /** Lets the limit evict idle connections for new ones. */
-    readonly idle?: IdleConnections;
-    /** Resolves host names; undefined: the system's resolver. */
-    readonly lookup: Lookup | undefined;
-    /** How long a connection may send nothing at all. Default: two minutes. */
-    readonly silentMsMax?: number;
-  }) {
-    this.#take = options.take;
-    this.#cap = options.cap;
-    this.#idle = options.idle;
-    this.#lookup = options.lookup;
+  constructor(options: ListenerOptions) {
+    this.#options = options;
     this.#sweep = setInterval(() => this.#breakSilent(), options.silentMsMax ?? SILENT_MS_MAX).unref();
   }
 
@@ -46,12 +42,8 @@ export class Listener {
    * @throws the system's own error
    */
   listen(host: string, port: number): Promise<number> {
-    return bindEverywhere({
-      host,
-      port,
-      lookup: this.#lookup,
-      bind: (address, wanted) => this.#listenAt({ host: address, port: wanted }),
-    });
+    const bind = (address: string, wanted: number) => this.#listenAt({ host: address, port: wanted });
+    return bindEverywhere({ host, port, lookup: this.#options.lookup, bind });
   }
 
   /** Stops accepting connections. @returns when the existing ones have closed */
@@ -78,7 +70,7 @@ export class Listener {
     }, limitMs);
     await closed;
     clearTimeout(breaking);
-    this.#cap?.close();
+    this.#options.cap?.close();
   }
 
   /**
@@ -94,13 +86,13 @@ export class Listener {
 
   async #listenAt(place: ListenOptions): Promise<number> {
     const server = createServer((socket) => {
-      if (this.#cap?.admits(socket, this.#idle?.follow(socket)) === false) return;
+      if (this.#options.cap?.admits(socket, this.#options.idle?.follow(socket)) === false) return;
       // A new connection may stay silent until the second check from now.
       this.#sockets.set(socket, -1);
       socket.once("close", () => this.#sockets.delete(socket));
-      this.#take(socket);
+      this.#options.take(socket);
     });
-    this.#cap?.watch(server);
+    this.#options.cap?.watch(server);
     server.listen(place);
     await once(server, "listening");
     this.#servers.push(server);

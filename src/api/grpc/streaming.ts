@@ -1,12 +1,12 @@
 import type { handleServerStreamingCall, ServerWritableStream, StatusObject } from "@grpc/grpc-js";
 import type { StreamingRpc } from "../endpoint/rpc.js";
 import { Problem } from "../schema/problem.js";
-import { admit, authorisationOf, bearerOf, requireAdmitted, requireOwn, textOf } from "./call-context.js";
+import { admit, authorisationOf, bearerOf, requireAdmitted, requireOwn } from "./call-context.js";
 import type { Malformed } from "./strict-decode.js";
-import { answered, fail, nameCall, shownName, type UnaryEdge, wellFormed } from "./unary.js";
+import { answered, assignRequestId, fail, shownName, startCall, type UnaryEdge, wellFormed } from "./unary.js";
 
 /** A client that reads nothing for this long is disconnected. */
-const STALLED_MS = 60_000;
+export const STALLED_MS = 60_000;
 
 /**
  * Wraps a server-streaming RPC as a grpc-js handler. The next response is produced only when the previous one has been
@@ -19,13 +19,11 @@ export function streaming<Request, Response>(
   edge: UnaryEdge,
 ): handleServerStreamingCall<Request | Malformed, Response> {
   const answer = async (call: ServerWritableStream<Request | Malformed, Response>): Promise<void> => {
-    const span = edge.requestLog.begin(shownName(name), textOf(call.metadata, "traceparent"));
-    const record = { rpc: shownName(name), edge, call, startedMs: performance.now(), span };
-    let requestId = "";
+    const record = startCall(shownName(name), rpc.access, call, edge);
     const reading = new AbortController();
     call.once("cancelled", () => reading.abort());
     try {
-      requestId = nameCall(call, edge.requestIds);
+      assignRequestId(record);
       const caller = admit(call, edge, rpc.access, await bearerOf(call, edge));
       const request = wellFormed(call.request);
       requireOwn(caller, request, rpc);
@@ -36,12 +34,11 @@ export function streaming<Request, Response>(
         await sent(call, response, reading.signal);
       }
       call.end();
-      answered({ ...record, requestId });
+      answered(record);
     } catch (error) {
       if (reading.signal.aborted) return;
-      requestId ||= edge.requestIds.made();
       const sendStatus = (status: StatusObject) => call.emit("error", status);
-      fail(sendStatus, error, { ...record, requestId });
+      fail(sendStatus, error, record);
     }
   };
   return (call) => {
@@ -68,7 +65,7 @@ function sent<Response>(
     };
     const gone = () => settle(() => reject(signal.reason));
     const tooLong = () =>
-      reject(new Problem("NOT_EXECUTED", `the caller took nothing for ${STALLED_MS / 1000} seconds`));
+      reject(new Problem("NOT_EXECUTED", `the client read nothing for ${STALLED_MS / 1000} seconds`));
     const stalled = setTimeout(() => settle(tooLong), STALLED_MS);
     signal.addEventListener("abort", gone);
     call.write(response, () => settle(resolve));

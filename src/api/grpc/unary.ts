@@ -5,27 +5,34 @@ import {
   type ServerUnaryCall,
   type ServerWritableStream,
   type StatusObject,
+  type sendUnaryData,
 } from "@grpc/grpc-js";
 import type { Logger } from "pino";
 import { InvariantViolation } from "../../lib/assert.js";
 import type { Bearer } from "../auth/jwt.js";
 import type { Role } from "../auth/roles.js";
 import type { Rpc } from "../endpoint/rpc.js";
-import type { RequestLog } from "../observability/request-log.js";
+import { RequestLog, type RequestLogOptions, requestIdGenerator } from "../observability/request-log.js";
 import type { CallSpan } from "../observability/spans.js";
 import type { Caller } from "../schema/caller.js";
-import { Problem, problemOf } from "../schema/problem.js";
+import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
+import { invalidField, Problem, problemOf } from "../schema/problem.js";
 import { addressOf, admit, bearerOf, type Gate, proposeOptionsOf, requireOwn, textOf } from "./call-context.js";
 import { statusOfProblem } from "./error-status.js";
-import type { RequestIds } from "./request-id.js";
 import { Malformed } from "./strict-decode.js";
 
 export interface UnaryEdge extends Gate {
   readonly logger: Logger;
   readonly requestLog: RequestLog;
-  readonly requestIds: RequestIds;
+  readonly newRequestId: () => string;
   /** Ends the process after an invariant was violated during a call. */
   readonly crash: (violation: InvariantViolation) => void;
+}
+
+export type GrpcHandlerOptions = Omit<UnaryEdge, "newRequestId" | "requestLog"> & RequestLogOptions;
+
+export function createGrpcContext(options: GrpcHandlerOptions): UnaryEdge {
+  return { ...options, newRequestId: requestIdGenerator(), requestLog: new RequestLog(options) };
 }
 
 const NO_CALLER: Omit<Caller, "requestId"> = { principal: "" };
@@ -45,35 +52,28 @@ export function unary<Request, Response>(
   edge: UnaryEdge,
 ): handleUnaryCall<Request | Malformed, Response> {
   const rpcName = shownName(name);
+  const role = rpc.access === "open" ? "reader" : rpc.access;
   const handle = (
-    ...[call, answer, bearer]: [...Parameters<handleUnaryCall<Request | Malformed, Response>>, Bearer?]
+    call: ServerUnaryCall<Request | Malformed, Response>,
+    answer: sendUnaryData<Response>,
+    bearer?: Bearer,
   ) => {
-    const startedMs = performance.now();
-    const span = edge.requestLog.begin(rpcName, textOf(call.metadata, "traceparent"));
-    const role = rpc.access === "open" ? "reader" : rpc.access;
-    const record: CallRecord = { rpc: rpcName, requestId: "", edge, call, startedMs, span, role };
-    let requestId = "";
+    const record = startCall(rpcName, role, call, edge);
     try {
-      requestId = nameCall(call, edge.requestIds);
-      const known = rpc.access === "open" ? NO_CALLER : admit(call, edge, rpc.access, bearer);
-      const { principal, earlierPrincipals, isAdministrator = false, keyId, isRestricted, readablePrefixes } = known;
-      const traceparent = record.span?.traceparent;
-      const held = { isRestricted, readablePrefixes };
-      const caller = { principal, earlierPrincipals, requestId, isAdministrator, keyId, ...held, traceparent };
+      assignRequestId(record);
+      const caller = callerOf(rpc.access === "open" ? NO_CALLER : admit(call, edge, role, bearer), record);
       const context = { caller, proposeOptions: proposeOptionsOf(call), isAborted: () => call.cancelled };
       const request = wellFormed(call.request);
-      requireOwn(known, request, rpc);
+      requireOwn(caller, request, rpc);
       rpc.run(request, context).then(
         (response) => {
           answer(null, response);
-          answered({ ...record, requestId });
+          answered(record);
         },
-        (error: unknown) => fail(answer, error, { ...record, requestId }),
+        (error: unknown) => fail(answer, error, record),
       );
     } catch (error) {
-      // The client's request id was invalid.
-      requestId ||= edge.requestIds.made();
-      fail(answer, error, { ...record, requestId });
+      fail(answer, error, record);
     }
   };
   return (call, answer) => {
@@ -88,16 +88,42 @@ export function shownName(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1);
 }
 
+/** Starts timing and tracing a call. */
+export function startCall(rpc: string, role: Role, call: AnyCall, edge: UnaryEdge, requestId = ""): CallRecord {
+  const span = edge.requestLog.isTracing ? edge.requestLog.begin(rpc, textOf(call.metadata, "traceparent")) : undefined;
+  return { rpc, role, requestId, edge, call, startedMs: performance.now(), span };
+}
+
 /**
- * Returns the call's request id. Only an id from the client is echoed, because sending initial metadata is expensive.
+ * Takes the client's x-request-id, or generates one. Only the client's is echoed, because initial metadata is expensive.
+ * @throws Problem VALIDATION_ERROR, after generating an id for the error
  */
-export function nameCall(call: AnyCall, requestIds: RequestIds): string {
-  const given = requestIds.given(call.metadata);
-  if (given === undefined) return requestIds.made();
+export function assignRequestId(record: CallRecord): void {
+  const [sent] = record.call.metadata.get("x-request-id");
+  if (typeof sent !== "string" || !REQUEST_ID.test(sent)) {
+    record.requestId = record.edge.newRequestId();
+    if (sent === undefined) return;
+    throw invalidField("x-request-id", REQUEST_ID_EXPECTED);
+  }
+  record.requestId = sent;
   const initial = new Metadata();
-  initial.set("x-request-id", given);
-  call.sendMetadata(initial);
-  return given;
+  initial.set("x-request-id", sent);
+  record.call.sendMetadata(initial);
+}
+
+export function callerOf(admitted: Omit<Caller, "requestId">, { requestId, span }: CallRecord): Caller {
+  const { principal, earlierPrincipals, isAdministrator = false, keyId, isRestricted, readablePrefixes } = admitted;
+  const traceparent = span?.traceparent;
+  return {
+    principal,
+    earlierPrincipals,
+    requestId,
+    isAdministrator,
+    keyId,
+    isRestricted,
+    readablePrefixes,
+    traceparent,
+  };
 }
 
 export function wellFormed<Request>(request: Request | Malformed): Request {
@@ -107,20 +133,17 @@ export function wellFormed<Request>(request: Request | Malformed): Request {
 
 export interface CallRecord {
   readonly rpc: string;
-  readonly requestId: string;
+  requestId: string;
   readonly edge: UnaryEdge;
   readonly call: AnyCall;
   readonly startedMs: number;
   readonly span: CallSpan | undefined;
-  /** The role that the call needs. Default: reader. */
-  readonly role?: Role;
+  /** The role that the call needs. */
+  readonly role: Role;
 }
 
 /** Records a finished call in the metrics and the log. */
-export function answered(
-  { rpc, requestId, edge, call, startedMs, span, role = "reader" }: CallRecord,
-  problem?: Problem,
-): void {
+export function answered({ rpc, requestId, edge, call, startedMs, span, role }: CallRecord, problem?: Problem): void {
   const seconds = (performance.now() - startedMs) / 1000;
   const status = problem === undefined ? "OK" : problem.grpcStatus;
   const described = () => ({ request_id: requestId, caller: addressOf(call, edge.proxies) });

@@ -9,7 +9,6 @@ import { messageHandler } from "../grpc/endpoint-rpc.js";
 import { healthMessage } from "../grpc/health.js";
 import { drawCommand } from "../numbers/draw.js";
 import { readStatus } from "../numbers/status.js";
-import { olderAuthorProperties } from "../schema/deprecated-fields.js";
 import {
   counterField,
   FULL_NUMBERS_MAX,
@@ -20,7 +19,7 @@ import {
   settingFields,
 } from "../schema/fields.js";
 import { snakeCase } from "../schema/problem.js";
-import { authorProperties } from "../schema/requests.js";
+import { authorProperties, olderAuthorProperties } from "../schema/requests.js";
 import { configureCommand, describeConfigured, findDefinition, notCreated } from "../sequences/configure.js";
 import { resetCounter } from "../sequences/reset.js";
 import { ZoneCache } from "../sequences/zone-transitions.js";

@@ -15,8 +15,6 @@ import { problemOf } from "../schema/problem.js";
 import { idempotencyHeaders } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { strayLog } from "../schema/unknown-fields.js";
-import { placedAs, withSites } from "./site-audit.js";
-import { SiteCalls, siteFigures } from "./site-call-metrics.js";
 import { ANSWER_EXAMPLES, drawExample, releaseExample } from "./site-examples.js";
 import { nothingBut, open } from "./site-fields.js";
 import { SiteNumbers } from "./site-numbers.js";
@@ -25,14 +23,16 @@ import { attempt, send, sendOlderError } from "./site-replies.js";
 import {
   type AnsweringNode,
   exactTime,
+  placedAs,
   plainTime,
   SITE_AUDIT_KINDS,
   SITES_SEQUENCE,
   STRATEGY,
   siteRecordsOf,
+  withSites,
 } from "./site-responses.js";
 import { type AskedSeries, type FoundSeries, seriesAskedFor } from "./site-series.js";
-import { SiteStatistics } from "./site-statistics.js";
+import { SiteCalls, SiteStatistics, siteFigures } from "./site-statistics.js";
 
 const GET_COUNT_MAX = 100;
 const GAPS_MAX = 10_000;

@@ -1,39 +1,50 @@
 import type { handleBidiStreamingCall, ServerDuplexStream } from "@grpc/grpc-js";
 import type {
   StreamedAnswer,
+  StreamedDraw,
   StreamNextRequest,
   StreamNextResponse,
 } from "../../generated/sequentialid/sequential_id.js";
 import { InvariantViolation } from "../../lib/assert.js";
+import { Batcher } from "../../lib/batcher.js";
 import type { Authorisation } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
-import type { CallContext, DrawStreamRpc } from "../endpoint/rpc.js";
+import { requestReader } from "../endpoint/messages.js";
+import type { DrawStreamRpc } from "../endpoint/rpc.js";
 import {
   admitAs,
   authorisationOf,
   bearerOf,
   proposeOptionsWithin,
   requireOwn,
-  textOf,
   timeLeftMs,
 } from "../grpc/call-context.js";
+import { failureOf } from "../grpc/error-status.js";
+import { STALLED_MS } from "../grpc/streaming.js";
 import type { Malformed } from "../grpc/strict-decode.js";
-import { answered, type CallRecord, fail, problemFor, type UnaryEdge, wellFormed } from "../grpc/unary.js";
+import {
+  answered,
+  type CallRecord,
+  callerOf,
+  fail,
+  problemFor,
+  startCall,
+  type UnaryEdge,
+  wellFormed,
+} from "../grpc/unary.js";
+import { counterField, requestIdField } from "../schema/fields.js";
 import { invalidField, Problem, problemOf } from "../schema/problem.js";
-import { StreamedDraws } from "./draw-stream-session.js";
 
 const NAME = "StreamNext";
 const ROLE = "drawer";
+/** Clients accept 4 MiB by default, which holds this many failures with long messages. */
 const DRAWS_PER_MESSAGE_MAX = 1000;
 /** Backpressure: with this many draws in flight, the stream stops reading. */
-const UNDER_WAY_MAX = 4096;
-/** A client that reads nothing for this long is disconnected. */
-const STALLED_MS = 60_000;
-/**
- * An aged connection is destroyed after a minute of grace (api/grpc/server-options.ts). Streams must end cleanly before
- * then.
- */
-const LIFE_MS = 45_000;
+const IN_FLIGHT_MAX = 4096;
+/** An aged connection is destroyed after a minute of grace (api/grpc/server.ts). Streams must end cleanly before then. */
+const LIFETIME_MS = 45_000;
+
+const readEnvelope = requestReader({ request_id: requestIdField, timeout_ms: counterField });
 
 type Call = ServerDuplexStream<StreamNextRequest | Malformed, StreamNextResponse>;
 
@@ -47,160 +58,152 @@ export function drawStream(
       const authorisation = authorisationOf(call, edge, rpc.access, bearer);
       // Normally each draw counts against the rate limit. A rejected stream has none, so it counts here.
       if (!authorisation.ok) admitAs(authorisation, call, edge);
-      new DrawStream(call, rpc, { edge, bearer, authorisation }).read();
+      new DrawStream({ call, rpc, edge, bearer }).read();
     } catch (error) {
-      breakOff(call, edge, error);
+      abort(call, edge, error);
     }
   };
   return (call) => {
     const bearer = bearerOf(call, edge);
     if (bearer === undefined) open(call);
-    else void bearer.then((known) => open(call, known));
+    else void bearer.then((verified) => open(call, verified));
   };
 }
 
-function breakOff(call: Call, edge: UnaryEdge, error: unknown): void {
-  const requestId = edge.requestIds.made();
-  const startedMs = performance.now();
-  const record: CallRecord = { rpc: NAME, requestId, edge, call, startedMs, span: undefined, role: ROLE };
-  fail((status) => call.emit("error", status), error, record);
+function abort(call: Call, edge: UnaryEdge, error: unknown): void {
+  fail((status) => call.emit("error", status), error, startCall(NAME, ROLE, call, edge, edge.newRequestId()));
 }
 
-interface Known {
+interface StreamOptions {
+  readonly call: Call;
+  readonly rpc: DrawStreamRpc;
   readonly edge: UnaryEdge;
   readonly bearer: Bearer | undefined;
-  readonly authorisation: Authorisation;
 }
 
+/** Runs each draw of a stream as its own GetNext, which doesn't wait for the others in its message. */
 class DrawStream {
-  readonly #call: Call;
-  readonly #rpc: DrawStreamRpc;
-  readonly #edge: UnaryEdge;
-  readonly #bearer: Bearer | undefined;
-  #authorisation: Authorisation;
-  readonly #draws: StreamedDraws<CallRecord>;
-  readonly #lifeEnds: NodeJS.Timeout;
-  readonly #nodeEnds = () => this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down: use another one."));
-  readonly #callersLeave = () => this.#stop();
-  #stalls: NodeJS.Timeout | undefined;
+  readonly #options: StreamOptions;
+  /** Responses from the same log entry are sent together. */
+  readonly #responses = new Batcher<StreamedAnswer>((responses) => this.#send(responses));
+  readonly #lifetime = setTimeout(() => this.#stop(), LIFETIME_MS);
+  readonly #onClosing = () => this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down: use another one."));
+  readonly #onLeaving = () => this.#stop();
+  /** Draws that have started and whose response hasn't been sent. */
+  #inFlight = 0;
+  /** Runs while the client isn't reading. */
+  #stallTimer: NodeJS.Timeout | undefined;
   /** Set once the stream stops reading; `problem` is the error for the caller. */
   #end: { readonly problem: Problem | undefined } | undefined;
 
-  constructor(call: Call, rpc: DrawStreamRpc, { edge, bearer, authorisation }: Known) {
-    this.#call = call;
-    this.#rpc = rpc;
-    this.#edge = edge;
-    this.#bearer = bearer;
-    this.#authorisation = authorisation;
-    this.#lifeEnds = setTimeout(() => this.#stop(), LIFE_MS);
-    this.#draws = new StreamedDraws({
-      draw: (request, context) => {
-        requireOwn(context.caller, request, { access: rpc.access });
-        return rpc.runEach(request, context);
-      },
-      begun: (requestId) => this.#begun(requestId),
-      contextOf: (draw, timeoutMs) => this.#contextOf(draw, timeoutMs),
-      drawn: (draw) => answered(draw),
-      failed: (draw, error) => this.#failed(draw, error),
-      send: (answers) => this.#send(answers),
-    });
+  constructor(options: StreamOptions) {
+    this.#options = options;
   }
 
   read(): void {
-    const { leaving, closing } = this.#rpc;
-    if (leaving.aborted) this.#callersLeave();
-    leaving.addEventListener("abort", this.#callersLeave);
-    if (closing.aborted) this.#nodeEnds();
-    closing.addEventListener("abort", this.#nodeEnds);
-    this.#call.once("cancelled", () => this.#forget());
-    this.#call.once("end", () => this.#stop());
-    this.#call.on("drain", () => {
-      clearTimeout(this.#stalls);
-      this.#stalls = undefined;
-      this.#goOn();
+    const { call, rpc } = this.#options;
+    if (rpc.leaving.aborted) this.#onLeaving();
+    rpc.leaving.addEventListener("abort", this.#onLeaving);
+    if (rpc.closing.aborted) this.#onClosing();
+    rpc.closing.addEventListener("abort", this.#onClosing);
+    call.once("cancelled", () => this.#cleanUp());
+    call.once("end", () => this.#stop());
+    call.on("drain", () => {
+      clearTimeout(this.#stallTimer);
+      this.#stallTimer = undefined;
+      this.#updateFlow();
     });
-    this.#call.on("data", (message: StreamNextRequest | Malformed) => this.#take(message));
+    call.on("data", (message: StreamNextRequest | Malformed) => this.#receive(message));
   }
 
-  #authorise(): Authorisation {
-    return authorisationOf(this.#call, this.#edge, this.#rpc.access, this.#bearer);
-  }
-
-  #take(message: StreamNextRequest | Malformed): void {
+  #receive(message: StreamNextRequest | Malformed): void {
     // Ignore messages that were buffered when the stream stopped reading.
     if (this.#end !== undefined) return;
+    const { call, rpc, edge, bearer } = this.#options;
     try {
       const { draws } = wellFormed(message);
       if (draws.length > DRAWS_PER_MESSAGE_MAX) throw invalidField("draws", `at most ${DRAWS_PER_MESSAGE_MAX}`);
       // The key may have been revoked since the last message.
-      this.#authorisation = this.#authorise();
-      for (const draw of draws) this.#draws.begin(draw);
-      this.#goOn();
+      const authorisation = authorisationOf(call, edge, rpc.access, bearer);
+      for (const draw of draws) this.#draw(draw, authorisation);
+      this.#updateFlow();
     } catch (error) {
       this.#stop(problemOf(error));
     }
   }
 
-  #begun(requestId: string): CallRecord {
-    const span = this.#edge.requestLog.begin(NAME, textOf(this.#call.metadata, "traceparent"));
-    const startedMs = performance.now();
-    return { rpc: NAME, requestId, edge: this.#edge, call: this.#call, startedMs, span, role: ROLE };
+  #draw(draw: StreamedDraw, authorisation: Authorisation): void {
+    const { call, rpc, edge } = this.#options;
+    const { requestId, request } = draw;
+    const record = startCall(NAME, ROLE, call, edge, requestId);
+    this.#inFlight += 1;
+    try {
+      const timeoutMs = readEnvelope(draw).timeout_ms || Number.POSITIVE_INFINITY;
+      if (request === undefined) throw invalidField("request", "a GetNextRequest");
+      const caller = callerOf(admitAs(authorisation, call, edge), record);
+      const proposeOptions = proposeOptionsWithin(Math.min(timeLeftMs(call), timeoutMs));
+      requireOwn(caller, request, rpc);
+      rpc.runEach(request, { caller, proposeOptions }).then(
+        (number) => {
+          this.#responses.push({ requestId, number, failure: undefined });
+          answered(record);
+        },
+        (error: unknown) => this.#fail(record, error),
+      );
+    } catch (error) {
+      this.#fail(record, error);
+    }
   }
 
-  #contextOf({ requestId, span }: CallRecord, timeoutMs: number): CallContext {
-    const known = admitAs(this.#authorisation, this.#call, this.#edge);
-    const { principal, earlierPrincipals, isAdministrator = false, keyId, readablePrefixes } = known;
-    const traceparent = span?.traceparent;
-    const caller = { principal, earlierPrincipals, requestId, isAdministrator, keyId, readablePrefixes, traceparent };
-    const leftMs = Math.min(timeLeftMs(this.#call), timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs);
-    return { caller, proposeOptions: proposeOptionsWithin(leftMs) };
-  }
-
-  #failed(record: CallRecord, error: unknown): Problem {
+  #fail(record: CallRecord, error: unknown): void {
     const problem = problemFor(error, record);
     answered(record, problem);
-    if (error instanceof InvariantViolation) this.#edge.crash(error);
-    return problem;
+    if (error instanceof InvariantViolation) record.edge.crash(error);
+    this.#responses.push({ requestId: record.requestId, number: undefined, failure: failureOf(problem) });
   }
 
-  #send(answers: StreamedAnswer[]): void {
-    if (this.#call.cancelled) return;
-    if (!this.#call.write({ answers })) {
-      this.#stalls ??= setTimeout(() => this.#callerStalls(), STALLED_MS);
+  #send(responses: readonly StreamedAnswer[]): void {
+    const { call } = this.#options;
+    if (call.cancelled) return;
+    for (let sent = 0; sent < responses.length; sent += DRAWS_PER_MESSAGE_MAX) {
+      if (call.write({ answers: responses.slice(sent, sent + DRAWS_PER_MESSAGE_MAX) })) continue;
+      this.#stallTimer ??= setTimeout(() => this.#onStall(), STALLED_MS);
     }
-    this.#goOn();
+    this.#inFlight -= responses.length;
+    this.#updateFlow();
   }
 
   /** Resumes or pauses reading, or ends the stream once it has stopped and nothing is in flight. */
-  #goOn(): void {
+  #updateFlow(): void {
+    const { call, edge } = this.#options;
     if (this.#end === undefined) {
-      if (this.#stalls !== undefined || this.#draws.underWay >= UNDER_WAY_MAX) this.#call.pause();
-      else this.#call.resume();
+      if (this.#stallTimer !== undefined || this.#inFlight >= IN_FLIGHT_MAX) call.pause();
+      else call.resume();
       return;
     }
-    if (this.#draws.underWay > 0) return;
-    this.#forget();
-    if (this.#end.problem === undefined) this.#call.end();
-    else breakOff(this.#call, this.#edge, this.#end.problem);
+    if (this.#inFlight > 0) return;
+    this.#cleanUp();
+    if (this.#end.problem === undefined) call.end();
+    else abort(call, edge, this.#end.problem);
   }
 
   #stop(problem?: Problem): void {
     if (this.#end !== undefined) return;
     this.#end = { problem };
-    this.#call.pause();
-    this.#goOn();
+    this.#options.call.pause();
+    this.#updateFlow();
   }
 
-  #callerStalls(): void {
-    this.#forget();
-    const sentence = `the caller took no answer for ${STALLED_MS / 1000} seconds`;
-    breakOff(this.#call, this.#edge, new Problem("OUTCOME_UNKNOWN", sentence));
+  #onStall(): void {
+    this.#cleanUp();
+    const { call, edge } = this.#options;
+    abort(call, edge, new Problem("OUTCOME_UNKNOWN", `the client read no response for ${STALLED_MS / 1000} seconds`));
   }
 
-  #forget(): void {
-    clearTimeout(this.#lifeEnds);
-    clearTimeout(this.#stalls);
-    this.#rpc.leaving.removeEventListener("abort", this.#callersLeave);
-    this.#rpc.closing.removeEventListener("abort", this.#nodeEnds);
+  #cleanUp(): void {
+    clearTimeout(this.#lifetime);
+    clearTimeout(this.#stallTimer);
+    this.#options.rpc.leaving.removeEventListener("abort", this.#onLeaving);
+    this.#options.rpc.closing.removeEventListener("abort", this.#onClosing);
   }
 }

@@ -20,12 +20,12 @@ import { callerOf, idempotencyKeyOf, KEY_HEADER, proposeOptionsOf } from "../res
 import type { RestApp } from "../rest/types.js";
 import { isDay } from "../schema/calendar-day.js";
 import { type Caller, requestProvenance, requestScope } from "../schema/caller.js";
-import { restName } from "../schema/field-names.js";
 import { DAY_EXPECTED, FULL_NUMBERS_MAX, flagField, idempotencyKeyField, prefixField } from "../schema/fields.js";
 import { prefixAgain, prefixOf, prefixParams } from "../schema/path-prefix.js";
 import { invalidField, snakeCase } from "../schema/problem.js";
 import { idempotencyHeaders, noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
+import { restName } from "../schema/setting-names.js";
 import { answerOfBatch, batchAnswer, batchProperties, drawnAnswer, drawProperties } from "./draw-schemas.js";
 
 /**

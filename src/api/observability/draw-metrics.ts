@@ -1,4 +1,5 @@
-import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { Gauge, Histogram, type Registry } from "prom-client";
+import { BufferedCounter, type Series } from "./buffered-counter.js";
 
 /** The outcome of a draw: the `status` label. */
 export type DrawStatus = "success" | "replayed" | "refused" | "not_executed" | "outcome_unknown" | "failed";
@@ -22,35 +23,35 @@ export const DURATION_BUCKETS_SECONDS: readonly number[] = [
 ];
 
 interface Children {
-  readonly counters: ReadonlyMap<DrawStatus, Counter.Internal>;
+  readonly counters: Readonly<Record<DrawStatus, Series>>;
   readonly duration: Histogram.Internal<"prefix">;
 }
 
-/** Counts draws. Labels are resolved once per prefix, so that a draw costs two array updates. */
+/** Counts draws. Labels are resolved once per prefix. */
 export class DrawMetrics {
-  readonly #generated: Counter<"prefix" | "status">;
+  readonly #generated: BufferedCounter;
   readonly #duration: Histogram<"prefix">;
-  readonly #waiting: Gauge;
   readonly #labelled = new Map<string, Children>();
   readonly #other: Children;
+  #waiting = 0;
 
   constructor(registry: Registry) {
-    this.#generated = new Counter({
+    this.#generated = new BufferedCounter(registry, {
       name: "sequential_ids_generated_total",
       help: "Numbers handed out (status success, replayed), and draws that gave none (other statuses).",
       labelNames: ["prefix", "status"],
-      registers: [registry],
     });
     this.#duration = new Histogram({
       name: "sequential_id_generation_duration_seconds",
-      help: "From the edge's call to its answer, whatever the outcome.",
+      help: "Time from proposing a draw to its result, whatever the outcome.",
       labelNames: ["prefix"],
       buckets: [...DURATION_BUCKETS_SECONDS],
       registers: [registry],
     });
-    this.#waiting = new Gauge({
+    const waiting = new Gauge({
       name: "draws_waiting",
-      help: "Draws that were called for at this node and have no answer yet.",
+      help: "Draws at this node that are waiting for their result.",
+      collect: (): void => waiting.set(this.#waiting),
       registers: [registry],
     });
     this.#other = this.#children(OTHER);
@@ -58,13 +59,13 @@ export class DrawMetrics {
 
   /** Counts a draw as waiting. Each call must be followed by a record of its outcome. */
   began(): void {
-    this.#waiting.inc();
+    this.#waiting += 1;
   }
 
   record(outcome: DrawOutcome): void {
-    this.#waiting.dec();
+    this.#waiting -= 1;
     const { counters, duration } = this.#childrenOf(outcome);
-    counters.get(outcome.status)?.inc(outcome.count);
+    counters[outcome.status].count += outcome.count;
     duration.observe(outcome.durationSeconds);
   }
 
@@ -78,9 +79,8 @@ export class DrawMetrics {
   }
 
   #children(prefix: string): Children {
-    const counters = new Map(STATUSES.map((status) => [status, this.#generated.labels(prefix, status)]));
-    // Start at 0, or the first failure wouldn't show as an increase.
-    for (const counter of counters.values()) counter.inc(0);
-    return { counters, duration: this.#duration.labels(prefix) };
+    // Every status starts at 0, or its first draw wouldn't show as an increase.
+    const series = STATUSES.map((status) => [status, this.#generated.series(prefix, status)]);
+    return { counters: Object.fromEntries(series), duration: this.#duration.labels(prefix) };
   }
 }

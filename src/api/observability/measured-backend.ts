@@ -1,14 +1,10 @@
 import { OperatingFailure } from "../../lib/errors.js";
+import type { Command, Draw } from "../../sequence/command.js";
+import type { Query } from "../../sequence/query.js";
+import type { CommandResult, Drawn } from "../../sequence/result.js";
 import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../backend.js";
 import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
 import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
-
-// Derived from the port, because this folder doesn't import the domain.
-type Command = Parameters<Backend["propose"]>[0];
-type Draw = Extract<Command, { readonly kind: "draw" }>;
-type CommandResult = Awaited<ReturnType<Backend["propose"]>>;
-type Drawn = Extract<CommandResult, { readonly kind: "drawn" }>;
-type Query = Parameters<Backend["query"]>[0];
 
 /** A Backend that counts and times the draws that pass through it, for REST and gRPC alike. */
 export class MeasuredBackend implements Backend {
@@ -96,15 +92,8 @@ function outcomeOf(command: Draw, result: CommandResult, durationSeconds: number
 }
 
 function statusOfFailure(error: unknown): DrawStatus {
-  if (!(error instanceof OperatingFailure)) return "failed";
-  switch (error.code) {
-    case "NOT_EXECUTED":
-      return "not_executed";
-    case "OUTCOME_UNKNOWN":
-      return "outcome_unknown";
-    case "INTERNAL_ERROR":
-      return "failed";
-  }
+  if (!(error instanceof OperatingFailure) || error.code === "INTERNAL_ERROR") return "failed";
+  return error.code === "NOT_EXECUTED" ? "not_executed" : "outcome_unknown";
 }
 
 function secondsSince(startedMs: number): number {

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import type { Logger } from "pino";
 import type { Role } from "../auth/roles.js";
 import type { Problem } from "../schema/problem.js";
@@ -77,6 +78,10 @@ export class RequestLog {
     }
   }
 
+  get isTracing(): boolean {
+    return this.#tracing !== undefined;
+  }
+
   /** @param traceparent as the caller sent it */
   begin(name: string, traceparent: string | undefined): CallSpan | undefined {
     return this.#tracing?.begin(name, traceparent);
@@ -108,4 +113,11 @@ export class RequestLog {
     const why = problem === undefined ? {} : { code: problem };
     this.#write({ ...describe(), edge, method, ...where, status, ...why, ms: Math.round(seconds * 1e6) / 1e3 });
   }
+}
+
+/** Returns a generator of ids for requests that bring none: a random prefix and a counter, which is cheap. */
+export function requestIdGenerator(): () => string {
+  const prefix = randomBytes(6).toString("hex");
+  let count = 0;
+  return () => `${prefix}-${(++count).toString(36)}`;
 }

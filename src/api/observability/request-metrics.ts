@@ -1,4 +1,5 @@
-import { Counter, Histogram, type Registry } from "prom-client";
+import { Histogram, type Registry } from "prom-client";
+import { BufferedCounter, type Series } from "./buffered-counter.js";
 import { DURATION_BUCKETS_SECONDS } from "./draw-metrics.js";
 
 /** A finished REST or gRPC request. */
@@ -15,83 +16,62 @@ export interface AnsweredCall {
   readonly seconds: number;
 }
 
-interface Children {
+interface RouteMetrics {
   readonly duration: Histogram.Internal<string>;
-  readonly byStatus: Map<string | number, Counter.Internal>;
+  readonly byStatus: Map<string | number, Series>;
 }
 
-/** Counts and times REST and gRPC requests. */
+/** Counts and times REST and gRPC requests. Labels are resolved once for each route and status. */
 export class RequestMetrics {
-  readonly #http: Counter<"method" | "route" | "status">;
-  readonly #httpDuration: Histogram<"method" | "route">;
-  readonly #grpc: Counter<"method" | "code">;
-  readonly #grpcDuration: Histogram<"method">;
-  readonly #refused: Counter<"edge" | "reason">;
-  readonly #known = new Map<string, Children>();
+  readonly #http: BufferedCounter;
+  readonly #httpDuration: Histogram;
+  readonly #grpc: BufferedCounter;
+  readonly #grpcDuration: Histogram;
+  readonly #refused: BufferedCounter;
+  /** By route, then by method. */
+  readonly #routes = new Map<string, Map<string, RouteMetrics>>();
 
   constructor(registry: Registry) {
-    const registers = [registry];
-    const timed = { help: "From the first byte of a call to the last of its answer.", registers };
-    const buckets = [...DURATION_BUCKETS_SECONDS];
-    this.#http = new Counter({
-      name: "http_requests_total",
-      help: "REST calls answered.",
-      labelNames: ["method", "route", "status"],
-      registers,
-    });
-    this.#httpDuration = new Histogram({
-      name: "http_request_duration_seconds",
-      labelNames: ["method", "route"],
-      buckets,
-      ...timed,
-    });
-    this.#grpc = new Counter({
-      name: "grpc_requests_total",
-      help: "gRPC calls answered.",
-      labelNames: ["method", "code"],
-      registers,
-    });
-    this.#grpcDuration = new Histogram({
-      name: "grpc_request_duration_seconds",
-      labelNames: ["method"],
-      buckets,
-      ...timed,
-    });
-    this.#refused = new Counter({
-      name: "requests_refused_total",
-      help: "REST and gRPC calls that were rejected or failed, by the code that the caller got.",
-      labelNames: ["edge", "reason"],
-      registers,
-    });
+    const counter = (name: string, labelNames: string[], help: string) =>
+      new BufferedCounter(registry, { name, labelNames, help });
+    const help = "Time from the first byte of a request to the last byte of its response.";
+    const histogram = (name: string, labelNames: string[]) =>
+      new Histogram({ name, labelNames, help, buckets: [...DURATION_BUCKETS_SECONDS], registers: [registry] });
+    this.#http = counter("http_requests_total", ["method", "route", "status"], "REST requests served.");
+    this.#httpDuration = histogram("http_request_duration_seconds", ["method", "route"]);
+    this.#grpc = counter("grpc_requests_total", ["method", "code"], "gRPC calls served.");
+    this.#grpcDuration = histogram("grpc_request_duration_seconds", ["method"]);
+    this.#refused = counter(
+      "requests_refused_total",
+      ["edge", "reason"],
+      "REST and gRPC calls that were rejected or failed, by the code that the caller got.",
+    );
     // Start at 0, or an alert on the increase would miss the first error.
-    for (const edge of ["rest", "grpc"]) this.#refused.labels(edge, "INTERNAL_ERROR").inc(0);
+    for (const edge of ["rest", "grpc"]) this.#refused.series(edge, "INTERNAL_ERROR");
   }
 
-  answered(call: AnsweredCall): void {
-    const { duration, byStatus } = this.#childrenOf(call);
-    duration.observe(call.seconds);
-    let counter = byStatus.get(call.status);
-    if (counter === undefined) {
-      counter = this.#counter(call);
-      byStatus.set(call.status, counter);
-    }
-    counter.inc();
-    if (call.problem !== undefined) this.#refused.inc({ edge: call.edge, reason: call.problem });
+  answered({ edge, method, route, status, problem, seconds }: AnsweredCall): void {
+    const methods = this.#routes.get(route) ?? remember(this.#routes, route, new Map());
+    const { duration, byStatus } =
+      methods.get(method) ?? remember(methods, method, this.#newRoute(edge, method, route));
+    const series =
+      byStatus.get(status) ?? remember(byStatus, status, this.#newSeries(edge, method, route, String(status)));
+    duration.observe(seconds);
+    series.count += 1;
+    if (problem !== undefined) this.#refused.series(edge, problem).count += 1;
   }
 
-  #childrenOf({ edge, method, route }: AnsweredCall): Children {
-    const name = `${edge} ${method} ${route}`;
-    const known = this.#known.get(name);
-    if (known !== undefined) return known;
+  #newRoute(edge: AnsweredCall["edge"], method: string, route: string): RouteMetrics {
     const duration = edge === "grpc" ? this.#grpcDuration.labels(method) : this.#httpDuration.labels(method, route);
-    const children = { duration, byStatus: new Map<string | number, Counter.Internal>() };
-    this.#known.set(name, children);
-    return children;
+    return { duration, byStatus: new Map() };
   }
 
-  #counter({ edge, method, route, status }: AnsweredCall): Counter.Internal {
-    return edge === "grpc"
-      ? this.#grpc.labels(method, String(status))
-      : this.#http.labels(method, route, String(status));
+  #newSeries(edge: AnsweredCall["edge"], method: string, route: string, status: string): Series {
+    return edge === "grpc" ? this.#grpc.series(method, status) : this.#http.series(method, route, status);
   }
+}
+
+function remember<Key, Value>(map: Map<Key, Value>, key: Key, value: NoInfer<Value>): Value {
+  map.set(key, value);
+  return value;
 }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { FastifyPluginAsync } from "fastify";
 import type { Backend } from "../backend.js";
-import { memberOrigins, type Scheme } from "./hooks/member-origins.js";
+import { memberOrigins, type Scheme } from "./hooks/cors.js";
 
 /** The build output of src/console. */
 const FILES = [

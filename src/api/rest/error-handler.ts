@@ -68,30 +68,18 @@ export function problemOfFastify(error: unknown, bodyBytesMax = BODY_LIMIT_BYTES
   if (!(error instanceof Error) || error instanceof Problem) return undefined;
   const { statusCode } = error as Partial<FastifyError>;
   if (statusCode === undefined || statusCode < 400 || statusCode > 499) return undefined;
-  const code = codeOfStatus(statusCode);
-  return new Problem(code, detailOf(error as FastifyError, bodyBytesMax));
+  return new Problem(CODES[statusCode] ?? "VALIDATION_ERROR", detailOf(error as FastifyError, bodyBytesMax));
 }
 
-function codeOfStatus(status: number): ProblemCode {
-  switch (status) {
-    case 401:
-      return "UNAUTHENTICATED";
-    case 403:
-      return "FORBIDDEN";
-    case 404:
-      return "NOT_FOUND";
-    case 408:
-      return "REQUEST_TIMEOUT";
-    case 413:
-      return "PAYLOAD_TOO_LARGE";
-    case 415:
-      return "UNSUPPORTED_MEDIA_TYPE";
-    case 429:
-      return "RATE_LIMIT_EXCEEDED";
-    default:
-      return "VALIDATION_ERROR";
-  }
-}
+const CODES: Readonly<Record<number, ProblemCode>> = {
+  401: "UNAUTHENTICATED",
+  403: "FORBIDDEN",
+  404: "NOT_FOUND",
+  408: "REQUEST_TIMEOUT",
+  413: "PAYLOAD_TOO_LARGE",
+  415: "UNSUPPORTED_MEDIA_TYPE",
+  429: "RATE_LIMIT_EXCEEDED",
+};
 
 function detailOf(error: FastifyError, bodyBytesMax: number): string {
   switch (error.code) {

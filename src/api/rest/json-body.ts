@@ -23,20 +23,33 @@ export function acceptJsonOnly(app: RestApp): void {
         return;
       }
       const text = body.toString("utf8");
-      void parse(request, text, (error, value) => {
-        if (error) {
-          done(problemOfText(text));
-          return;
-        }
-        const twice = repeatedMember(text);
-        if (twice === undefined) done(null, value);
-        else done(invalidField(shownName(twice), "there once"));
-      });
+      const check = (error: Error | null, value?: unknown) => {
+        if (error) return done(problemOfText(text));
+        const duplicate = repeatedMember(text);
+        return duplicate === undefined ? done(null, value) : done(invalidField(shownName(duplicate), "sent once"));
+      };
+      const value = parseHarmless(text);
+      if (value === undefined) void parse(request, text, check);
+      else check(null, value);
     };
     // Many clients send the type with every call. Routes that need a body reject its absence.
     if (body.length === 0) done(null, undefined);
     else whenDue(body.length, read);
   });
+}
+
+/**
+ * Skips fastify's parser, which is several times slower, for a text that can't poison a prototype: that takes the key
+ * `__proto__` or `prototype`, literally or with \u escapes.
+ * @returns undefined if fastify's parser must decide
+ */
+function parseHarmless(text: string): unknown {
+  if (text.includes("proto") || text.includes("\\u")) return undefined;
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
 }
 
 function problemOfText(text: string): Problem {

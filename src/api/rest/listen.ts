@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, Server } from "node:net";
 import type { ConnectionCap } from "../../lib/net/connection-limit.js";
 import { bindEverywhere, type Lookup } from "../../lib/net/listen-all.js";
+import { type CallerSecurity, secureServer } from "../../lib/tls/tls-server.js";
 import type { RestApp } from "./types.js";
 
 /**
@@ -52,4 +53,11 @@ function portOf(server: Server): number {
   const bound = server.address();
   if (bound === null || typeof bound === "string") throw new Error("a server that listens has an address with a port");
   return bound.port;
+}
+
+/** Enables TLS, if it is configured. Call it before the app listens. */
+export function speakTls(app: RestApp, tls: CallerSecurity | undefined): void {
+  if (tls === undefined) return;
+  const secure = secureServer(app.server, tls);
+  app.addHook("preClose", async () => secure.close());
 }

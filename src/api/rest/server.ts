@@ -1,18 +1,17 @@
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
-import { fastify } from "fastify";
+import { type FastifyRequest, fastify } from "fastify";
 import { ConnectionCap } from "../../lib/net/connection-limit.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
-import { RequestLog } from "../observability/request-log.js";
+import { RequestLog, requestIdGenerator } from "../observability/request-log.js";
+import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
+import { invalidField, type Problem } from "../schema/problem.js";
 import { answerClientError, answerProblems, BODY_LIMIT_BYTES, frameworkProblem } from "./error-handler.js";
 import { PARAMETER_LENGTH_MAX } from "./hooks/not-found.js";
-import { echoRequestId, requestIds } from "./hooks/request-id.js";
 import { acceptJsonOnly } from "./json-body.js";
-import { listenEverywhere } from "./listen.js";
-import { refuseBrokenQuery } from "./query-string.js";
+import { listenEverywhere, speakTls } from "./listen.js";
 import { addressOf } from "./request-context.js";
 import { answerWriter } from "./serializer.js";
 import { endConnectionsOnClose } from "./shutdown.js";
-import { speakTls } from "./tls.js";
 import type { RestApp, RestOptions } from "./types.js";
 import { requestValidator } from "./validator.js";
 
@@ -36,7 +35,7 @@ export type ServerOptions = Omit<
 
 /** Creates a fastify instance with the limits of a REST port. */
 export function openServer(options: ServerOptions): RestApp {
-  const nameRequest = requestIds();
+  const newRequestId = requestIdGenerator();
   const { proxies, keepAliveTimeoutMs } = options;
   const app: RestApp = fastify({
     // A child logger for each request is expensive. Errors go to the node's logger instead.
@@ -59,12 +58,13 @@ export function openServer(options: ServerOptions): RestApp {
     onProtoPoisoning: "error",
     onConstructorPoisoning: "error",
     requestIdHeader: false,
-    genReqId: nameRequest,
+    genReqId: ({ headers: { "x-request-id": id } }) =>
+      typeof id === "string" && REQUEST_ID.test(id) ? id : newRequestId(),
     frameworkErrors: frameworkProblem,
     clientErrorHandler: (error, socket) => {
       // Load balancers open connections in advance. One that has sent nothing yet gets the keep-alive timeout.
       if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && socket.bytesRead === 0) socket.setTimeout(keepAliveTimeoutMs);
-      else answerClientError(error, socket, nameRequest({ headers: {} }));
+      else answerClientError(error, socket, newRequestId());
     },
   }).withTypeProvider<TypeBoxTypeProvider>();
 
@@ -76,14 +76,31 @@ export function openServer(options: ServerOptions): RestApp {
 
 /** Adds request ids, error handling, the request log, TLS, listening and graceful shutdown. */
 export function answerInOrder(app: RestApp, options: ServerOptions): void {
-  app.addHook("onRequest", echoRequestId);
-  app.addHook("onRequest", refuseBrokenQuery);
+  app.addHook("onRequest", (request, reply, done) => {
+    reply.header("x-request-id", request.id);
+    done(checkRequestId(request) ?? checkQueryEncoding(request));
+  });
   answerProblems(app, options);
   reportAnswers(app, options);
   speakTls(app, options.isBehindWorkers === true ? undefined : options.tls);
   // Registered before the hook that waits for the remaining clients.
   listenEverywhere(app, connectionCap(options), options.lookup);
   endConnectionsOnClose(app, options.drainMs ?? DRAIN_MS);
+}
+
+function checkRequestId({ id, headers: { "x-request-id": sent = id } }: FastifyRequest): Problem | undefined {
+  return sent === id ? undefined : invalidField("X-Request-ID", REQUEST_ID_EXPECTED);
+}
+
+/** fastify passes on what it can't decode, so a client_id of "%ff" would be journalled literally. */
+function checkQueryEncoding({ url }: FastifyRequest): Problem | undefined {
+  const start = url.indexOf("?");
+  try {
+    if (start >= 0) decodeURIComponent(url.slice(start));
+    return undefined;
+  } catch {
+    return invalidField("", "sent to a URL whose query can be decoded");
+  }
 }
 
 function connectionCap({ connectionsMax, logger, isHandedOver }: ServerOptions): ConnectionCap | undefined {

@@ -48,7 +48,7 @@ export function refuseLostHeaders(app: RestApp): void {
     const lost = Object.entries(RELIED_ON).filter(([name]) => !takesHeader(route, name));
     if (lost.length === 0) return;
     const refuse = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
-      const [first] = lost.filter(([name]) => name in request.headers);
+      const first = lost.find(([name]) => name in request.headers);
       done(first === undefined ? undefined : invalidField(...first));
     };
     route.preValidation = [...[route.preValidation ?? []].flat(), refuse];

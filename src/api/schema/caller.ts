@@ -1,5 +1,5 @@
 import type { Provenance, ScopeValues } from "../../sequence/command.js";
-import { underOneName } from "./deprecated-fields.js";
+import { underOneName } from "./requests.js";
 
 /** The provenance and scope of commands. For every text, absent and empty mean the same. */
 

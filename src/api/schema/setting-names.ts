@@ -6,6 +6,7 @@ import {
   type SettingChange,
   type SettingName,
 } from "../../sequence/definition/definition.js";
+import { snakeCase } from "./problem.js";
 
 /** Settings that ConfigInfo has under other names. */
 const OTHERWISE_IN_GRPC = { template: "format", start: "initialValue", maximum: "maxValue" } as const;
@@ -37,4 +38,20 @@ export type ByRestName<Value extends Readonly<Record<SettingName, unknown>>> = {
 export function changeOf(body: Readonly<Partial<ByRestName<Required<SettingChange>>>>): SettingChange {
   const given = SETTING_NAMES.map((name) => [name, body[EDGE_NAMES[name].rest]]);
   return Object.fromEntries(given.filter(([, value]) => value !== undefined));
+}
+
+const SETTINGS: ReadonlyMap<string, { readonly rest: string }> = new Map(Object.entries(EDGE_NAMES));
+
+/** Translates a field of a command to its REST name. */
+export function restName(field: string): string {
+  return SETTINGS.get(field)?.rest ?? snakeCase(field);
+}
+
+/** Gives a journalled change REST's field names, and drops the expanded time zone table. */
+export function namedChange(change: Readonly<Record<string, unknown>>): Record<string, unknown> {
+  const named: Record<string, unknown> = {};
+  for (const [field, value] of Object.entries(change)) {
+    if (field !== "zoneTransitions") named[restName(field)] = value;
+  }
+  return named;
 }

@@ -17,13 +17,11 @@ import {
   requireWanted,
   versionTag,
 } from "../rest/etag.js";
-import { deprecated, olderAuthorProperties } from "../schema/deprecated-fields.js";
 import { definitionExample, settingsExample } from "../schema/examples.js";
-import { restName } from "../schema/field-names.js";
 import { flagField, prefixField, settingFields, versionField } from "../schema/fields.js";
 import { invalidField, Problem, snakeCase } from "../schema/problem.js";
-import { authorProperties, noExtraProperties } from "../schema/requests.js";
-import { changeOf, EDGE_NAMES } from "../schema/setting-names.js";
+import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
+import { changeOf, EDGE_NAMES, restName } from "../schema/setting-names.js";
 import { configInfoOf, definitionAnswer, definitionOf, settingProperties } from "./definition-schema.js";
 import { overlapField, requireOwnNumbers } from "./overlap-check.js";
 import { startHint } from "./start-hint.js";

@@ -3,7 +3,6 @@ import type { ResetDone } from "../../sequence/result.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { requestScope } from "../schema/caller.js";
-import { deprecated, olderAuthorProperties, underOneName } from "../schema/deprecated-fields.js";
 import {
   counterField,
   flagField,
@@ -14,7 +13,14 @@ import {
   versionField,
 } from "../schema/fields.js";
 import { invalidField, snakeCase } from "../schema/problem.js";
-import { authorProperties, noExtraProperties, scopeProperties } from "../schema/requests.js";
+import {
+  authorProperties,
+  deprecated,
+  noExtraProperties,
+  olderAuthorProperties,
+  scopeProperties,
+  underOneName,
+} from "../schema/requests.js";
 
 const series = { period: Type.Optional(periodField), ...scopeProperties };
 const request = {

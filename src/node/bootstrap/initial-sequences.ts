@@ -1,6 +1,6 @@
 import { provenance } from "../../api/schema/caller.js";
-import { restName } from "../../api/schema/field-names.js";
 import { Problem, problemOfRefusal } from "../../api/schema/problem.js";
+import { restName } from "../../api/schema/setting-names.js";
 import { configureCommand } from "../../api/sequences/configure.js";
 import { sharedSentence } from "../../api/sequences/overlap-check.js";
 import { ZoneCache } from "../../api/sequences/zone-transitions.js";

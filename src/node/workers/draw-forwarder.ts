@@ -2,9 +2,9 @@ import type { Backend, DrawBackend, ProposeOptions } from "../../api/backend.js"
 import type { AnsweredCall } from "../../api/observability/request-metrics.js";
 import { Problem } from "../../api/schema/problem.js";
 import { invariant } from "../../lib/assert.js";
+import { Batcher } from "../../lib/batcher.js";
 import type { CommandResult } from "../../sequence/result.js";
 import type { CarriedCredentials } from "./credentials.js";
-import { Outbox } from "./ipc-batcher.js";
 import type { CarriedAnswer, CarriedDraw, ToNode } from "./messages.js";
 
 interface Waiting {
@@ -17,13 +17,13 @@ export class DrawForwarder implements DrawBackend {
   /** Whether the node was the leader at its latest response. */
   isLeader = false;
   readonly #waiting = new Map<number, Waiting>();
-  readonly #outbox: Outbox<CarriedDraw | AnsweredCall>;
+  readonly #batcher: Batcher<CarriedDraw | AnsweredCall>;
   readonly #credentials: Pick<CarriedCredentials, "open">;
   #lastId = 0;
 
   constructor(credentials: Pick<CarriedCredentials, "open">, send: (message: ToNode) => void) {
     this.#credentials = credentials;
-    this.#outbox = new Outbox((items) => {
+    this.#batcher = new Batcher((items) => {
       const draws: CarriedDraw[] = [];
       const answered: AnsweredCall[] = [];
       for (const item of items) {
@@ -39,13 +39,13 @@ export class DrawForwarder implements DrawBackend {
     this.#lastId += 1;
     const id = this.#lastId;
     const credentials = this.#credentials.open(command.provenance.principal);
-    this.#outbox.push({ id, command, credentials, deadlineMs: options?.deadlineMs });
+    this.#batcher.push({ id, command, credentials, deadlineMs: options?.deadlineMs });
     return new Promise((resolve, reject) => this.#waiting.set(id, { resolve, reject }));
   }
 
   /** Reports a finished request, for the node's metrics. */
   answered(call: AnsweredCall): void {
-    this.#outbox.push(call);
+    this.#batcher.push(call);
   }
 
   take(answers: readonly CarriedAnswer[]): void {

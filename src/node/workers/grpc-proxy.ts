@@ -14,10 +14,8 @@ import {
   type StatusObject,
   type UntypedHandleCall,
 } from "@grpc/grpc-js";
+import { innerOptions } from "../../api/grpc/server.js";
 
-const MEBIBYTE = 1_048_576;
-/** The largest response that a node sends (api/grpc/server-options.ts). */
-const ANSWER_BYTES_MAX = 64 * MEBIBYTE;
 const REQUEST_ID = "x-request-id";
 
 type Call = ServerUnaryCall<Buffer, Buffer> | ServerWritableStream<Buffer, Buffer>;
@@ -31,7 +29,7 @@ export class GrpcRelay {
   /** @param path the node's Unix socket */
   constructor(path: string) {
     this.#client = new Client(`unix:${path}`, credentials.createInsecure(), {
-      "grpc.max_receive_message_length": ANSWER_BYTES_MAX,
+      "grpc.max_receive_message_length": innerOptions["grpc.max_send_message_length"],
     });
   }
 

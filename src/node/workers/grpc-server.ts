@@ -1,23 +1,17 @@
 import { Server, type UntypedHandleCall } from "@grpc/grpc-js";
 import { service as healthService } from "grpc-health-check";
-import type { CallerAccess } from "../../api/auth/api-keys.js";
 import type { DrawBackend } from "../../api/backend.js";
 import { addReflection } from "../../api/grpc/reflection.js";
-import { RequestIds } from "../../api/grpc/request-id.js";
-import { type GrpcPortOptions, type GrpcServer, openGrpcPort } from "../../api/grpc/server.js";
-import { serverOptions } from "../../api/grpc/server-options.js";
+import { type GrpcPortOptions, type GrpcServer, openGrpcPort, serverOptions } from "../../api/grpc/server.js";
 import { olderDefinition, type PluginProtocol, sequentialIdDefinition } from "../../api/grpc/service-definitions.js";
-import { type UnaryEdge, unary } from "../../api/grpc/unary.js";
+import { createGrpcContext, type GrpcHandlerOptions, unary } from "../../api/grpc/unary.js";
 import { drawRpcs } from "../../api/numbers/draw.js";
 import { drawStream } from "../../api/numbers/draw-stream.js";
-import { RequestLog, type RequestLogOptions } from "../../api/observability/request-log.js";
 import { GrpcRelay } from "./grpc-proxy.js";
 
 export interface WorkerGrpcOptions
-  extends Omit<UnaryEdge, "requestIds" | "requestLog" | "limiter">,
-    RequestLogOptions,
-    Omit<GrpcPortOptions, "begins" | "leaves" | "ends"> {
-  readonly access: CallerAccess;
+  extends Omit<GrpcHandlerOptions, "limiter">,
+    Omit<GrpcPortOptions, "leaves" | "ends"> {
   readonly draws: DrawBackend;
   readonly plugins: readonly PluginProtocol[];
   /** The Unix socket on which the node serves everything except draws. */
@@ -27,8 +21,7 @@ export interface WorkerGrpcOptions
 /** A worker's gRPC server. It serves draws with the same code as the node, and proxies all other calls. */
 export function buildWorkerGrpcServer(options: WorkerGrpcOptions): GrpcServer {
   const server = new Server(serverOptions);
-  const requestIds = new RequestIds();
-  const edge: UnaryEdge = { ...options, limiter: undefined, requestIds, requestLog: new RequestLog(options) };
+  const edge = createGrpcContext({ ...options, limiter: undefined });
   const [leaving, closing] = [new AbortController(), new AbortController()];
   const relay = new GrpcRelay(options.innerPath);
   const { getNext, getNextBatch } = drawRpcs(options.draws);

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import type { RequestMetrics } from "../../api/observability/request-metrics.js";
+import { Batcher } from "../../lib/batcher.js";
 import { ListenFailure } from "../../lib/errors.js";
 import { Interrupted } from "../join/join.js";
 import type { Admission } from "./admission.js";
-import { Outbox } from "./ipc-batcher.js";
 import { type CarriedAnswer, type InnerPorts, type ToNode, type ToWorker, WORKER_MARKER } from "./messages.js";
 
 /** A worker that exited is restarted after this delay. */
@@ -114,7 +114,7 @@ export class WorkerPool {
   async #begin(): Promise<void> {
     const worker = cluster.fork({ [WORKER_MARKER]: "1" });
     this.#starting.add(worker);
-    const answers = new Outbox<CarriedAnswer>((items) => post(worker, { kind: "answers", answers: items }));
+    const answers = new Batcher<CarriedAnswer>((items) => post(worker, { kind: "answers", answers: items }));
     await new Promise<void>((resolve, reject) => {
       const end = (ending: Ending): void => {
         const isEarly = this.#starting.delete(worker);
@@ -146,7 +146,7 @@ export class WorkerPool {
   #take(
     message: Exclude<ToNode, { readonly kind: "listens" | "fails" }>,
     worker: Worker,
-    answers: Outbox<CarriedAnswer>,
+    answers: Batcher<CarriedAnswer>,
   ): void {
     const { nodeId, admission, requestMetrics, writeLine } = this.#options;
     switch (message.kind) {

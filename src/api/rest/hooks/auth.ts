@@ -1,5 +1,5 @@
 import rateLimit, { type FastifyRateLimitStoreCtor } from "@fastify/rate-limit";
-import type { FastifyContextConfig, FastifyReply, FastifyRequest, onRequestHookHandler } from "fastify";
+import type { FastifyContextConfig, FastifyRequest, onRequestHookHandler } from "fastify";
 import { ANONYMOUS, type Authorisation, type CallerAccess, tokenIn } from "../../auth/api-keys.js";
 import type { RateLimiter } from "../../auth/rate-limit.js";
 import { budgetKey } from "../../auth/rate-limit-key.js";
@@ -31,8 +31,9 @@ export async function controlAccess(
   };
   app.decorateRequest("isStillAuthorized", async function (this: FastifyRequest) {
     await readToken(this);
-    const authorisation = authorise(access, this.routeOptions.config.access ?? "reader", this);
-    return authorisation.ok && problemOfHeld(this, authorisation) === undefined;
+    const { config } = this.routeOptions;
+    const authorisation = authorise(access, config, this);
+    return authorisation.ok && problemOfHeld(config, this, authorisation) === undefined;
   });
   if (tokens !== undefined) {
     // Verifying a token is asynchronous, so it runs before the routes' own synchronous hooks.
@@ -41,15 +42,15 @@ export async function controlAccess(
   if (limiter !== undefined) await limitRates(app, { access, limiter, proxies });
   // After the limiter's own onRoute hook, whose handler therefore runs first.
   app.addHook("onRoute", (route) => {
-    const needed = route.config?.access;
+    const { config } = route;
     // A route without an access rule would be open to any caller.
-    if (needed === undefined) throw new Error(`${route.method} ${route.url} does not say who may call it`);
-    const guard = enforce(access, needed);
+    if (config?.access === undefined) throw new Error(`${route.method} ${route.url} does not say who may call it`);
+    const guard = enforce(access, config);
     const before = [route.preValidation ?? []].flat();
     // Client credentials may come in the body.
-    if (route.config?.takesClientCredentials === true) before.push(guard);
+    if (config.takesClientCredentials === true) before.push(guard);
     else route.onRequest = [...[route.onRequest ?? []].flat(), guard];
-    if (route.config?.takesTicket === true) {
+    if (config.takesTicket === true) {
       // Runs first, so that the ticket's credentials are checked as if they had been sent as headers.
       const readTicket = async (request: FastifyRequest) => {
         if (await openTicket(request, tickets)) await readToken(request);
@@ -57,7 +58,7 @@ export async function controlAccess(
       route.onRequest = [readTicket, ...[route.onRequest ?? []].flat()];
     }
     // Runs after parsing, because the body may name the sequence.
-    route.preValidation = [...before, refuseHeld];
+    route.preValidation = [...before, (request, _reply, done) => done(problemOfHeld(config, request, request))];
   });
 }
 
@@ -74,32 +75,26 @@ async function openTicket({ query, headers }: FastifyRequest, tickets: RestOptio
   return true;
 }
 
-function enforce(access: CallerAccess, needed: Role): onRequestHookHandler {
-  return (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void) => {
-    const authorisation = authorise(access, needed, request);
-    if (authorisation.ok) {
-      const waitsMs = access.waits(authorisation);
-      if (waitsMs !== undefined) return done(ownBudgetSpent(authorisation, waitsMs));
-      request.principal = authorisation.principal;
-      request.earlierPrincipals = authorisation.earlierPrincipals;
-      request.isAdministrator = authorisation.isAdministrator === true;
-      request.keyId = authorisation.keyId;
-      request.isRestricted = authorisation.isRestricted === true;
-      request.readablePrefixes = authorisation.readablePrefixes;
-      done();
-    } else {
-      done(refusedCall(authorisation));
-    }
+function enforce(access: CallerAccess, config: FastifyContextConfig): onRequestHookHandler {
+  return (request, _reply, done) => {
+    const authorisation = authorise(access, config, request);
+    if (!authorisation.ok) return done(refusedCall(authorisation));
+    const waitsMs = access.waits(authorisation);
+    if (waitsMs !== undefined) return done(ownBudgetSpent(authorisation, waitsMs));
+    request.principal = authorisation.principal;
+    request.earlierPrincipals = authorisation.earlierPrincipals;
+    request.isAdministrator = authorisation.isAdministrator === true;
+    request.keyId = authorisation.keyId;
+    request.isRestricted = authorisation.isRestricted === true;
+    request.readablePrefixes = authorisation.readablePrefixes;
+    done();
   };
-}
-
-function refuseHeld(request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void {
-  done(problemOfHeld(request, request));
 }
 
 /** Restricted keys can't call a route that doesn't declare which sequences it concerns. */
 function problemOfHeld(
-  { query, params, body, routeOptions: { config } }: FastifyRequest,
+  config: FastifyContextConfig,
+  { query, params, body }: FastifyRequest,
   caller: Parameters<typeof heldProblem>[0],
 ): Error | undefined {
   if (config.allowsRestrictedKeys === true) return undefined;
@@ -109,23 +104,17 @@ function problemOfHeld(
   return heldProblem(caller, { named, preset: config.defaultPrefix, kind, isChange: config.access !== "reader" });
 }
 
-function authorise(access: CallerAccess, needed: Role, request: FastifyRequest): Authorisation {
+function authorise(access: CallerAccess, config: FastifyContextConfig, request: FastifyRequest): Authorisation {
   const { "x-api-key": sent } = request.headers;
-  // Read once: fastify builds `routeOptions` on each access.
-  const { config } = request.routeOptions;
   const isClient = config.takesClientCredentials === true;
   const key = isClient ? (clientCredentialsOf(request).secret ?? sent) : sent;
-  return access.authorise(
-    typeof key === "string" ? key : undefined,
-    roleFor(needed, config, request.query),
-    request.bearer,
-  );
+  return access.authorise(typeof key === "string" ? key : undefined, roleFor(config, request.query), request.bearer);
 }
 
-function roleFor(needed: Role, config: FastifyContextConfig, query: unknown): Role {
+function roleFor(config: FastifyContextConfig, query: unknown): Role {
   const { prefix = config.defaultPrefix, preview } = Object(query);
   if (config.drawersPrefix !== undefined && prefix === config.drawersPrefix) return "drawer";
-  return config.hasPreview === true && preview === "true" ? "reader" : needed;
+  return config.hasPreview === true && preview === "true" ? "reader" : (config.access ?? "reader");
 }
 
 const BASIC = /^Basic +(?<pair>[A-Za-z0-9+/=]{1,2000}) *$/i;
@@ -171,10 +160,8 @@ async function limitRates(
     timeWindow: limiter.windowMs,
     enableDraftSpec: true,
     store: sharedStore(limiter),
-    keyGenerator: (request) => {
-      const needed = request.routeOptions.config.access ?? "reader";
-      return budgetKey(authorise(access, needed, request), addressOf(request, proxies));
-    },
+    keyGenerator: (request) =>
+      budgetKey(authorise(access, request.routeOptions.config, request), addressOf(request, proxies)),
     errorResponseBuilder: (_request, context) =>
       new Problem("RATE_LIMIT_EXCEEDED", `more than ${context.max} calls; try again in ${context.after}`, {
         retryAfterMs: context.ttl,

@@ -1,5 +1,5 @@
-/** Sends all items of one event loop turn in one message, since a message costs much more than an item. */
-export class Outbox<Item> {
+/** Collects the items of one event loop turn and sends them together, for messages that cost much more than an item. */
+export class Batcher<Item> {
   readonly #send: (items: readonly Item[]) => void;
   #items: Item[] = [];
 
