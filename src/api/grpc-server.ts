@@ -80,7 +80,7 @@ export function handlersOf(
 }
 
 function handlerOf(name: string, rpc: AnyRpc, edge: UnaryEdge) {
-  if (rpc.access === undefined) throw new Error(`${name} does not say who may call it`);
+  if (rpc.access === undefined) throw new Error(`${name} has no access rule`);
   if ("run" in rpc) return unary(name, rpc, edge);
   return "stream" in rpc ? streaming(name, rpc, edge) : drawStream(rpc, edge);
 }

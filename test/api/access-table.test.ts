@@ -94,7 +94,7 @@ t.test("docs/reference/access.md says of every route and RPC who may call it", a
     );
 });
 
-t.test("a route that does not say who may call it stops the start", async (t) => {
+t.test("a route that has no access rule stops the start", async (t) => {
   const app = fastify();
   t.teardown(() => app.close());
   const access = new ApiKeys({ clients: [], admins: [] });
@@ -102,7 +102,7 @@ t.test("a route that does not say who may call it stops the start", async (t) =>
     await controlAccess(api, { access, limiter: undefined });
     t.throws(
       () => api.get("/forgotten", async () => "open to everybody"),
-      /GET \/forgotten does not say who may call it/,
+      /GET \/forgotten has no access rule/,
     );
   });
 });

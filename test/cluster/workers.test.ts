@@ -121,7 +121,7 @@ t.test("a node with front processes answers as one without, and stops in order",
   await t.test("one that ends is replaced, and callers go on", async (t) => {
     const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];
     process.kill(Number(front), "SIGKILL");
-    await until(() => lines().some((line) => String(line["msg"]).startsWith("a front process ended")));
+    await until(() => lines().some((line) => String(line["msg"]).startsWith("a worker process exited")));
     // Those who were connected with it connect anew.
     await until(() => serves(origin));
     t.match(await asked("/api/v1/next/SG"), { body: { full_number: "SG000008" } });

@@ -186,10 +186,10 @@ export class ApiKeys {
 
   #authoriseBearer(bearer: Bearer, needed: Role): Authorisation {
     if ("fault" in bearer)
-      return refused("UNAUTHENTICATED", `the token in Authorization does not count: ${bearer.fault}`);
+      return refused("UNAUTHENTICATED", `the token in Authorization is invalid: ${bearer.fault}`);
     if ("keyId" in bearer) {
       const held = this.#cluster.findById(bearer.keyId);
-      const ended = "the key that the token in Authorization stands for has ended";
+      const ended = "the key behind the token in Authorization has expired or was revoked";
       return held === undefined ? refused("UNAUTHENTICATED", ended) : this.#holderOf(held, needed, false);
     }
     const { principal, role } = bearer;
@@ -219,7 +219,7 @@ export class ApiKeys {
       ...(role === "administrator" ? { isAdministrator: true } : {}),
     };
     if (!isDemoted || needed !== "administrator") return judged(authorisation, role, needed);
-    const why = `the key of ${name} is held to sequences or sites, so it counts as an operator's`;
+    const why = `the key of ${name} is restricted to some sequences or sites, so it only has the role operator`;
     return refused("FORBIDDEN", why, name);
   }
 }

@@ -85,7 +85,7 @@ export class Tokens implements KnownTokens {
         clockTolerance: CLOCK_TOLERANCE_SECONDS,
       });
       if (!/^(application\/)?(at\+)?jwt$/i.test(protectedHeader.typ ?? "JWT"))
-        return { fault: "it is no access token" };
+        return { fault: "it is not an access token" };
       if (isIdToken(payload)) return { fault: "it is an ID token, not an access token" };
       return this.#bearerOf(payload);
     } catch (error) {
@@ -117,7 +117,7 @@ async function fetchShort(url: string, options: RequestInit): Promise<Response> 
   let length = 0;
   for await (const part of response.body ?? []) {
     length += part.length;
-    if (length > KEYS_LENGTH_MAX) throw new Error("the provider's answer is too long");
+    if (length > KEYS_LENGTH_MAX) throw new Error("the provider's response is too long");
     parts.push(part);
   }
   return new Response(Buffer.concat(parts), { status: response.status });
@@ -151,7 +151,7 @@ class ProviderKeys {
   }
 
   async #verified(token: string, rules: JWTVerifyOptions): Promise<JWTVerifyResult> {
-    if (this.#set === undefined) throw new Error("the provider has not answered yet");
+    if (this.#set === undefined) throw new Error("the provider has not responded yet");
     try {
       return await jwtVerify(token, this.#set, rules);
     } catch (error) {

@@ -28,13 +28,13 @@ const roleField = Type.Unsafe<string>({ ...word(ROLES), description: meanings })
 const nameField = Type.String({ minLength: 1, maxLength: 63, description: CALLER_NAME_EXPECTED, examples: ["erp"] });
 const prefixesField = Type.Array(prefixField, {
   maxItems: PREFIXES_MAX,
-  description: "Sequences that it may change and read; none: all",
+  description: "a list of prefixes; empty for all sequences",
 });
 const sitesField = Type.Array(textField, {
   maxItems: PREFIXES_MAX,
-  description: "Sites that it may change numbers of; none: all, and those of no site",
+  description: "a list of sites; empty for all numbers, with or without a site",
 });
-const callsField = integer(0, CALLS_MAX, " (calls a minute at each node; 0: as many as others)");
+const callsField = integer(0, CALLS_MAX, " (calls a minute at each node; 0: no limit for this key)");
 const limitFields = {
   prefixes: Type.Optional(prefixesField),
   sites: Type.Optional(sitesField),
@@ -54,7 +54,7 @@ const holderAnswer = Type.Object({
 });
 const madeAnswer = Type.Object({
   ...holderAnswer.properties,
-  key: Type.String({ description: "Shown this once: the cluster keeps its digest only" }),
+  key: Type.String({ description: "Shown only once: the cluster stores only its digest" }),
 });
 const erp = { name: "erp", role: "drawer", prefixes: ["INV"], sites: [], calls_per_minute: 0 };
 const made = { ...erp, key: "folio_0Jk1mVh2y3kq4rB8c5WnLx6tZ7pQ9sDu" };
@@ -67,7 +67,7 @@ export const LIST_KEYS = defineEndpoint({
   ...forAdministrators,
   name: "listKeys",
   route: "GET /keys",
-  summary: "Who has a key that the cluster holds; those of the nodes' settings are not among them",
+  summary: "List the callers with cluster keys; keys from the nodes' settings aren't included",
   request: { with_keyless: Type.Optional(flagField) },
   response: Type.Object({
     callers: Type.Array(
@@ -134,7 +134,7 @@ export const MAKE_KEY = defineEndpoint({
   ...forAdministrators,
   name: "makeKey",
   route: "POST /keys",
-  summary: "Make a key for a caller that has none",
+  summary: "Create a key for a new caller",
   request: { name: nameField, role: roleField, ...limitFields, ...authorProperties },
   status: 201,
   response: madeAnswer,
@@ -169,7 +169,7 @@ export const CHANGE_KEY = defineEndpoint({
   ...forAdministrators,
   name: "changeKey",
   route: "POST /keys/:name",
-  summary: "Give a caller another name, role or other sequences; its keys stay, and it stays the same caller",
+  summary: "Change a caller's name, role or limits; it keeps its keys and its identity",
   request: {
     name: nameField,
     new_name: Type.Optional(nameField),
@@ -190,7 +190,7 @@ export const END_KEY = defineEndpoint({
   ...forAdministrators,
   name: "endKey",
   route: "DELETE /keys/:name",
-  summary: "End all keys of a caller at once",
+  summary: "Revoke all keys of a caller immediately",
   request: { name: nameField, ...authorProperties },
   response: holderAnswer,
   example: { response: erp },

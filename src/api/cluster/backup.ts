@@ -36,7 +36,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
     },
     async (request, reply) => {
       const chunks = await begun(administration.backup(request.query.consistency), (error) => {
-        logger.error({ request_id: request.id, err: error }, "a backup broke off");
+        logger.error({ request_id: request.id, err: error }, "a backup failed while it was being sent");
       });
       if (chunks === undefined) throw new Problem("NOT_EXECUTED", "this node has no state to copy yet");
       reply

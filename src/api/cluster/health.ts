@@ -33,7 +33,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
     warning,
   });
   for (const path of READY_PATHS) {
-    const summary = "200 while this node serves";
+    const summary = "200 while this node serves requests";
     const response = { 200: readiness, 503: readiness, ...refusal };
     app.get(path, { schema: { ...OPEN, ...operationOf(path), summary, response } }, async (_request, reply) => {
       const { ready, reason, warning } = backend.cluster();
@@ -43,9 +43,9 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   }
 
   const health = Type.Object({
-    status: Type.String({ description: "ok, degraded (serves, without a quorum in touch) or unavailable" }),
+    status: Type.String({ description: "ok, degraded (serving, but no quorum is reachable) or unavailable" }),
     ready: Type.Boolean(),
-    healthy: Type.Boolean({ description: "As ready" }),
+    healthy: Type.Boolean({ description: "Same as ready" }),
     reason: Type.String(),
     warning,
     cluster_healthy: Type.Boolean(),
@@ -58,7 +58,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
     version: Type.String(),
     uptime_seconds: Type.Number(),
   });
-  const summary = "Details; 503 while this node does not serve";
+  const summary = "Health details; 503 while this node doesn't serve requests";
   app.get(
     "/health",
     {

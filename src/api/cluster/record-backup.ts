@@ -11,10 +11,10 @@ export const NOTE_BACKUP = defineEndpoint({
   route: "POST /cluster/backups",
   access: "administrator",
   tag: "administration",
-  summary: "Tell the cluster that a backup was made and is good; nodes then say how old the last one is",
+  summary: "Record a verified backup, so that nodes can report the age of the last one",
   request: {
-    index: Type.Integer({ ...whole, description: "The newest log entry that the backup holds: its header says it" }),
-    bytes: Type.Integer({ ...whole, description: "How large the backup is" }),
+    index: Type.Integer({ ...whole, description: "The last log entry in the backup, from its header" }),
+    bytes: Type.Integer({ ...whole, description: "The backup's size" }),
     ...authorProperties,
   },
   response: Type.Object({ time: instant }),

@@ -10,7 +10,7 @@ const response = Type.Object({
   leader_id: nullableInteger,
   term: Type.Integer(),
   level: Type.Integer({
-    description: "What the cluster decides by; rises once every member runs a version that knows the next one",
+    description: "The feature level in force; it rises once every member supports the next one",
   }),
   commit_index: Type.Integer(),
   applied_index: Type.Integer(),
@@ -20,12 +20,12 @@ const response = Type.Object({
   time_zone: Type.String({
     description: "The default for sequences; empty: UTC by default",
   }),
-  serves_orders: Type.Boolean({ description: "Whether this node has calls for users and orders, too" }),
-  users_elsewhere: Type.Boolean({ description: "Whether those users live in a service of their own" }),
+  serves_orders: Type.Boolean({ description: "Whether this node also serves users and orders" }),
+  users_elsewhere: Type.Boolean({ description: "Whether users are stored in a separate service" }),
   serves_demos: Type.Boolean({ description: "Whether DEMO_ENABLED is set" }),
   caller: Type.Object(
     { principal: Type.String(), is_administrator: Type.Boolean() },
-    { description: "Who made this call, as the audit trail would name them" },
+    { description: "The caller of this request, as the audit trail names it" },
   ),
   safety: Type.Optional(
     Type.Array(
@@ -33,10 +33,10 @@ const response = Type.Object({
         about: Type.String(),
         problem: Type.String(),
         remedy: Type.String(),
-        is_exposed: Type.Boolean({ description: "Others than the node's machine can make use of it" }),
+        is_exposed: Type.Boolean({ description: "Other machines can exploit it" }),
       }),
       {
-        description: "Who can do what at this node without a key, and what else is missing before others rely on it",
+        description: "Security problems to fix before production, such as calls that need no key",
       },
     ),
   ),
@@ -58,9 +58,9 @@ const response = Type.Object({
       applied_index: nullableInteger,
       match_index: nullableInteger,
       lag: nullableInteger,
-      version: Type.String({ description: "Of its software, as it last said; empty where it was never heard" }),
+      version: Type.String({ description: "The software version that the node last reported; empty if it never did" }),
       newest_level: Type.Union([Type.Integer(), Type.Null()], {
-        description: "The newest level that its version knows",
+        description: "The highest level that the node supports",
       }),
     }),
   ),

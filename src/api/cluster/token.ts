@@ -12,9 +12,9 @@ const FORM_LENGTH_MAX = 4096;
 
 const body = Type.Object(
   {
-    grant_type: Type.Literal("client_credentials", { description: "The only way to ask for one" }),
-    client_id: Type.Optional(Type.String({ description: "The key's name, where Authorization has none" })),
-    client_secret: Type.Optional(Type.String({ description: "The key, where Authorization has none" })),
+    grant_type: Type.Literal("client_credentials", { description: "The only supported grant" }),
+    client_id: Type.Optional(Type.String({ description: "The key's name, unless it is sent in Authorization" })),
+    client_secret: Type.Optional(Type.String({ description: "The key, unless it is sent in Authorization" })),
   },
   // Unknown parameters must be ignored (RFC 6749, 3.2).
   { additionalProperties: true, examples: [{ grant_type: "client_credentials" }] },
@@ -91,15 +91,15 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
           operationId: "getToken",
           tags: ["administration"],
           summary:
-            "Get a token that stands for a key for an hour; the key may come as the client_secret, with its name as client_id, by Basic authentication or in the body",
+            "Exchange a key for a one-hour token. Send the key as client_secret and its name as client_id, by Basic authentication or in the body",
           body,
-          response: { 200: answer, ...problemResponses, "4xx": { description: "As RFC 6749 has it (5.2)", content } },
+          response: { 200: answer, ...problemResponses, "4xx": { description: "An OAuth error (RFC 6749, 5.2)", content } },
         },
       },
       async (request, reply) => {
         const { keyId, bearer, principal, earlierPrincipals = [] } = request;
         // Otherwise a stolen token could be renewed forever.
-        if (bearer !== undefined) throw new Problem("UNAUTHENTICATED", "a token is given for a key, not a token");
+        if (bearer !== undefined) throw new Problem("UNAUTHENTICATED", "a token is issued for a key, not for another token");
         if (principal === ANONYMOUS) throw new Problem("UNAUTHENTICATED", "this call needs a key as the client_secret");
         if (keyId === undefined) {
           throw new Problem(
@@ -111,7 +111,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
         const known = [principal, ...earlierPrincipals].filter((name) => name !== ANONYMOUS);
         // A renamed client can keep using its former name.
         if (names.length > 0 && !names.some((name) => known.includes(name))) {
-          throw new Problem("UNAUTHENTICATED", "the client_id must be the name that the key was made for");
+          throw new Problem("UNAUTHENTICATED", "client_id must be the name of the key's owner");
         }
         reply.header("cache-control", "no-store");
         const { token, seconds } = await tokens.issue(keyId);

@@ -27,7 +27,7 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
   const present = backend.cluster().nodes.filter(({ reachable, kind }) => reachable && kind === "voter").length;
   const refused = (summary: string) => ({ name, steps: [summary], sequences: [], success: false, summary });
   if (present < 3)
-    return refused(`It takes three nodes that run, and there ${present === 1 ? "is" : "are"} ${present}.`);
+    return refused(`This needs three running nodes, and there ${present === 1 ? "is" : "are"} ${present}.`);
   const steps: string[] = [];
   const self = backend.cluster().nodeId;
   if (backend.cluster().leaderId === self) {
@@ -58,7 +58,7 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
   if (failures.length > 0) steps.push(`ERROR: ${countOf(failures.length, "call")} failed: ${failures[0]}`);
   const summary = success
     ? `The leader died, and numbers went on after ${Math.round(longestMs)} ms: ${drawn.length} drawn, none twice, none missing.`
-    : "The leader died, and not all went well: the steps say what.";
+    : "The leader died, and something went wrong: see the steps.";
   return { name, steps, sequences: drawn, success, summary };
 }
 

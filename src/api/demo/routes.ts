@@ -131,6 +131,6 @@ async function killNode(
   answer.resume();
   throw new Problem(
     "CONFLICT",
-    `node ${id} does not end: it answered ${answer.statusCode}; does it have DEMO_ENABLED, too?`,
+    `node ${id} didn't stop: it responded with ${answer.statusCode}; does it have DEMO_ENABLED, too?`,
   );
 }

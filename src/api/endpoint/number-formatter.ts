@@ -76,7 +76,7 @@ export class NumberFormatter {
 
   /** Every single number of a batch of at most FULL_NUMBERS_MAX, in the order drawn. */
   numbers(drawn: Drawn): AnsweredNumber[] {
-    invariant(drawn.count <= FULL_NUMBERS_MAX, "no answer holds more full numbers than the limit");
+    invariant(drawn.count <= FULL_NUMBERS_MAX, "a response holds at most FULL_NUMBERS_MAX numbers");
     const numbers = this.written(drawn);
     invariant(numbers.length === drawn.count, "the ranges of a draw hold exactly its count of numbers");
     return numbers;

@@ -40,13 +40,13 @@ export function reservedPrefix(id: unknown): unknown {
 export function heldProblem(caller: HeldCaller, { named, preset, kind, isChange }: CallSubject): Problem | undefined {
   const { readablePrefixes, principal } = caller;
   if (readablePrefixes !== undefined) {
-    const own = `the key of ${principal} is held to ${readablePrefixes.join(", ")}`;
+    const own = `the key of ${principal} is restricted to ${readablePrefixes.join(", ")}`;
     const meant = named().filter((prefix) => prefix !== undefined && prefix !== "");
     if (meant.length === 0 && preset !== undefined) meant.push(preset);
     if (meant.length === 0) return new Problem("FORBIDDEN", `${own}: name one as prefix`, { principal });
     const other = meant.find((prefix) => !mayRead(caller, prefix));
     if (other !== undefined) {
-      const message = `${own}, and ${isChange ? "may change" : "reads"} nothing of ${String(other)}`;
+      const message = `${own}, and may not ${isChange ? "change" : "read"} ${String(other)}`;
       const errors = [{ field: "prefix", expected: `one of ${readablePrefixes.join(", ")}`, message }];
       return new Problem("FORBIDDEN", message, { principal, errors });
     }

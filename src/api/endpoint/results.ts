@@ -15,7 +15,7 @@ export function resultOf<Kind extends ResultKind>(
   wireName: (field: string) => string,
 ): Extract<CommandResult, { readonly kind: Kind }> {
   if (result.kind === "refused") throw problemOfRefusal(result, wireName);
-  invariant(result.kind === kind, () => `a command is answered in kind: ${kind}, not ${result.kind}`);
+  invariant(result.kind === kind, () => `expected a result of kind ${kind}, not ${result.kind}`);
   return result as Extract<CommandResult, { readonly kind: Kind }>;
 }
 
@@ -26,6 +26,6 @@ export function answerOf<Kind extends Exclude<QueryAnswer, Absent>["kind"]>(
   prefix: string,
 ): Extract<QueryAnswer, { readonly kind: Kind }> {
   if (answer.kind === "absent") throw noSequence(prefix, answer);
-  invariant(answer.kind === kind, () => `a query is answered in kind: ${kind}, not ${answer.kind}`);
+  invariant(answer.kind === kind, () => `expected an answer of kind ${kind}, not ${answer.kind}`);
   return answer as Extract<QueryAnswer, { readonly kind: Kind }>;
 }

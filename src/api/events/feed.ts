@@ -45,7 +45,7 @@ export class EventFeed {
     write: (page: EventsAnswer) => Written,
   ): AsyncGenerator<Written, void, undefined> {
     if (this.#followers >= FOLLOWERS_MAX) {
-      throw new Problem("NOT_EXECUTED", `${FOLLOWERS_MAX} callers follow the events at this node already`);
+      throw new Problem("NOT_EXECUTED", `${FOLLOWERS_MAX} clients are already following events at this node`);
     }
     this.#followers++;
     try {
@@ -123,4 +123,4 @@ export class EventFeed {
 }
 
 const KNOWN_EXPECTED =
-  "an event of this cluster: the one that was sent is of another cluster, or was lost when this one was restored. Go on after the event that folio restore named, or without after from the first one on";
+  "an event of this cluster: this one is from another cluster, or was lost in a restore. Continue after the event that folio restore named, or omit after to start from the first event";

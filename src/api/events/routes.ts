@@ -30,7 +30,7 @@ const SECOND_MS = 1000;
 /** The interval of empty pages: well below the idle timeout here (api/rest/server.ts) and in proxies. */
 const STREAM_QUIET_MS = 10 * SECOND_MS;
 
-const ticketField = Type.String({ maxLength: 16_384, description: "a ticket, where no key can be sent" });
+const ticketField = Type.String({ maxLength: 16_384, description: "a ticket from POST /events/ticket" });
 const querystring = Type.Object(
   {
     after: Type.Optional(eventsAfterField),
@@ -53,7 +53,7 @@ const eventsAnswer = Type.Object({
   events: Type.Array(numberedRecordSchema),
   next: Type.String({ description: "Pass as `after`" }),
 });
-const streamSchema = { type: "string", description: "The data of each event is such an event, its id the message id" };
+const streamSchema = { type: "string", description: "Server-sent events whose data is the same JSON as in a page" };
 const content = {
   "application/json": { schema: eventsAnswer, example: eventsExample },
   [EVENT_STREAM]: { schema: Type.Unsafe<Readable>(streamSchema) },
@@ -72,7 +72,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
       schema: {
         operationId: "listEvents",
         tags: ["audit"],
-        summary: "What happened after an event, or happens within some seconds; or a stream of it",
+        summary: "The events after a cursor, by long polling or as a stream",
         querystring,
         headers,
         response: { 200: { description: "Events, oldest first", content }, ...problemResponses },
@@ -96,7 +96,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
       }
       const pages = await begun(feed.follow(query, { quietMs: STREAM_QUIET_MS, signal }, streamedPage), (error) => {
         if (problemOf(error).code === "INTERNAL_ERROR") {
-          logger.error({ request_id: request.id, err: error }, "a stream of events broke off");
+          logger.error({ request_id: request.id, err: error }, "an event stream failed");
         }
       });
       if (pages === undefined) throw new Problem("NOT_EXECUTED", "The node is shutting down.");

@@ -128,7 +128,7 @@ export function callerOf(admitted: Omit<Caller, "requestId">, { requestId, span 
 
 export function wellFormed<Request>(request: Request | Malformed): Request {
   if (!(request instanceof Malformed)) return request;
-  throw new Problem("VALIDATION_ERROR", `the bytes are no message of the expected type: ${request.reason}`);
+  throw new Problem("VALIDATION_ERROR", `the request is not a message of the expected type: ${request.reason}`);
 }
 
 export interface CallRecord {

@@ -43,7 +43,7 @@ export const ANSWER_EXAMPLES: Readonly<Record<string, unknown>> = {
     replayed: false,
     timestamp: `${TIME}.749`,
   },
-  "/reset": { success: true, message: "the counter begins anew; the audit trail stays", timestamp: `${TIME}.749` },
+  "/reset": { success: true, message: "the counter was restarted; the audit trail is kept", timestamp: `${TIME}.749` },
   "/stats": {
     currentCounter: 2,
     totalGenerated: 2,

@@ -2,7 +2,7 @@ import { type TProperties, type TSchema, Type } from "typebox";
 import { withUnknownFields } from "../schema/unknown-fields.js";
 
 const DOCUMENT =
-  "one number for each document is what POST /api/v1/next gives; here an Idempotency-Key makes a call safe to repeat";
+  "use POST /api/v1/next to get one number for each document; here, an Idempotency-Key makes a call safe to retry";
 const KEY = "send the header Idempotency-Key";
 
 /** Field names from other routes and systems, each with what to send here instead. */

@@ -117,7 +117,7 @@ class SiteRoutes {
       this.#stats(askedFor(request), reading),
     );
     read("/health", "Whether numbers can be drawn", ofSeries, (request) => this.#health(askedFor(request)));
-    read("/gaps", "Released numbers that wait to be drawn again", ofSeries, async (request, reading) => {
+    read("/gaps", "Released numbers that are waiting to be drawn again", ofSeries, async (request, reading) => {
       const gaps = await this.#gaps(askedFor(request), reading);
       return { gaps, count: gaps.length, nextGap: gaps[0] ?? -1, timestamp: exactTime(Date.now()) };
     });
@@ -175,7 +175,7 @@ class SiteRoutes {
     const released = open(given, [releaseExample]);
     app.post(
       "/release",
-      { config, schema: { ...described("/release", "post", "Give a number back"), headers, body: released } },
+      { config, schema: { ...described("/release", "post", "Release a number"), headers, body: released } },
       (request, reply) => this.#release(request.body, request, reply),
     );
     app.post(
@@ -195,7 +195,7 @@ class SiteRoutes {
       },
       async (request, reply) => {
         const author = provenance({}, callerOf(request));
-        const message = "the counter begins anew; the audit trail stays";
+        const message = "the counter was restarted; the audit trail is kept";
         return attempt(request, reply, {}, async () => {
           const asked = askedFor(request);
           await this.#numbers.reset(asked.prefix, (await this.#seriesOf(asked)).series, author);

@@ -58,7 +58,7 @@ export const batchAnswer = Type.Object(
     first_counter: Type.Integer(),
     last_counter: Type.Integer(),
     ranges: Type.Array(rangeAnswer),
-    full_numbers: Type.Optional(Type.Array(Type.String(), { description: "All of them; absent with expand=false" })),
+    full_numbers: Type.Optional(Type.Array(Type.String(), { description: "Every number; omitted with expand=false" })),
     contiguous: Type.Boolean({ description: "The numbers form one range" }),
     period: Type.String(),
     generated_at: instant,

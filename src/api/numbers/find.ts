@@ -18,7 +18,7 @@ const foundNumber = Type.Object({
   period: Type.String(),
   epoch: Type.Integer({ description: "How often the counter had been forced back" }),
   generated_at: instant,
-  message_id: Type.String({ description: "Of the draw, as the audit trail has it" }),
+  message_id: Type.String({ description: "The draw's id in the audit trail" }),
   count: Type.Integer({ description: "How many numbers were drawn at once" }),
   document_ref: Type.String(),
   document_date: Type.String({ description: "As it was given, or last corrected" }),
@@ -34,7 +34,7 @@ const foundNumber = Type.Object({
 const numberAnswer = Type.Object({
   full_number: Type.String(),
   numbers: Type.Array(foundNumber, {
-    description: "Mostly one; several where sequences write the same text, or a forced reset repeated it",
+    description: "Usually one; several if sequences produce the same text, or a forced reset repeated it",
   }),
 });
 

@@ -12,12 +12,12 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   route: "GET /preview/:prefix",
   access: "reader",
   tag: "sequences",
-  summary: "The next numbers as they would be drawn now, drawing nothing",
+  summary: "Preview the next numbers without drawing them",
   request: { prefix: prefixField, count: Type.Optional(previewCountField), ...scopeProperties },
   response: Type.Object({
     prefix: Type.String(),
     period: Type.String(),
-    count: Type.Integer({ description: "Fewer than asked for where the maximum is near" }),
+    count: Type.Integer({ description: "Fewer than requested if the maximum is near" }),
     full_numbers: Type.Array(Type.String()),
   }),
   example: {

@@ -23,7 +23,7 @@ export const RESERVE = defineEndpoint({
   route: "POST /reservations",
   access: "drawer",
   tag: "numbers",
-  summary: "Reserve numbers for a while: confirm them in time, or they go back",
+  summary: "Reserve numbers; unless they are confirmed in time, they are released",
   request: {
     prefix: prefixField,
     ttl_seconds: ttlField,

@@ -54,7 +54,7 @@ export async function namedNumber(
     releasing !== undefined &&
     isAskedAgain(lives, { ...releasing, reason: given.reason ?? "" })
   ) {
-    const what = "was released by the same request before, and went on to another draw since";
+    const what = "was released by the same request before, and has been drawn again since";
     throw others(found, "message_id", owner, `${what}: send message_id ${owner} if you mean that one`);
   }
   const { period, scopeKey } = found;

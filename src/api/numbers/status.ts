@@ -13,7 +13,7 @@ import { configInfoOf } from "../sequences/definition-schema.js";
 
 const replicatedLog = {
   deprecated: true,
-  description: "As cluster_healthy: the replicated log is queue, store and audit trail in one",
+  description: "Same as cluster_healthy: the replicated log is the queue, the store and the audit trail",
 };
 
 const request = { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties };
@@ -23,7 +23,7 @@ export const GET_STATUS = defineEndpoint({
   route: "GET /status/:prefix",
   access: "reader",
   tag: "sequences",
-  summary: "Where a sequence stands",
+  summary: "The status of a sequence",
   request,
   response: Type.Object({
     prefix: Type.String(),
@@ -51,7 +51,7 @@ export const GET_STATUS = defineEndpoint({
     database_healthy: Type.Boolean(replicatedLog),
     last_audit_counter: Type.Integer({
       deprecated: true,
-      description: "As current_counter: no number is given out without its record",
+      description: "Same as current_counter: no number is issued without its record",
     }),
   }),
   example: { response: statusExample },

@@ -6,7 +6,7 @@ import { invalidField, Problem } from "../schema/problem.js";
 
 export const conditionHeaders = Type.Object({
   "if-match": Type.Optional(
-    Type.String({ description: "ETags of versions that the change is meant for, or *: only if there is a definition" }),
+    Type.String({ description: "Apply the change only to one of these versions; * for any existing definition" }),
   ),
   "if-none-match": Type.Optional(Type.String({ description: "*: only if there is no definition yet" })),
 });
@@ -14,10 +14,10 @@ export const conditionHeaders = Type.Object({
 /** The conditional headers of a request that reads a definition. */
 export const readingHeaders = Type.Object({
   "if-match": Type.Optional(
-    Type.String({ description: "ETags of versions, or *: 412 unless one of them is in force" }),
+    Type.String({ description: "ETags of versions, or *: 412 unless one of them is current" }),
   ),
   "if-none-match": Type.Optional(
-    Type.String({ description: "ETags of versions, or *: 304 if one of them is in force" }),
+    Type.String({ description: "ETags of versions, or *: 304 if one of them is current" }),
   ),
 });
 
@@ -42,8 +42,8 @@ export interface Condition {
 export function conditionOf(headers: IncomingHttpHeaders): Condition {
   const { "if-match": ifMatch, "if-none-match": ifNoneMatch } = headers;
   if (ifNoneMatch === undefined) return { wanted: wantedBy(ifMatch), header: "If-Match" };
-  if (ifNoneMatch !== "*") throw invalidField("If-None-Match", "*: a definition is made only where there is none");
-  if (ifMatch !== undefined) throw invalidField("If-None-Match", "absent where If-Match is given");
+  if (ifNoneMatch !== "*") throw invalidField("If-None-Match", "*, to create the definition only if there is none");
+  if (ifMatch !== undefined) throw invalidField("If-None-Match", "absent if If-Match is given");
   return { wanted: [0], header: "If-None-Match" };
 }
 
@@ -64,7 +64,7 @@ function wantedBy(ifMatch: string | undefined): Condition["wanted"] {
     .map((element) => element.trim());
   const tags = ifMatch.match(ENTITY_TAG);
   if (tags === null || !elements.every((element) => element === "" || element === TAG_MARK)) {
-    throw invalidField("If-Match", '*, or ETags as GET answers them, such as "3"');
+    throw invalidField("If-Match", '*, or ETags as GET returns them, such as "3"');
   }
   return versionsIn(tags);
 }
@@ -105,7 +105,7 @@ export function requireWanted(inForce: number, headers: IncomingHttpHeaders): vo
 }
 
 function unmet(header: string, found: number | undefined): Problem {
-  const message = `${header} names no version that is in force: ${found === undefined ? "there is no definition yet" : `that is ${found}`}`;
+  const message = `${header} doesn't match the current version: ${found === undefined ? "there is no definition yet" : `it is ${found}`}`;
   return new Problem("PRECONDITION_FAILED", message, { errors: [{ field: header, expected: "met", message }] });
 }
 

@@ -36,9 +36,9 @@ function takesHeader({ schema }: RouteOptions, name: string): boolean {
 /** Headers that callers rely on, and the error text for a change that doesn't support them. */
 const RELIED_ON = {
   "idempotency-key":
-    "absent: only draws and orders take a key; where the outcome of another call is not known, look at the present state first",
-  "if-match": "absent: this call changes whichever version there is",
-  "if-unmodified-since": "absent: send the ETag that was read as If-Match, where the call takes it",
+    "absent: only draws and orders take a key; if the outcome of another call is unknown, check the current state first",
+  "if-match": "absent: this call doesn't check versions",
+  "if-unmodified-since": "absent: send the ETag that was read as If-Match, if the call supports it",
 } as const;
 
 /** Rejects Idempotency-Key and If-Match where they aren't supported, rather than silently dropping their protection. */

@@ -76,7 +76,7 @@ export const bindingField = Type.Unsafe<"early" | "late">({ ...word(["early", "l
 /** The prefix and the reserving command's message id, so that the id alone names the sequence. */
 export const reservationIdField = Type.String({
   pattern: "^[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}~[0-9]{1,16}-[0-9]{1,9}$",
-  description: "the id of a reservation, as the answer to it has it",
+  description: "a reservation_id, as POST /reservations returns it",
   examples: ["INV~31-0"],
 });
 export const previewCountField = integer(1, PREVIEW_COUNT_MAX);
@@ -136,13 +136,13 @@ export const auditKindField = Type.Unsafe<AuditChoice>({ ...word(AUDIT_CHOICES) 
 
 export const messageIdField = Type.String({
   pattern: "^[0-9]{1,16}-[0-9]{1,9}$",
-  description: "a message id, as records carry it",
+  description: "the message_id of a record",
 });
 
 /** The position after which events resume. */
 export const eventsAfterField = Type.String({
   pattern: "^([0-9]{1,16}-[0-9]{1,9}(-[0-9]{1,9})?(~[0-9a-f]{8})?|latest)$",
-  description: "the cursor or the message id of an event, or latest for what comes from now on",
+  description: "the cursor or the message id of an event, or latest for new events only",
 });
 /** Proxies commonly close a connection that is idle for a minute. */
 export const WAIT_SECONDS_MAX = 50;
@@ -154,7 +154,7 @@ export const orderField = Type.Unsafe<"asc" | "desc">({
   description: "asc (oldest first, the default) or desc (newest first)",
 });
 
-export const INSTANT_EXPECTED = "a time as RFC 3339 has it, such as 2026-11-20T08:00:00Z";
+export const INSTANT_EXPECTED = "an RFC 3339 time, such as 2026-11-20T08:00:00Z";
 export const instantField = Type.String({
   pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$",
   description: INSTANT_EXPECTED,

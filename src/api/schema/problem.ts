@@ -150,7 +150,7 @@ export function refusedCall({ refusal }: Authorisation & { readonly ok: false })
 export function noSequence(prefix: string, { wasDeleted = false }: Absent): Problem {
   const message = wasDeleted ? `the sequence ${prefix} was deleted` : `the prefix ${prefix} was never used`;
   const errors = [
-    { field: "prefix", expected: wasDeleted ? "a sequence that is there" : "a prefix that was used before", message },
+    { field: "prefix", expected: wasDeleted ? "an existing sequence" : "a prefix that was used before", message },
   ];
   return new Problem("NOT_FOUND", message, { errors });
 }
@@ -161,7 +161,7 @@ export function problemOf(error: unknown): Problem {
   if (error instanceof OperatingFailure) {
     return new Problem(error.code, error.message, { retryAfterMs: error.retryAfterMs });
   }
-  return new Problem("INTERNAL_ERROR", "the request failed for a reason that the log of this node holds", {
+  return new Problem("INTERNAL_ERROR", "the request failed; see this node's log for the reason", {
     cause: error,
   });
 }

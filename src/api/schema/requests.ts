@@ -40,7 +40,7 @@ export function underOneName<Name extends string, Value>(
   const value = body[name];
   const olderValue = body[olderName];
   if (value !== undefined && olderValue !== undefined && value !== olderValue) {
-    throw invalidField(olderName, `absent where ${name} is given: they are two names of one value`);
+    throw invalidField(olderName, `absent if ${name} is given: they are two names for the same value`);
   }
   return value ?? olderValue;
 }

@@ -23,8 +23,8 @@ export const LIST_ACTIVITY = defineEndpoint({
   access: "reader",
   allowsRestrictedKeys: true,
   tag: "sequences",
-  summary: "How many numbers each sequence gave today, and by the hour",
-  description: "`since`: what was drawn before is not counted yet. It is a day back after a few calls at the most.",
+  summary: "How many numbers each sequence issued today, and in each hour",
+  description: "Draws before `since` aren't counted yet. After a few calls at most, it reaches back a whole day.",
   request: {
     after: Type.Optional(prefixField),
     starts_with: Type.Optional(prefixField),

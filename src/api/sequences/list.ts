@@ -25,7 +25,7 @@ export const LIST_SEQUENCES = defineEndpoint({
   access: "reader",
   allowsRestrictedKeys: true,
   tag: "sequences",
-  summary: "All definitions, in pages",
+  summary: "List the definitions of all sequences",
   request: {
     after: Type.Optional(prefixField),
     starts_with: Type.Optional(prefixField),

@@ -27,10 +27,10 @@ const planned = Type.Object({
     type: "string",
     enum: ["created", "changed", "unchanged", "refused"],
   }),
-  version: Type.Integer({ description: "In force now, for If-Match; 0: there is no such sequence" }),
+  version: Type.Integer({ description: "The current version, for If-Match; 0 if the sequence doesn't exist" }),
   changes: Type.Array(Type.Object({ setting: Type.String(), from: Type.Unknown(), to: Type.Unknown() })),
-  next_full_numbers: Type.Array(Type.String(), { description: "The first that would be drawn then" }),
-  code: { ...nullableText, description: "Of the refusal, as an error would have it" },
+  next_full_numbers: Type.Array(Type.String(), { description: "The first numbers that would be drawn after the change" }),
+  code: { ...nullableText, description: "The error code, if the change would be refused" },
   detail: nullableText,
 });
 

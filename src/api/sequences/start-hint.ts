@@ -23,7 +23,7 @@ export async function startHint(
   const isOne = scope === "global";
   if (isOne && nextCounter === start) return "";
   const goesOn = isOne ? `${prefix} continues with ${nextFullNumber}` : "counters in use continue where they are";
-  const hint = `; start counts from the next series on, and ${goesOn}`;
+  const hint = `; start applies from the next series, and ${goesOn}`;
   if (isOne && start < nextCounter) return hint;
   const which = isOne ? "" : ` --${scope.replace("_", "-")} NAME`;
   return `${hint}. To begin at ${start} now: folio reset ${prefix} ${start - step}${which} --reason WHY`;

@@ -58,7 +58,7 @@ export class GrpcRelay {
   }
 
   #relay({ path, requestStream, responseStream }: MethodDefinition<unknown, unknown>): UntypedHandleCall {
-    if (requestStream) throw new Error(`${path} takes a stream: no relay passes that on`);
+    if (requestStream) throw new Error(`${path} has a request stream, which can't be proxied`);
     return responseStream ? this.#stream(path) : this.#ask(path);
   }
 

@@ -45,7 +45,7 @@ export function workersFor({
   } catch (error) {
     // For example, in a container that can write only to its data directory.
     const why = (error as Error).message;
-    logger.warn(`this node has no front processes, since there is no folder for temporary files: ${why}`);
+    logger.warn(`this node has no worker processes, because it can't create a temporary folder: ${why}`);
     return undefined;
   }
 }
@@ -135,7 +135,7 @@ export class WorkerPool {
       });
       worker.once("exit", (code, signal) => end({ code, signal }));
       worker.on("error", (error) => {
-        this.#options.logger.warn({ err: error }, "a front process cannot be reached");
+        this.#options.logger.warn({ err: error }, "a worker process is unreachable");
         // A process that never started emits no exit event.
         if (worker.process.pid === undefined) end({ code: null, signal: null });
         else worker.process.kill("SIGKILL");
@@ -165,9 +165,9 @@ export class WorkerPool {
   }
 
   /** Restarts a worker, and keeps retrying if that fails. */
-  #replace(ending: Partial<Ending>, why = "a front process ended"): void {
+  #replace(ending: Partial<Ending>, why = "a worker process exited"): void {
     if (this.#isClosing) return;
-    this.#options.logger.warn(ending, `${why}: another one takes its place`);
+    this.#options.logger.warn(ending, `${why}: starting another one`);
     setTimeout(() => {
       if (!this.#isClosing) this.#begin().catch((error: Error) => this.#replace({}, error.message));
     }, RESTART_MS).unref();
@@ -177,7 +177,7 @@ export class WorkerPool {
 /** Ctrl-C and service managers signal the whole process group, and a process that is just starting doesn't ignore that yet. */
 function earlyEnd({ code, signal }: Ending): Error {
   if (signal === "SIGINT" || signal === "SIGTERM") return new Interrupted();
-  return new ListenFailure(`a front process ended before it listened (${signal ?? `code ${code}`})`);
+  return new ListenFailure(`a worker process exited before it was listening (${signal ?? `code ${code}`})`);
 }
 
 function post(worker: Worker, message: ToWorker): void {

@@ -126,7 +126,7 @@ t.test("a key that is held to sequences changes no other", async (t) => {
   const key = await make("shop", "drawer", { prefixes: ["INV"] });
   t.match(await asked("POST", "/next", { prefix: "INV" }, key), { status: 200 });
   const refused = await asked("POST", "/next", { prefix: "INV2" }, key);
-  t.match(refused, { status: 403, body: { detail: "the key of shop is held to INV, and may change nothing of INV2" } });
+  t.match(refused, { status: 403, body: { detail: "the key of shop is restricted to INV, and may not change INV2" } });
   await asked("POST", "/keys/shop", { prefixes: [] });
   t.match(await asked("POST", "/next", { prefix: "INV2" }, key), { status: 200 });
 });
@@ -146,12 +146,12 @@ t.test("a key that is held to sequences reads no other", async (t) => {
     "/preview/",
   ]) {
     t.match(await read(`${url}INV`), { status: 200 }, url);
-    t.match(await read(`${url}SG`), { status: 403, body: { detail: /held to INV, and reads nothing of SG/ } }, url);
+    t.match(await read(`${url}SG`), { status: 403, body: { detail: /restricted to INV, and may not read SG/ } }, url);
   }
   for (const url of ["/audit", "/audit?kind=cluster", "/events", "/checkpoints", "/numbers?number=SG000001"]) {
     t.match(
       await read(url),
-      { status: 403, body: { detail: "the key of shop is held to INV: name one as prefix" } },
+      { status: 403, body: { detail: "the key of shop is restricted to INV: name one as prefix" } },
       url,
     );
   }
@@ -232,7 +232,7 @@ t.test("a restricted administrator of an earlier version is an operator for its 
     ["GET", "/keys", undefined],
     ["POST", "/keys", made],
   ] as const) {
-    const refused = { status: 403, body: { detail: /the key of boss is held to .*counts as an operator's/ } };
+    const refused = { status: 403, body: { detail: /the key of boss is restricted to .*only has the role operator/ } };
     t.match(await asked(method, url, payload, key), refused, url);
   }
   t.match(await asked("POST", "/config/INV", { description: "invoices" }, key), { status: 200 });

@@ -139,7 +139,7 @@ t.test("nobody waits while known keys are looked up again", async (t) => {
     isOver = true;
   });
   t.match(await tokens.bearer(await token()), { role: "drawer" });
-  t.notOk(isOver, "the provider has not answered yet");
+  t.notOk(isOver, "the provider has not responded yet");
 });
 
 t.test("keys without a name are all tried, and looked up again where none fits", async (t) => {
@@ -180,7 +180,7 @@ t.test("both edges take tokens, and say what is missing", async (t) => {
   t.equal((await next({ authorization })).status, 200);
   t.match(backend.commands[0]?.provenance, { principal: "token:shop" });
   t.equal((await next({})).status, 401, "nobody draws without a name any more");
-  t.match((await next({ authorization: "Bearer a.b.c" })).body, { code: "UNAUTHENTICATED", detail: /does not count/ });
+  t.match((await next({ authorization: "Bearer a.b.c" })).body, { code: "UNAUTHENTICATED", detail: /is invalid/ });
   t.match((await next({ authorization }, "/api/v1/cluster/backup")).body, {
     detail: /needs the role administrator, and token:shop has/,
   });

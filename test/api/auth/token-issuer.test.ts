@@ -78,7 +78,7 @@ t.test("a token stands for its key, for an hour and no longer than the key count
   );
 
   now += 3_600_000 + 1000;
-  t.match(await draw("SG"), { status: 401, body: { detail: /does not count/ } });
+  t.match(await draw("SG"), { status: 401, body: { detail: /is invalid/ } });
   const later = String((await ask(basic("erp", key))).body["access_token"]);
   t.match(await draw("SG", later), { status: 200 });
   const renaming = {

@@ -120,7 +120,7 @@ t.test("a copy that fails half-way ends the connection without a proper end", as
   t.equal(response.status, 200);
   await t.rejects(response.arrayBuffer(), { name: "TypeError" });
   t.match(
-    log.find(({ msg }) => msg === "a backup broke off"),
+    log.find(({ msg }) => msg === "a backup failed while it was being sent"),
     { err: { message: "a row of the state is damaged" } },
   );
 });

@@ -174,7 +174,7 @@ t.test("bytes that are no message are the caller's error, and the server goes on
     const error = await errorOf(sendBytes(edge.raw, GET_NEXT, Uint8Array.from(bytes)));
     t.equal(error.code, status.INVALID_ARGUMENT, `${name}: ${error.details}`);
     t.equal(detailsOf(error).reason, "VALIDATION_ERROR");
-    t.match(error.details, /^the bytes are no message of the expected type: /);
+    t.match(error.details, /^the request is not a message of the expected type: /);
   }
   t.equal(edge.backend.commands.length, 0);
   await responseOf((done) => edge.client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done));

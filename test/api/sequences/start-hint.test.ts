@@ -18,7 +18,7 @@ t.test("whoever sets the start of a sequence in use hears what comes next, and h
 
   await post("/batch", { prefix: "INV", count: 6 });
   const hint =
-    /start counts from the next series on, and INV continues with INV000007\. To begin at 4711 now: folio reset INV 4710 --reason/;
+    /start applies from the next series, and INV continues with INV000007\. To begin at 4711 now: folio reset INV 4710 --reason/;
   t.match(await start("INV", 4711), { start: 4711, message: hint });
   const metadata = new Metadata();
   metadata.set("x-api-key", "admin-key");

@@ -44,7 +44,7 @@ export async function controlAccess(
   app.addHook("onRoute", (route) => {
     const { config } = route;
     // A route without an access rule would be open to any caller.
-    if (config?.access === undefined) throw new Error(`${route.method} ${route.url} does not say who may call it`);
+    if (config?.access === undefined) throw new Error(`${route.method} ${route.url} has no access rule`);
     const guard = enforce(access, config);
     const before = [route.preValidation ?? []].flat();
     // Client credentials may come in the body.

@@ -34,7 +34,7 @@ export class ClusterCallers {
     const found = access.authorise(key, needed, bearer);
     if (!found.ok) throw refusedCall(found);
     if (found.isRestricted === true && needed !== "reader") {
-      const why = `the key of ${found.principal} is held to sequences or sites, and changes nothing at this port`;
+      const why = `the key of ${found.principal} is restricted to some sequences or sites, and can't make changes at this port`;
       throw new Problem("FORBIDDEN", why, { principal: found.principal });
     }
     const waitsMs = access.waits(found);
