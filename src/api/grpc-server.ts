@@ -8,7 +8,7 @@ import { addReflection } from "./grpc/reflection.js";
 import { type GrpcPortOptions, type GrpcServer, innerOptions, openGrpcPort, serverOptions } from "./grpc/server.js";
 import { olderDefinition, type PluginProtocol, sequentialIdDefinition } from "./grpc/service-definitions.js";
 import { streaming } from "./grpc/streaming.js";
-import { createGrpcContext, type GrpcHandlerOptions, type UnaryEdge, unary } from "./grpc/unary.js";
+import { createServerContext, type GrpcHandlerOptions, type ServerContext, unary } from "./grpc/unary.js";
 import { sequenceRpcs } from "./grpc-service.js";
 import { olderRpcs } from "./legacy/counter-rpcs.js";
 import { drawStream } from "./numbers/draw-stream.js";
@@ -28,11 +28,11 @@ export function buildGrpcServer(options: GrpcServerOptions): GrpcServer {
   const { backend } = options;
   const server = new Server(options.isBehindWorkers === true ? innerOptions : serverOptions);
   const serving = new ServingStatus(() => backend.cluster().ready);
-  const edge = createGrpcContext(options);
+  const context = createServerContext(options);
   const feed = new EventFeed(backend);
   const [leaving, closing] = [new AbortController(), new AbortController()];
   for (const [definition, rpcs] of services({ ...options, feed, leaving: leaving.signal }, closing.signal)) {
-    server.addService(definition, handlersOf(Object.entries(rpcs), edge));
+    server.addService(definition, toHandlers(Object.entries(rpcs), context));
   }
   serving.addToServer(server);
   addReflection(server, options.plugins);
@@ -72,15 +72,15 @@ export function services(
 }
 
 /** @throws Error for an RPC without a role, which would be open to any caller */
-export function handlersOf(
+export function toHandlers(
   rpcs: readonly (readonly [name: string, rpc: AnyRpc])[],
-  edge: UnaryEdge,
+  context: ServerContext,
 ): UntypedServiceImplementation {
-  return Object.fromEntries(rpcs.map(([name, rpc]) => [name, handlerOf(name, rpc, edge)]));
+  return Object.fromEntries(rpcs.map(([name, rpc]) => [name, toHandler(name, rpc, context)]));
 }
 
-function handlerOf(name: string, rpc: AnyRpc, edge: UnaryEdge) {
+function toHandler(name: string, rpc: AnyRpc, context: ServerContext) {
   if (rpc.access === undefined) throw new Error(`${name} has no access rule`);
-  if ("run" in rpc) return unary(name, rpc, edge);
-  return "stream" in rpc ? streaming(name, rpc, edge) : drawStream(rpc, edge);
+  if ("run" in rpc) return unary(name, rpc, context);
+  return "stream" in rpc ? streaming(name, rpc, context) : drawStream(rpc, context);
 }

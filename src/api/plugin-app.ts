@@ -6,7 +6,7 @@ import type { CallerSecurity } from "../lib/tls/tls-server.js";
 import type { TrustedProxies } from "./auth/trusted-proxies.js";
 import type { RequestLog } from "./observability/request-log.js";
 import { documentation } from "./openapi/routes.js";
-import { listenEverywhere, speakTls } from "./rest/listen.js";
+import { enableTls, listenEverywhere } from "./rest/listen.js";
 import { addressOf } from "./rest/request-context.js";
 import { endConnectionsOnClose } from "./rest/shutdown.js";
 import type { RestApp } from "./rest/types.js";
@@ -53,20 +53,20 @@ export interface ListenerOptions {
  * Sets up how connections are accepted and drained. Register anything that must stop before the drain first.
  * @param drainMs how long clients may take to read a response once the app closes
  */
-export function openTo(app: RestApp, door: ListenerOptions, drainMs: number): void {
-  speakTls(app, door.tls);
-  writeDown(app, door);
-  listenEverywhere(app, door.connections, undefined);
+export function openTo(app: RestApp, listener: ListenerOptions, drainMs: number): void {
+  enableTls(app, listener.tls);
+  logRequests(app, listener);
+  listenEverywhere(app, listener.connections, undefined);
   endConnectionsOnClose(app, drainMs);
 }
 
-function writeDown(app: RestApp, { requests, proxies }: ListenerOptions): void {
+function logRequests(app: RestApp, { requests, proxies }: ListenerOptions): void {
   if (requests === undefined) return;
   const { log, edge } = requests;
   app.addHook("onResponse", (request, reply, done) => {
     const { id, method, url, problem, routeOptions } = request;
     const { statusCode: status, elapsedTime } = reply;
-    log.answeredAtPort(
+    log.logOnly(
       { edge, method, route: routeOptions.url ?? "", status, problem: problem?.code, seconds: elapsedTime / 1000 },
       () => ({ request_id: id, caller: addressOf(request, proxies), url }),
     );

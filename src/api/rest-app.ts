@@ -13,38 +13,38 @@ import { addDrawRoutes } from "./numbers/draw.js";
 import { collectSchemas, documentation } from "./openapi/routes.js";
 import { consolePages } from "./rest/console.js";
 import { controlAccess } from "./rest/hooks/auth.js";
-import { allowedPages, answerAllowedPages, refuseForeignPages, schemeOf } from "./rest/hooks/cors.js";
-import { collectMethods, refuseOtherCalls } from "./rest/hooks/not-found.js";
+import { allowedOriginCheck, enableCors, refuseForeignPages, urlScheme } from "./rest/hooks/cors.js";
+import { collectMethods, rejectUnknownRoutes } from "./rest/hooks/not-found.js";
 import { addRoute } from "./rest/route.js";
-import { answerInOrder, openServer } from "./rest/server.js";
+import { addServerHooks, createRestServer } from "./rest/server.js";
 import type { RestApp, RestOptions } from "./rest/types.js";
-import { refuseLostHeaders, refuseUnknownQueries } from "./rest/validator.js";
+import { refuseLostHeaders, rejectUnknownQueries } from "./rest/validator.js";
 
 /**
  * Builds the REST server. Call `listenAt` on it to listen, and `close` to stop it once the requests that have arrived
  * are done.
  */
 export async function buildRestApp(options: RestOptions): Promise<RestApp> {
-  const app = openServer(options);
-  await answerAllowedPages(app, allowedPages(options));
-  answerInOrder(app, options);
+  const app = createRestServer(options);
+  await enableCors(app, allowedOriginCheck(options));
+  addServerHooks(app, options);
   const methodsByUrl = collectMethods(app);
   await collectSchemas(app, options);
 
   healthRoutes(app, options);
   await app.register(documentation);
-  await app.register(consolePages, { backend: options.backend, scheme: schemeOf(options) });
-  await app.register(versionOne, { prefix: "/api/v1", edge: options });
-  refuseOtherCalls(app, methodsByUrl);
+  await app.register(consolePages, { backend: options.backend, scheme: urlScheme(options) });
+  await app.register(versionOne, { prefix: "/api/v1", server: options });
+  rejectUnknownRoutes(app, methodsByUrl);
   return app;
 }
 
-const versionOne: FastifyPluginAsyncTypebox<{ edge: RestOptions }> = async (api, { edge: options }) => {
+const versionOne: FastifyPluginAsyncTypebox<{ server: RestOptions }> = async (api, { server: options }) => {
   const { backend, administration, tickets = new EventTickets("") } = options;
   await controlAccess(api, { ...options, tickets });
   // After the other onRoute hooks, whose handlers therefore run later: a foreign page spends no caller's rate limit.
-  refuseForeignPages(api, allowedPages(options));
-  refuseUnknownQueries(api);
+  refuseForeignPages(api, allowedOriginCheck(options));
+  rejectUnknownQueries(api);
   refuseLostHeaders(api);
   const dependencies = createDependencies(backend, options.signer);
   addDrawRoutes(api, backend);

@@ -5,7 +5,7 @@ import t, { type Test } from "tap";
 import { ApiKeys } from "../../src/api/auth/api-keys.js";
 import { ROLES } from "../../src/api/auth/roles.js";
 import { EventFeed } from "../../src/api/events/feed.js";
-import { handlersOf, services } from "../../src/api/grpc-server.js";
+import { services, toHandlers } from "../../src/api/grpc-server.js";
 import { controlAccess } from "../../src/api/rest/hooks/auth.js";
 import type { RestOptions } from "../../src/api/rest/types.js";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
@@ -100,15 +100,12 @@ t.test("a route that has no access rule stops the start", async (t) => {
   const access = new ApiKeys({ clients: [], admins: [] });
   await app.register(async (api) => {
     await controlAccess(api, { access, limiter: undefined });
-    t.throws(
-      () => api.get("/forgotten", async () => "open to everybody"),
-      /GET \/forgotten has no access rule/,
-    );
+    t.throws(() => api.get("/forgotten", async () => "open to everybody"), /GET \/forgotten has no access rule/);
   });
 });
 
 t.test("so does an RPC", (t) => {
   const forgotten = { run: async () => ({}) };
-  t.throws(() => handlersOf([["forgotten", forgotten as never]], undefined as never), /forgotten does not say who may/);
+  t.throws(() => toHandlers([["forgotten", forgotten as never]], undefined as never), /forgotten does not say who may/);
   t.end();
 });

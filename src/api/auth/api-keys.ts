@@ -77,7 +77,7 @@ const NO_KEYS: ClusterKeys = {
   findById: () => undefined,
 };
 
-interface HeldKey {
+interface ConfiguredKey {
   readonly digest: Buffer;
   readonly authorisation: Authorisation & { readonly ok: true };
 }
@@ -97,14 +97,14 @@ const MINUTE_MS = 60_000;
  * a lookup by the presented text would not be constant time, and the digest costs about a microsecond.
  */
 export class ApiKeys {
-  #clients: readonly HeldKey[] = [];
-  #admins: readonly HeldKey[] = [];
+  #clients: readonly ConfiguredKey[] = [];
+  #admins: readonly ConfiguredKey[] = [];
   readonly #anonymous: Authorisation = { ok: true, principal: ANONYMOUS };
   readonly #cluster: ClusterKeys;
 
   /** Undefined: callers send keys only. */
   readonly tokens: KnownTokens | undefined;
-  readonly #ownCalls: FixedWindowLimiter;
+  readonly #keyLimiter: FixedWindowLimiter;
 
   /**
    * @param cluster default: no cluster keys
@@ -113,7 +113,7 @@ export class ApiKeys {
    */
   constructor(keys: KeySettings, cluster: ClusterKeys = NO_KEYS, tokens?: KnownTokens, now = () => performance.now()) {
     this.tokens = tokens;
-    this.#ownCalls = new FixedWindowLimiter({ limit: Number.POSITIVE_INFINITY, windowMs: MINUTE_MS, now });
+    this.#keyLimiter = new FixedWindowLimiter({ limit: Number.POSITIVE_INFINITY, windowMs: MINUTE_MS, now });
     this.#cluster = cluster;
     this.replace(keys);
   }
@@ -160,7 +160,7 @@ export class ApiKeys {
   /** Whether the key is one of the cluster's, rather than from this node's settings. */
   isHeldByCluster(key: string | undefined): boolean {
     if (key === undefined || key.length > KEY_LENGTH_MAX) return false;
-    return this.#cluster.find(digestOf(key).toString("hex")) !== undefined;
+    return this.#cluster.find(sha256(key).toString("hex")) !== undefined;
   }
 
   /**
@@ -169,38 +169,37 @@ export class ApiKeys {
    */
   waits({ principal, callsPerMinute }: Authorisation & { readonly ok: true }): number | undefined {
     if (callsPerMinute === undefined) return undefined;
-    const { current, resetMs } = this.#ownCalls.spend(principal);
+    const { current, resetMs } = this.#keyLimiter.spend(principal);
     return current <= callsPerMinute ? undefined : resetMs;
   }
 
   #compare(key: string, needed: Role, open: boolean): Authorisation {
     if (key.length > KEY_LENGTH_MAX) return open ? this.#anonymous : unknownKey();
-    const digest = digestOf(key);
+    const digest = sha256(key);
     const admin = match(this.#admins, digest);
     const client = match(this.#clients, digest);
     if (admin !== undefined) return admin.authorisation;
-    if (client !== undefined) return judged(client.authorisation, "drawer", needed);
+    if (client !== undefined) return requireRole(client.authorisation, "drawer", needed);
     const held = this.#cluster.find(digest.toString("hex"));
-    return held === undefined ? (open ? this.#anonymous : unknownKey()) : this.#holderOf(held, needed, open);
+    return held === undefined ? (open ? this.#anonymous : unknownKey()) : this.#authoriseClusterKey(held, needed, open);
   }
 
   #authoriseBearer(bearer: Bearer, needed: Role): Authorisation {
-    if ("fault" in bearer)
-      return refused("UNAUTHENTICATED", `the token in Authorization is invalid: ${bearer.fault}`);
+    if ("fault" in bearer) return refused("UNAUTHENTICATED", `the token in Authorization is invalid: ${bearer.fault}`);
     if ("keyId" in bearer) {
       const held = this.#cluster.findById(bearer.keyId);
       const ended = "the key behind the token in Authorization has expired or was revoked";
-      return held === undefined ? refused("UNAUTHENTICATED", ended) : this.#holderOf(held, needed, false);
+      return held === undefined ? refused("UNAUTHENTICATED", ended) : this.#authoriseClusterKey(held, needed, false);
     }
     const { principal, role } = bearer;
-    return judged(
+    return requireRole(
       { ok: true, principal, ...(role === "administrator" ? { isAdministrator: true } : {}) },
       role,
       needed,
     );
   }
 
-  #holderOf(held: FoundKey, needed: Role, open: boolean): Authorisation {
+  #authoriseClusterKey(held: FoundKey, needed: Role, open: boolean): Authorisation {
     if (!isRole(held.holder.role)) return unknownKey();
     const { name, formerNames, limits } = held.holder;
     const isRestricted = limits.prefixes.length + limits.sites.length > 0;
@@ -218,7 +217,7 @@ export class ApiKeys {
       ...(limits.prefixes.length === 0 ? {} : { readablePrefixes: limits.prefixes }),
       ...(role === "administrator" ? { isAdministrator: true } : {}),
     };
-    if (!isDemoted || needed !== "administrator") return judged(authorisation, role, needed);
+    if (!isDemoted || needed !== "administrator") return requireRole(authorisation, role, needed);
     const why = `the key of ${name} is restricted to some sequences or sites, so it only has the role operator`;
     return refused("FORBIDDEN", why, name);
   }
@@ -231,29 +230,33 @@ export function tokenIn(authorization: string | undefined): string | undefined {
   return authorization === undefined ? undefined : BEARER.exec(authorization)?.groups?.["token"];
 }
 
-function judged(authorisation: Authorisation & { readonly ok: true }, role: Role, needed: Role): Authorisation {
+function requireRole(authorisation: Authorisation & { readonly ok: true }, role: Role, needed: Role): Authorisation {
   if (mayActAs(role, needed)) return authorisation;
   const detail = `this call needs the role ${needed}, and ${authorisation.principal} has the role ${role}`;
   return refused("FORBIDDEN", detail, authorisation.principal);
 }
 
-function match(held: readonly HeldKey[], digest: Buffer): HeldKey | undefined {
-  let found: HeldKey | undefined;
+function match(held: readonly ConfiguredKey[], digest: Buffer): ConfiguredKey | undefined {
+  let found: ConfiguredKey | undefined;
   for (const candidate of held) {
     if (timingSafeEqual(candidate.digest, digest)) found = candidate;
   }
   return found;
 }
 
-function held(setting: string | NamedKey, all: readonly (string | NamedKey)[], before: readonly string[]): HeldKey {
+function held(
+  setting: string | NamedKey,
+  all: readonly (string | NamedKey)[],
+  before: readonly string[],
+): ConfiguredKey {
   if (typeof setting === "string") {
-    const digest = digestOf(setting);
-    return { digest, authorisation: { ok: true, principal: nameOfKey(digest), ...earlier(before) } };
+    const digest = sha256(setting);
+    return { digest, authorisation: { ok: true, principal: derivedName(digest), ...earlier(before) } };
   }
   const { name, key } = setting;
-  const digest = digestOf(key);
+  const digest = sha256(key);
   const others = all.flatMap((other) => (typeof other === "object" && other.name === name ? [other.key] : []));
-  const names = [key, ...others].map((one) => nameOfKey(digestOf(one)));
+  const names = [key, ...others].map((one) => derivedName(sha256(one)));
   return { digest, authorisation: { ok: true, principal: name, ...earlier([...new Set([...names, ...before])]) } };
 }
 
@@ -262,11 +265,11 @@ function earlier(names: readonly string[]): { readonly earlierPrincipals?: reado
 }
 
 /** The name that identifies a key without a client name. */
-function nameOfKey(digest: Buffer): string {
+function derivedName(digest: Buffer): string {
   return `key:${digest.toString("hex").slice(0, PRINCIPAL_DIGITS)}`;
 }
 
-function digestOf(key: string): Buffer {
+function sha256(key: string): Buffer {
   return hash("sha256", key, "buffer");
 }
 

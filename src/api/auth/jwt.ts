@@ -87,7 +87,7 @@ export class Tokens implements KnownTokens {
       if (!/^(application\/)?(at\+)?jwt$/i.test(protectedHeader.typ ?? "JWT"))
         return { fault: "it is not an access token" };
       if (isIdToken(payload)) return { fault: "it is an ID token, not an access token" };
-      return this.#bearerOf(payload);
+      return this.#toBearer(payload);
     } catch (error) {
       if (error instanceof errors.JOSEError) return { fault: error.message };
       // The provider is unreachable, or its response is invalid.
@@ -95,7 +95,7 @@ export class Tokens implements KnownTokens {
     }
   }
 
-  #bearerOf(payload: JWTPayload): Bearer {
+  #toBearer(payload: JWTPayload): Bearer {
     const { sub = "" } = payload;
     if (sub === "" || sub.length > SUBJECT_LENGTH_MAX) return { fault: "its subject is empty or too long" };
     const { rolesClaim } = this.#settings;
@@ -111,7 +111,7 @@ export class Tokens implements KnownTokens {
 }
 
 /** Like fetch, but stops reading a response that is too long for a key set. */
-async function fetchShort(url: string, options: RequestInit): Promise<Response> {
+async function fetchLimited(url: string, options: RequestInit): Promise<Response> {
   const response = await fetch(url, options);
   const parts: Uint8Array[] = [];
   let length = 0;
@@ -128,24 +128,24 @@ class ProviderKeys {
   readonly #provider: ReturnType<typeof createRemoteJWKSet>;
   readonly #now: () => number;
   #set: ReturnType<typeof createLocalJWKSet> | undefined;
-  #askedAt = Number.NEGATIVE_INFINITY;
-  #asking: Promise<void> = Promise.resolve();
+  #fetchedAt = Number.NEGATIVE_INFINITY;
+  #fetching: Promise<void> = Promise.resolve();
 
   constructor(url: string, { now, repeat }: Time) {
-    this.#provider = createRemoteJWKSet(new URL(url), { timeoutDuration: 5000, [customFetch]: fetchShort });
+    this.#provider = createRemoteJWKSet(new URL(url), { timeoutDuration: 5000, [customFetch]: fetchLimited });
     this.#now = now;
     // If the refresh fails, the previous keys stay valid.
-    repeat(() => this.#ask().catch(() => undefined), REFRESH_MS);
+    repeat(() => this.#fetch().catch(() => undefined), REFRESH_MS);
   }
 
   /** @throws JOSEError if the token is invalid, or the error of fetching the keys */
   async verify(token: string, rules: JWTVerifyOptions): Promise<JWTVerifyResult> {
-    if (this.#set === undefined) await this.#lookUp();
+    if (this.#set === undefined) await this.#fetchIfDue();
     try {
       return await this.#verified(token, rules);
     } catch (error) {
-      if (!mayBeOfNewKey(error, token)) throw error;
-      await this.#lookUp();
+      if (!mayNeedNewKey(error, token)) throw error;
+      await this.#fetchIfDue();
       return await this.#verified(token, rules);
     }
   }
@@ -157,7 +157,7 @@ class ProviderKeys {
     } catch (error) {
       if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
       for await (const key of error) {
-        const verified = await jwtVerify(token, key, rules).catch(unlessSignature);
+        const verified = await jwtVerify(token, key, rules).catch(ignoreBadSignature);
         if (verified !== undefined) return verified;
       }
       throw new errors.JWSSignatureVerificationFailed();
@@ -165,25 +165,25 @@ class ProviderKeys {
   }
 
   /** Fetches the keys at most once every LOOKUP_MS, whether the last fetch succeeded or not. */
-  #lookUp(): Promise<void> {
-    return this.#now() - this.#askedAt < LOOKUP_MS ? this.#asking : this.#ask();
+  #fetchIfDue(): Promise<void> {
+    return this.#now() - this.#fetchedAt < LOOKUP_MS ? this.#fetching : this.#fetch();
   }
 
-  #ask(): Promise<void> {
-    this.#askedAt = this.#now();
-    this.#asking = this.#provider.reload().then(() => {
+  #fetch(): Promise<void> {
+    this.#fetchedAt = this.#now();
+    this.#fetching = this.#provider.reload().then(() => {
       this.#set = createLocalJWKSet(this.#provider.jwks() ?? { keys: [] });
     });
-    return this.#asking;
+    return this.#fetching;
   }
 }
 
 /** Without a key id, a failed signature is the only sign that the key has changed. */
-function mayBeOfNewKey(error: unknown, token: string): boolean {
+function mayNeedNewKey(error: unknown, token: string): boolean {
   if (error instanceof errors.JWKSNoMatchingKey) return true;
   return error instanceof errors.JWSSignatureVerificationFailed && decodeProtectedHeader(token).kid === undefined;
 }
 
-function unlessSignature(error: unknown): undefined {
+function ignoreBadSignature(error: unknown): undefined {
   if (!(error instanceof errors.JWSSignatureVerificationFailed)) throw error;
 }

@@ -9,21 +9,21 @@ export function neededKeys(
   hasTokens: boolean,
 ): string {
   const token = hasTokens ? ["a token"] : [];
-  const ofClients = [...(isClosed ? [CLUSTER_KEY] : []), ...token].join(" or ");
-  const ofAdministrators = [...(roles.has("administrator") ? [CLUSTER_KEY] : []), ...token].join(" or ");
+  const clientAlternatives = [...(isClosed ? [CLUSTER_KEY] : []), ...token].join(" or ");
+  const administratorAlternatives = [...(roles.has("administrator") ? [CLUSTER_KEY] : []), ...token].join(" or ");
   const forClients =
     clients.length === 0
-      ? `client calls need ${ofClients || "no API key"} (API_KEYS is empty)`
-      : `client calls need an API key (${counted(clients)} in API_KEYS)`;
+      ? `client calls need ${clientAlternatives || "no API key"} (API_KEYS is empty)`
+      : `client calls need an API key (${describeKeys(clients)} in API_KEYS)`;
   const forAdministrators =
     admins.length === 0
-      ? `administrator calls ${ofAdministrators === "" ? "are refused" : `need ${ofAdministrators}`} (ADMIN_API_KEYS is empty)`
-      : `administrator calls need one of ${counted(admins)} in ADMIN_API_KEYS`;
+      ? `administrator calls ${administratorAlternatives === "" ? "are refused" : `need ${administratorAlternatives}`} (ADMIN_API_KEYS is empty)`
+      : `administrator calls need one of ${describeKeys(admins)} in ADMIN_API_KEYS`;
   return `${forClients}; ${forAdministrators}`;
 }
 
 /** Includes the clients' names, so that a missing name is noticed. */
-function counted(keys: KeySettings["clients"]): string {
+function describeKeys(keys: KeySettings["clients"]): string {
   const names = new Set(keys.flatMap((key) => (typeof key === "string" ? [] : [key.name])));
   return names.size === 0 ? String(keys.length) : `${keys.length}, with the names ${[...names].join(", ")},`;
 }

@@ -8,11 +8,11 @@ export const BY_FILE = "unix:";
 /** The proxies whose X-Forwarded-For is trusted. REST and gRPC share one instance. */
 export class TrustedProxies {
   readonly #addresses = new BlockList();
-  readonly #trustsFiles: boolean;
+  readonly #trustsUnixSockets: boolean;
 
   /** @param networks valid addresses (10.0.0.1) and networks (10.0.0.0/8), and BY_FILE */
   constructor(networks: readonly string[]) {
-    this.#trustsFiles = networks.includes(BY_FILE);
+    this.#trustsUnixSockets = networks.includes(BY_FILE);
     for (const network of networks) {
       if (network === BY_FILE) continue;
       const [address = "", bits] = network.split("/");
@@ -25,7 +25,7 @@ export class TrustedProxies {
   /** @param address may be an IPv4-mapped IPv6 address, as dual-stack sockets report it */
   has(address: string): boolean {
     // grpc-js calls an empty address unknown.
-    if (address === "" || address === "unknown") return this.#trustsFiles;
+    if (address === "" || address === "unknown") return this.#trustsUnixSockets;
     const bare = withoutPort(address);
     const family = isIP(bare);
     return (family === 4 || family === 6) && this.#addresses.check(bare, FAMILY[family]);
@@ -37,13 +37,13 @@ export class TrustedProxies {
    * address may be forged.
    */
   callerOf(peer: string, forwardedFor: string | undefined): string {
-    const way = forwardedFor === undefined ? [] : forwardedFor.split(",").map((address) => address.trim());
+    const hops = forwardedFor === undefined ? [] : forwardedFor.split(",").map((address) => address.trim());
     let caller = peer;
     while (this.has(caller)) {
-      const before = way.pop();
+      const previous = hops.pop();
       // "unknown" and the like are not addresses.
-      if (before === undefined || isIP(withoutPort(before)) === 0) break;
-      caller = before;
+      if (previous === undefined || isIP(withoutPort(previous)) === 0) break;
+      caller = previous;
     }
     return withoutPort(caller);
   }

@@ -48,20 +48,20 @@ const holder = {
   sites: Type.Array(Type.String()),
   calls_per_minute: Type.Integer(),
 };
-const holderAnswer = Type.Object({
+const holderResponse = Type.Object({
   ...holder,
   warning: Type.Optional(Type.String({ description: "Present if this call made keys mandatory" })),
 });
-const madeAnswer = Type.Object({
-  ...holderAnswer.properties,
+const newKeyResponse = Type.Object({
+  ...holderResponse.properties,
   key: Type.String({ description: "Shown only once: the cluster stores only its digest" }),
 });
 const erp = { name: "erp", role: "drawer", prefixes: ["INV"], sites: [], calls_per_minute: 0 };
-const made = { ...erp, key: "folio_0Jk1mVh2y3kq4rB8c5WnLx6tZ7pQ9sDu" };
+const newKeyExample = { ...erp, key: "folio_0Jk1mVh2y3kq4rB8c5WnLx6tZ7pQ9sDu" };
 
 const forAdministrators = { access: "administrator", tag: "administration" } as const;
 
-type Wanted = Omit<ChangeKey, "kind" | "provenance" | "digest" | "overlapMs"> & Partial<ChangeKey>;
+type KeyChange = Omit<ChangeKey, "kind" | "provenance" | "digest" | "overlapMs"> & Partial<ChangeKey>;
 
 export const LIST_KEYS = defineEndpoint({
   ...forAdministrators,
@@ -106,7 +106,7 @@ export const LIST_KEYS = defineEndpoint({
       callers: holders.map(({ name, role, limits, formerNames, keys, changedAt, changedBy }) => ({
         name,
         role,
-        ...limitsAnswer(limits),
+        ...limitsJson(limits),
         former_names: [...formerNames],
         keys: keys.map(({ digest, madeAt, endsAt }) => ({
           id: digest.slice(0, 8),
@@ -130,19 +130,19 @@ async function keylessUse(activity: DrawActivity) {
 
 const KEYS_MANDATORY = "from now on, calls without a key are refused (401), even if you revoke this key";
 
-export const MAKE_KEY = defineEndpoint({
+export const CREATE_KEY = defineEndpoint({
   ...forAdministrators,
   name: "makeKey",
   route: "POST /keys",
   summary: "Create a key for a new caller",
   request: { name: nameField, role: roleField, ...limitFields, ...authorProperties },
   status: 201,
-  response: madeAnswer,
-  example: { request: { name: "shop", role: "drawer", prefixes: ["INV"] }, response: made },
-  handler: async ({ name, role, ...given }, context) => {
+  response: newKeyResponse,
+  example: { request: { name: "shop", role: "drawer", prefixes: ["INV"] }, response: newKeyExample },
+  handler: async ({ name, role, ...limits }, context) => {
     const { key, digest } = newKey();
-    const wanted = { action: "make", name: soundName(name, "name"), role, limits: limitsOf(given), digest };
-    return { ...(await change(wanted, context)), key };
+    const keyChange = { action: "make", name: validName(name, "name"), role, limits: parseLimits(limits), digest };
+    return { ...(await change(keyChange, context)), key };
   },
 });
 
@@ -156,12 +156,12 @@ export const ROTATE_KEY = defineEndpoint({
     overlap_seconds: Type.Optional(integer(0, OVERLAP_MAX, " (seconds)")),
     ...authorProperties,
   },
-  response: madeAnswer,
-  example: { request: { overlap_seconds: DAY_SECONDS }, response: made },
+  response: newKeyResponse,
+  example: { request: { overlap_seconds: DAY_SECONDS }, response: newKeyExample },
   handler: async ({ name, overlap_seconds = DAY_SECONDS }, context) => {
     const { key, digest } = newKey();
-    const wanted = { action: "rotate", name, digest, overlapMs: overlap_seconds * 1000 };
-    return { ...(await change(wanted, context)), key };
+    const keyChange = { action: "rotate", name, digest, overlapMs: overlap_seconds * 1000 };
+    return { ...(await change(keyChange, context)), key };
   },
 });
 
@@ -177,22 +177,22 @@ export const CHANGE_KEY = defineEndpoint({
     ...limitFields,
     ...authorProperties,
   },
-  response: holderAnswer,
+  response: holderResponse,
   example: { request: { new_name: "erp-emea" }, response: erp },
-  handler: ({ name, new_name, role, ...given }, context) => {
-    const newName = new_name === undefined ? {} : { newName: soundName(new_name, "new_name") };
+  handler: ({ name, new_name, role, ...limits }, context) => {
+    const newName = new_name === undefined ? {} : { newName: validName(new_name, "new_name") };
     const newRole = role === undefined ? {} : { role };
-    return change({ action: "change", name, ...newName, ...newRole, limits: limitsOf(given) }, context);
+    return change({ action: "change", name, ...newName, ...newRole, limits: parseLimits(limits) }, context);
   },
 });
 
-export const END_KEY = defineEndpoint({
+export const REVOKE_KEY = defineEndpoint({
   ...forAdministrators,
   name: "endKey",
   route: "DELETE /keys/:name",
   summary: "Revoke all keys of a caller immediately",
   request: { name: nameField, ...authorProperties },
-  response: holderAnswer,
+  response: holderResponse,
   example: { response: erp },
   handler: ({ name }, context) => change({ action: "end", name }, context),
 });
@@ -203,21 +203,21 @@ function newKey(): { readonly key: string; readonly digest: string } {
   return { key, digest: createHash("sha256").update(key).digest("hex") };
 }
 
-function soundName(name: string, field: string): string {
+function validName(name: string, field: string): string {
   if (!isCallerName(name)) throw invalidField(field, CALLER_NAME_EXPECTED);
   return name;
 }
 
-async function change(wanted: Wanted, { propose, isOpen }: RestContext): Promise<Static<typeof holderAnswer>> {
-  const problem = wanted.role === undefined ? undefined : limitsProblem(wanted.role, wanted.limits ?? {});
+async function change(keyChange: KeyChange, { propose, isOpen }: RestContext): Promise<Static<typeof holderResponse>> {
+  const problem = keyChange.role === undefined ? undefined : limitsProblem(keyChange.role, keyChange.limits ?? {});
   if (problem !== undefined) throw problemOfRefusal(problem, snakeCase);
   const wasOpen = isOpen();
   const { name, role, limits } = await propose(
-    { digest: "", overlapMs: 0, ...wanted, kind: "changeKey" },
+    { digest: "", overlapMs: 0, ...keyChange, kind: "changeKey" },
     "keyChanged",
   );
   const warning = wasOpen && !isOpen() ? { warning: KEYS_MANDATORY } : {};
-  return { name, role, ...limitsAnswer(limits), ...warning };
+  return { name, role, ...limitsJson(limits), ...warning };
 }
 
 interface LimitsBody {
@@ -226,7 +226,7 @@ interface LimitsBody {
   readonly calls_per_minute?: number;
 }
 
-function limitsOf({ prefixes, sites, calls_per_minute }: LimitsBody): Partial<KeyLimits> {
+function parseLimits({ prefixes, sites, calls_per_minute }: LimitsBody): Partial<KeyLimits> {
   return {
     ...(prefixes === undefined ? {} : { prefixes }),
     // Normalised as in commands (sequence/state/normalize.ts).
@@ -235,6 +235,6 @@ function limitsOf({ prefixes, sites, calls_per_minute }: LimitsBody): Partial<Ke
   };
 }
 
-function limitsAnswer({ prefixes, sites, callsPerMinute }: KeyLimits) {
+function limitsJson({ prefixes, sites, callsPerMinute }: KeyLimits) {
   return { prefixes: [...prefixes], sites: [...sites], calls_per_minute: callsPerMinute };
 }

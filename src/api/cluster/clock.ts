@@ -24,11 +24,11 @@ export const SET_CLOCK_BACK = defineEndpoint({
   },
   handler: async ({ reason }, { propose }) => {
     const done = await propose({ kind: "setClockBack", reason }, "clockSetBack");
-    return { message: sentenceOf(done), previous_time: instantText(done.from), time: instantText(done.to) };
+    return { message: describeChange(done), previous_time: instantText(done.from), time: instantText(done.to) };
   },
 });
 
-function sentenceOf({ from, to }: ClockSetBack): string {
+function describeChange({ from, to }: ClockSetBack): string {
   if (from === to) return `the cluster's clock is not ahead of the leader's: it stays at ${instantText(to)}`;
   return `the cluster's clock was set back from ${instantText(from)} to ${instantText(to)}`;
 }

@@ -21,7 +21,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   const live = Type.Object({ status: Type.String() });
   for (const path of LIVE_PATHS) {
     const summary = "200 while the process runs";
-    const schema = { ...OPEN, ...operationOf(path), summary, response: { 200: live, ...refusal } };
+    const schema = { ...OPEN, ...operationFor(path), summary, response: { 200: live, ...refusal } };
     app.get(path, { schema }, async () => ({ status: path === "/livez" ? "live" : "alive" }));
   }
 
@@ -35,10 +35,10 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   for (const path of READY_PATHS) {
     const summary = "200 while this node serves requests";
     const response = { 200: readiness, 503: readiness, ...refusal };
-    app.get(path, { schema: { ...OPEN, ...operationOf(path), summary, response } }, async (_request, reply) => {
+    app.get(path, { schema: { ...OPEN, ...operationFor(path), summary, response } }, async (_request, reply) => {
       const { ready, reason, warning } = backend.cluster();
       reply.code(ready ? 200 : 503).header("cache-control", "no-store");
-      return { status: ready ? "ready" : "not ready", ready, reason, ...warned(warning) };
+      return { status: ready ? "ready" : "not ready", ready, reason, ...warningField(warning) };
     });
   }
 
@@ -73,7 +73,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
         ready: view.ready,
         healthy: view.ready,
         reason: view.reason,
-        ...warned(view.warning),
+        ...warningField(view.warning),
         cluster_healthy: view.healthy,
         cluster_id: view.clusterId,
         node_id: view.nodeId,
@@ -111,14 +111,14 @@ function metricsRoute(app: RestApp, metrics: RestOptions["metrics"], onRequest: 
 }
 
 /** Omits an empty warning, because monitoring may compare whole responses. */
-function warned(warning: string): { readonly warning?: string } {
+function warningField(warning: string): { readonly warning?: string } {
   return warning === "" ? {} : { warning };
 }
 
 /**
  * Derives the operationId from a path: /health/live becomes getHealthLive. The older service's paths are deprecated.
  */
-function operationOf(path: string): { readonly operationId: string; readonly deprecated?: true } {
+function operationFor(path: string): { readonly operationId: string; readonly deprecated?: true } {
   const operationId = `get${path.replace(/\/(.)/g, (_slash, letter: string) => letter.toUpperCase())}`;
   return path.startsWith("/health/") ? { operationId, deprecated: true } : { operationId };
 }

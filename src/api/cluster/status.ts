@@ -129,28 +129,28 @@ export const GET_CLUSTER = defineEndpoint({
       ready: view.ready,
       reason: view.reason,
       time_zone: view.timeZone,
-      last_backup: backupOf(view.lastBackup),
-      nodes: view.nodes.map(memberOf),
+      last_backup: backupJson(view.lastBackup),
+      nodes: view.nodes.map(memberJson),
       // Callers expect these fields, with or without the plugin that sets them.
       serves_orders: false,
       users_elsewhere: false,
       serves_demos: false,
       ...features,
       caller: { principal: caller.principal, is_administrator: caller.isAdministrator === true },
-      ...(securityWarnings && { safety: securityWarnings().map(noteOf) }),
+      ...(securityWarnings && { safety: securityWarnings().map(warningJson) }),
     };
   },
 });
 
-function noteOf({ about, problem, remedy, isExposed }: SecurityWarning) {
+function warningJson({ about, problem, remedy, isExposed }: SecurityWarning) {
   return { about, problem, remedy, is_exposed: isExposed };
 }
 
-function backupOf(backup: ClusterView["lastBackup"]) {
+function backupJson(backup: ClusterView["lastBackup"]) {
   return backup === undefined ? null : { ...backup, time: instantText(backup.time) };
 }
 
-function memberOf(member: MemberView): Static<typeof response>["nodes"][number] {
+function memberJson(member: MemberView): Static<typeof response>["nodes"][number] {
   return {
     id: member.id,
     kind: member.kind,

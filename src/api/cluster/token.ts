@@ -2,7 +2,7 @@ import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { KeyTokens } from "../auth/token-issuer.js";
-import { clientCredentialsOf } from "../rest/hooks/auth.js";
+import { readClientCredentials } from "../rest/hooks/auth.js";
 import type { RestApp } from "../rest/types.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { problemResponses } from "../schema/responses.js";
@@ -19,7 +19,7 @@ const body = Type.Object(
   // Unknown parameters must be ignored (RFC 6749, 3.2).
   { additionalProperties: true, examples: [{ grant_type: "client_credentials" }] },
 );
-const answer = Type.Object(
+const tokenResponse = Type.Object(
   { access_token: Type.String(), token_type: Type.String(), expires_in: Type.Integer() },
   { examples: [{ access_token: "eyJhbGciOiJIUzI1NiJ9…", token_type: "Bearer", expires_in: 3600 }] },
 );
@@ -34,7 +34,7 @@ const content = {
 };
 
 /** The OAuth error code for a problem (RFC 6749, 5.2). */
-function standardCode({ code, errors }: Problem, body: unknown): string {
+function oauthCode({ code, errors }: Problem, body: unknown): string {
   switch (code) {
     case "UNAUTHENTICATED":
       return "invalid_client";
@@ -55,8 +55,8 @@ function standardCode({ code, errors }: Problem, body: unknown): string {
 }
 
 /** Adds OAuth's `error` and `error_description` to a problem document. */
-function standardError(problem: Problem, payload: string, reply: FastifyReply): string {
-  const error = standardCode(problem, reply.request.body);
+function oauthError(problem: Problem, payload: string, reply: FastifyReply): string {
+  const error = oauthCode(problem, reply.request.body);
   if (error === "invalid_client") reply.header("www-authenticate", 'Basic realm="folio"');
   if (error === "unauthorized_client") reply.code(400);
   reply.header("content-type", "application/json");
@@ -81,7 +81,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
     });
     scope.addHook("onSend", async (request, reply, payload) => {
       const { problem } = request;
-      return problem === undefined ? payload : standardError(problem, String(payload), reply);
+      return problem === undefined ? payload : oauthError(problem, String(payload), reply);
     });
     scope.post(
       "/token",
@@ -93,13 +93,18 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
           summary:
             "Exchange a key for a one-hour token. Send the key as client_secret and its name as client_id, by Basic authentication or in the body",
           body,
-          response: { 200: answer, ...problemResponses, "4xx": { description: "An OAuth error (RFC 6749, 5.2)", content } },
+          response: {
+            200: tokenResponse,
+            ...problemResponses,
+            "4xx": { description: "An OAuth error (RFC 6749, 5.2)", content },
+          },
         },
       },
       async (request, reply) => {
         const { keyId, bearer, principal, earlierPrincipals = [] } = request;
         // Otherwise a stolen token could be renewed forever.
-        if (bearer !== undefined) throw new Problem("UNAUTHENTICATED", "a token is issued for a key, not for another token");
+        if (bearer !== undefined)
+          throw new Problem("UNAUTHENTICATED", "a token is issued for a key, not for another token");
         if (principal === ANONYMOUS) throw new Problem("UNAUTHENTICATED", "this call needs a key as the client_secret");
         if (keyId === undefined) {
           throw new Problem(
@@ -107,7 +112,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
             "tokens are for keys that the cluster holds (`folio keys`), and this is not one of them",
           );
         }
-        const { names } = clientCredentialsOf(request);
+        const { names } = readClientCredentials(request);
         const known = [principal, ...earlierPrincipals].filter((name) => name !== ANONYMOUS);
         // A renamed client can keep using its former name.
         if (names.length > 0 && !names.some((name) => known.includes(name))) {

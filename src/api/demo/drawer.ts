@@ -5,7 +5,7 @@ import type { CommandResult } from "../../sequence/result.js";
 import type { Backend } from "../backend.js";
 import { SITES_SEQUENCE } from "../legacy/site-responses.js";
 
-const AGAIN_MS = 50;
+const RETRY_MS = 50;
 
 export interface Place {
   readonly site: string;
@@ -43,17 +43,17 @@ export class DemoNumbers {
 
   /** @throws OperatingFailure, Error for a refusal */
   async next(place: Place): Promise<number> {
-    return counterOf(await this.#propose(this.#draw(place, "")));
+    return firstCounter(await this.#propose(this.#draw(place, "")));
   }
 
   /** Retries until there is a result. The document reference guarantees that only one number is drawn. */
   async nextFor(documentRef: string, place: Place, signal: AbortSignal): Promise<number> {
     for (;;) {
       try {
-        return counterOf(await this.#propose(this.#draw(place, documentRef)));
+        return firstCounter(await this.#propose(this.#draw(place, documentRef)));
       } catch (error) {
         if (!(error instanceof OperatingFailure) || signal.aborted) throw error;
-        await pause(AGAIN_MS);
+        await pause(RETRY_MS);
       }
     }
   }
@@ -86,7 +86,7 @@ export class DemoNumbers {
   }
 }
 
-function counterOf(result: CommandResult): number {
+function firstCounter(result: CommandResult): number {
   const counter = result.kind === "drawn" ? result.ranges[0]?.first : undefined;
   if (counter === undefined) throw new Error(`a draw gives a number, not ${result.kind}`);
   return counter;

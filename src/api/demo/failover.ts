@@ -7,7 +7,7 @@ import { countOf, type DemoReport, judge, verdictText } from "./report.js";
 const CALLERS = 16;
 const BEFORE_MS = 1000;
 const AFTER_MS = 2000;
-const LOOK_EVERY_MS = 5;
+const POLL_INTERVAL_MS = 5;
 /** Elections take less than a second, so after this long the demonstration reports a failure. */
 const GIVE_UP_MS = 15_000;
 
@@ -67,7 +67,7 @@ async function leaderOtherThan(backend: Backend, others: readonly number[]): Pro
     const { leaderId, nodes, healthy } = backend.cluster();
     const leader = nodes.find(({ id }) => id === leaderId);
     if (leader !== undefined && healthy && !others.includes(leader.id)) return leader;
-    await pause(LOOK_EVERY_MS);
+    await pause(POLL_INTERVAL_MS);
   }
   return undefined;
 }

@@ -126,11 +126,11 @@ async function killNode(
       ? requestPlainly(`http://${path}`, options)
       : requestOverTls(`https://${path}`, { ...options, ca });
   call.end();
-  const [answer] = (await once(call, "response").catch(() => [])) as [IncomingMessage?];
-  if (answer === undefined) return;
-  answer.resume();
+  const [response] = (await once(call, "response").catch(() => [])) as [IncomingMessage?];
+  if (response === undefined) return;
+  response.resume();
   throw new Problem(
     "CONFLICT",
-    `node ${id} didn't stop: it responded with ${answer.statusCode}; does it have DEMO_ENABLED, too?`,
+    `node ${id} didn't stop: it responded with ${response.statusCode}; does it have DEMO_ENABLED, too?`,
   );
 }

@@ -6,12 +6,12 @@ import { FULL_NUMBERS_MAX } from "../schema/fields.js";
 
 /** The values in a draw's response, before REST or gRPC gives them field names. */
 
-export interface AnsweredNumber {
+export interface FormattedNumber {
   readonly counter: number;
   readonly fullNumber: string;
 }
 
-export interface AnsweredRange {
+export interface FormattedRange {
   readonly firstCounter: number;
   readonly lastCounter: number;
   readonly firstFullNumber: string;
@@ -19,17 +19,17 @@ export interface AnsweredRange {
 }
 
 /** Counters, and everything needed to format them. */
-export type WrittenNumbers = Pick<Drawn, "definition" | "date" | "scope" | "ranges">;
+export type FormattableNumbers = Pick<Drawn, "definition" | "date" | "scope" | "ranges">;
 
 /** How many numbers are left, if they are running low; otherwise undefined. */
-function remainingOf({ definition, ranges, reused }: Drawn): number | undefined {
+function remainingCount({ definition, ranges, reused }: Drawn): number | undefined {
   const last = ranges.at(-1)?.last;
   // A reused number doesn't show where the counter is.
   return last === undefined || reused !== undefined ? undefined : fewLeft(definition, last);
 }
 
 export function remainingField(drawn: Drawn): { readonly remaining?: number } {
-  const remaining = remainingOf(drawn);
+  const remaining = remainingCount(drawn);
   return remaining === undefined ? {} : { remaining };
 }
 
@@ -47,7 +47,7 @@ export function createdField(drawn: Omit<Drawn, "kind">): { readonly created?: t
 }
 
 export function remainingInt64(drawn: Drawn): bigint | undefined {
-  const remaining = remainingOf(drawn);
+  const remaining = remainingCount(drawn);
   return remaining === undefined ? undefined : BigInt(remaining);
 }
 
@@ -58,13 +58,13 @@ export class NumberFormatter {
   #timeText = instantText(0);
 
   /** The number of a single draw. */
-  number(drawn: Drawn): AnsweredNumber {
+  number(drawn: Drawn): FormattedNumber {
     const counter = firstRange(drawn).first;
     return { counter, fullNumber: this.#renderer(drawn)(counter) };
   }
 
   /** The ranges of a batch in the order drawn, with the full numbers at their ends. */
-  ranges(drawn: Drawn): readonly AnsweredRange[] {
+  ranges(drawn: Drawn): readonly FormattedRange[] {
     const render = this.#renderer(drawn);
     return drawn.ranges.map(({ first, last }) => ({
       firstCounter: first,
@@ -75,7 +75,7 @@ export class NumberFormatter {
   }
 
   /** Every single number of a batch of at most FULL_NUMBERS_MAX, in the order drawn. */
-  numbers(drawn: Drawn): AnsweredNumber[] {
+  numbers(drawn: Drawn): FormattedNumber[] {
     invariant(drawn.count <= FULL_NUMBERS_MAX, "a response holds at most FULL_NUMBERS_MAX numbers");
     const numbers = this.written(drawn);
     invariant(numbers.length === drawn.count, "the ranges of a draw hold exactly its count of numbers");
@@ -83,10 +83,10 @@ export class NumberFormatter {
   }
 
   /** Formats every number in the ranges, which hold at most FULL_NUMBERS_MAX. */
-  written(numbers: WrittenNumbers): AnsweredNumber[] {
+  written(numbers: FormattableNumbers): FormattedNumber[] {
     const render = this.#renderer(numbers);
     const { step } = numbers.definition;
-    const written: AnsweredNumber[] = [];
+    const written: FormattedNumber[] = [];
     for (const { first, last } of numbers.ranges) {
       for (let counter = first; counter <= last; counter += step) {
         written.push({ counter, fullNumber: render(counter) });
@@ -108,13 +108,13 @@ export class NumberFormatter {
     return this.#timeText;
   }
 
-  #renderer(drawn: WrittenNumbers): RenderNumber {
+  #renderer(drawn: FormattableNumbers): RenderNumber {
     return this.#renderers.renderer(drawn.definition, drawn.date, drawn.scope);
   }
 }
 
 /** The first and the last counter of a draw, in the order drawn. */
-export function drawnEnds(drawn: Drawn): NumberRange {
+export function counterBounds(drawn: Drawn): NumberRange {
   const lastRange = drawn.ranges.at(-1);
   invariant(lastRange !== undefined, "a draw has at least one range");
   return { first: firstRange(drawn).first, last: lastRange.last };

@@ -7,7 +7,7 @@ import { Problem } from "../schema/problem.js";
 import { answerOf } from "./results.js";
 
 /** A caller and its restrictions. */
-interface HeldCaller {
+interface RestrictedCaller {
   readonly principal: string;
   /** The sequences that its key is restricted to; undefined: no restriction. */
   readonly readablePrefixes?: readonly string[] | undefined;
@@ -25,9 +25,9 @@ interface CallSubject {
   readonly isChange: boolean;
 }
 
-const OF_CLUSTER: ReadonlySet<unknown> = new Set(["cluster", ...CLUSTER_KINDS]);
+const CLUSTER_RECORD_KINDS: ReadonlySet<unknown> = new Set(["cluster", ...CLUSTER_KINDS]);
 
-export function mayRead({ readablePrefixes }: Pick<HeldCaller, "readablePrefixes">, prefix: unknown): boolean {
+export function mayRead({ readablePrefixes }: Pick<RestrictedCaller, "readablePrefixes">, prefix: unknown): boolean {
   return readablePrefixes?.some((one) => one === prefix) !== false;
 }
 
@@ -37,33 +37,36 @@ export function reservedPrefix(id: unknown): unknown {
 }
 
 /** Checks a request against the key's restrictions. @returns undefined if it is allowed */
-export function heldProblem(caller: HeldCaller, { named, preset, kind, isChange }: CallSubject): Problem | undefined {
+export function checkRestrictions(
+  caller: RestrictedCaller,
+  { named, preset, kind, isChange }: CallSubject,
+): Problem | undefined {
   const { readablePrefixes, principal } = caller;
   if (readablePrefixes !== undefined) {
     const own = `the key of ${principal} is restricted to ${readablePrefixes.join(", ")}`;
-    const meant = named().filter((prefix) => prefix !== undefined && prefix !== "");
-    if (meant.length === 0 && preset !== undefined) meant.push(preset);
-    if (meant.length === 0) return new Problem("FORBIDDEN", `${own}: name one as prefix`, { principal });
-    const other = meant.find((prefix) => !mayRead(caller, prefix));
+    const prefixes = named().filter((prefix) => prefix !== undefined && prefix !== "");
+    if (prefixes.length === 0 && preset !== undefined) prefixes.push(preset);
+    if (prefixes.length === 0) return new Problem("FORBIDDEN", `${own}: name one as prefix`, { principal });
+    const other = prefixes.find((prefix) => !mayRead(caller, prefix));
     if (other !== undefined) {
       const message = `${own}, and may not ${isChange ? "change" : "read"} ${String(other)}`;
       const errors = [{ field: "prefix", expected: `one of ${readablePrefixes.join(", ")}`, message }];
       return new Problem("FORBIDDEN", message, { principal, errors });
     }
   }
-  return OF_CLUSTER.has(kind) ? clusterProblem(caller) : undefined;
+  return CLUSTER_RECORD_KINDS.has(kind) ? clusterProblem(caller) : undefined;
 }
 
 /** Records of keys and members reveal who has which key, so they are for administrators only. */
-function clusterProblem({ principal, isAdministrator = false }: HeldCaller): Problem | undefined {
+function clusterProblem({ principal, isAdministrator = false }: RestrictedCaller): Problem | undefined {
   if (isAdministrator) return undefined;
   const code = principal === ANONYMOUS ? "UNAUTHENTICATED" : "FORBIDDEN";
   return new Problem(code, "records of the cluster itself need an administrator's key", { principal });
 }
 
 /** A page of the sequences that the caller may see. */
-export async function definitionsFor(
-  { readablePrefixes }: Pick<HeldCaller, "readablePrefixes">,
+export async function visibleDefinitions(
+  { readablePrefixes }: Pick<RestrictedCaller, "readablePrefixes">,
   backend: Backend,
   { after, limit, start = "" }: Omit<DefinitionsQuery, "kind">,
   consistency: Consistency,
@@ -74,7 +77,7 @@ export async function definitionsFor(
   }
   const own = [...new Set(readablePrefixes)].sort().filter((prefix) => prefix > after && prefix.startsWith(start));
   const page = own.slice(0, limit);
-  const readings = await Promise.all(page.map((prefix) => backend.query({ kind: "definition", prefix }, consistency)));
-  const definitions = readings.flatMap(({ answer }) => (answer.kind === "definition" ? [answer.definition] : []));
+  const results = await Promise.all(page.map((prefix) => backend.query({ kind: "definition", prefix }, consistency)));
+  const definitions = results.flatMap(({ answer }) => (answer.kind === "definition" ? [answer.definition] : []));
   return { definitions, next: own.length > limit ? page.at(-1) : undefined };
 }

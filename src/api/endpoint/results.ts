@@ -7,14 +7,14 @@ export type ResultKind = Exclude<CommandResult, Refused>["kind"];
 
 /**
  * Narrows a command's result to the expected kind, and throws a refusal as a problem.
- * @param wireName translates a field of the command to the request's name for it
+ * @param fieldName translates a field of the command to the request's name for it
  */
 export function resultOf<Kind extends ResultKind>(
   result: CommandResult,
   kind: Kind,
-  wireName: (field: string) => string,
+  fieldName: (field: string) => string,
 ): Extract<CommandResult, { readonly kind: Kind }> {
-  if (result.kind === "refused") throw problemOfRefusal(result, wireName);
+  if (result.kind === "refused") throw problemOfRefusal(result, fieldName);
   invariant(result.kind === kind, () => `expected a result of kind ${kind}, not ${result.kind}`);
   return result as Extract<CommandResult, { readonly kind: Kind }>;
 }

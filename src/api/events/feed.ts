@@ -6,7 +6,7 @@ import { answerOf } from "../endpoint/results.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
 /** How often the journal is checked while a client waits. Events of one interval are read together. */
-const LOOK_EVERY_MS = 25;
+const POLL_INTERVAL_MS = 25;
 /** Each follower holds a connection, and on a busy cluster reads every draw. */
 const FOLLOWERS_MAX = 250;
 
@@ -27,7 +27,7 @@ export class EventFeed {
   #followers = 0;
   #isStopped = false;
   /** The next poll of the applied index, shared by all waiting readers. */
-  #nextLook: Promise<number> | undefined;
+  #nextPoll: Promise<number> | undefined;
 
   constructor(backend: Backend) {
     this.#backend = backend;
@@ -92,11 +92,11 @@ export class EventFeed {
 
   async #read(query: EventsQuery, consistency: Consistency, signal: AbortSignal): Promise<EventsAnswer> {
     const { answer } = await this.#backend.query(query, consistency, { isAborted: () => signal.aborted });
-    if (answer.kind === "foreignCursor") throw invalidField("after", KNOWN_EXPECTED);
+    if (answer.kind === "foreignCursor") throw invalidField("after", CURSOR_EXPECTED);
     const page = answerOf(answer, "events", query.prefix ?? "");
-    const isToCome = query.after !== LATEST && Number.parseInt(query.after, 10) > page.appliedIndex;
+    const isInFuture = query.after !== LATEST && Number.parseInt(query.after, 10) > page.appliedIndex;
     // This node is up to date, so a later cursor can't be valid. Waiting for it would skip the events before it.
-    if (isToCome && consistency === "linearizable") throw invalidField("after", KNOWN_EXPECTED);
+    if (isInFuture && consistency === "linearizable") throw invalidField("after", CURSOR_EXPECTED);
     return page;
   }
 
@@ -106,21 +106,21 @@ export class EventFeed {
     { quietAt, signal }: { readonly quietAt: number; readonly signal: AbortSignal },
   ): Promise<boolean> {
     while (!this.#isStopped && !signal.aborted) {
-      const newest = await this.#look();
+      const newest = await this.#poll();
       if (performance.now() >= quietAt) return true;
       if (newest > appliedIndex) return false;
     }
     return false;
   }
 
-  #look(): Promise<number> {
-    this.#nextLook ??= pause(LOOK_EVERY_MS).then(() => {
-      this.#nextLook = undefined;
+  #poll(): Promise<number> {
+    this.#nextPoll ??= pause(POLL_INTERVAL_MS).then(() => {
+      this.#nextPoll = undefined;
       return this.#backend.cluster().appliedIndex;
     });
-    return this.#nextLook;
+    return this.#nextPoll;
   }
 }
 
-const KNOWN_EXPECTED =
+const CURSOR_EXPECTED =
   "an event of this cluster: this one is from another cluster, or was lost in a restore. Continue after the event that folio restore named, or omit after to start from the first event";

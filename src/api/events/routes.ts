@@ -24,7 +24,7 @@ import { Problem, problemOf } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { EventFeed } from "./feed.js";
-import { acceptsEventStream, comeAgain, EVENT_STREAM, eventStream, streamedPage } from "./sse.js";
+import { acceptsEventStream, EVENT_STREAM, eventStream, retryStream, streamedPage } from "./sse.js";
 
 const SECOND_MS = 1000;
 /** The interval of empty pages: well below the idle timeout here (api/rest/server.ts) and in proxies. */
@@ -49,13 +49,13 @@ const querystring = Type.Object(
  */
 const headers = Type.Object({ "last-event-id": Type.Optional(eventsAfterField) });
 
-const eventsAnswer = Type.Object({
+const eventsResponse = Type.Object({
   events: Type.Array(numberedRecordSchema),
   next: Type.String({ description: "Pass as `after`" }),
 });
 const streamSchema = { type: "string", description: "Server-sent events whose data is the same JSON as in a page" };
 const content = {
-  "application/json": { schema: eventsAnswer, example: eventsExample },
+  "application/json": { schema: eventsResponse, example: eventsExample },
   [EVENT_STREAM]: { schema: Type.Unsafe<Readable>(streamSchema) },
 };
 
@@ -102,7 +102,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
       if (pages === undefined) throw new Problem("NOT_EXECUTED", "The node is shutting down.");
       reply.header("content-type", EVENT_STREAM).header("x-accel-buffering", "no");
       return reply.send(
-        Readable.from(eventStream(whileAdmitted(pages, () => request.isStillAuthorized())), { objectMode: false }),
+        Readable.from(eventStream(whileAuthorized(pages, () => request.isStillAuthorized())), { objectMode: false }),
       );
     },
   );
@@ -111,7 +111,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
 /** For an EventSource, a temporary error becomes an empty stream, so that it reconnects. */
 async function keepBrowsersRetrying(request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> {
   const seconds = request.problem?.retryAfterSeconds;
-  const stream = seconds === undefined ? undefined : comeAgain(request.headers, seconds);
+  const stream = seconds === undefined ? undefined : retryStream(request.headers, seconds);
   if (stream === undefined) return payload;
   reply.code(200).header("content-type", EVENT_STREAM);
   return stream;
@@ -144,14 +144,14 @@ export function ticketEndpoint(tickets: EventTickets) {
 function eventsQuery(query: Static<typeof querystring>, lastEventId: string | undefined): EventsQuery {
   const { limit = PAGE_LIMIT_DEFAULT, expand = false, prefix } = query;
   const after = lastEventId ?? query.after ?? "";
-  const asked = { kind: "events", after, limit, filter: auditFilter(query), expand } as const;
-  return prefix === undefined ? asked : { ...asked, prefix };
+  const all = { kind: "events", after, limit, filter: auditFilter(query), expand } as const;
+  return prefix === undefined ? all : { ...all, prefix };
 }
 
 /** The first page with events, or an empty page when the wait is over. */
 async function firstEvents(
   pages: AsyncIterable<EventsAnswer>,
-  isPatient: boolean,
+  mayWait: boolean,
   { after }: EventsQuery,
 ): Promise<Pick<EventsAnswer, "records" | "next">> {
   let last: Pick<EventsAnswer, "records" | "next"> = { records: [], next: after };
@@ -159,13 +159,13 @@ async function firstEvents(
   for await (const page of pages) {
     last = page;
     count++;
-    if (page.records.length > 0 || !isPatient || count > 1) break;
+    if (page.records.length > 0 || !mayWait || count > 1) break;
   }
   return last;
 }
 
 /** Ends a stream as soon as the key or token that it started with is no longer valid. */
-async function* whileAdmitted<Page>(
+async function* whileAuthorized<Page>(
   pages: AsyncIterable<Page>,
   isStillAuthorized: () => Promise<boolean>,
 ): AsyncGenerator<Page, void, undefined> {

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { EventRecord, EventsAnswer } from "../../sequence/query.js";
 import { numberedRecordOf } from "../audit/record-schema.js";
-import { SENT_FOR_PAGES } from "../rest/hooks/cors.js";
+import { BROWSER_HEADERS } from "../rest/hooks/cors.js";
 
 /** Server-sent events (HTML standard, 9.2). */
 export const EVENT_STREAM = "text/event-stream";
@@ -26,10 +26,10 @@ export async function* eventStream(pages: AsyncIterable<string>): AsyncGenerator
  * many events since the last one. An empty page also shows proxies that the connection is alive.
  */
 export function streamedPage({ records, next }: EventsAnswer): string {
-  return `${records.map(eventOf).join("")}id: ${next}\n\n`;
+  return `${records.map(formatEvent).join("")}id: ${next}\n\n`;
 }
 
-function eventOf(record: EventRecord): string {
+function formatEvent(record: EventRecord): string {
   return `id: ${record.cursor ?? record.messageId}\ndata: ${JSON.stringify(numberedRecordOf(record))}\n\n`;
 }
 
@@ -47,7 +47,7 @@ export function accepts(accept: string | undefined, type: string): boolean {
  * Browsers give up an EventSource at any status but 200, so they get an empty stream with a retry time instead.
  * @returns that stream's body; undefined if the client isn't a browser's EventSource
  */
-export function comeAgain(headers: IncomingHttpHeaders, seconds: number): string | undefined {
-  const isOfPage = SENT_FOR_PAGES.some((name) => headers[name] !== undefined);
-  return isOfPage && acceptsEventStream(headers.accept) ? `retry: ${seconds * 1000}\n\n` : undefined;
+export function retryStream(headers: IncomingHttpHeaders, seconds: number): string | undefined {
+  const isFromPage = BROWSER_HEADERS.some((name) => headers[name] !== undefined);
+  return isFromPage && acceptsEventStream(headers.accept) ? `retry: ${seconds * 1000}\n\n` : undefined;
 }

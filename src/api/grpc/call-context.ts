@@ -6,10 +6,10 @@ import { budgetKey } from "../auth/rate-limit-key.js";
 import type { Role } from "../auth/roles.js";
 import type { TrustedProxies } from "../auth/trusted-proxies.js";
 import type { ProposeOptions } from "../backend.js";
-import { heldProblem, reservedPrefix } from "../endpoint/restricted-keys.js";
+import { checkRestrictions, reservedPrefix } from "../endpoint/restricted-keys.js";
 import type { Rpc } from "../endpoint/rpc.js";
 import type { Caller } from "../schema/caller.js";
-import { invalidField, ownBudgetSpent, Problem, refusedCall } from "../schema/problem.js";
+import { authProblem, invalidField, keyLimitProblem, Problem } from "../schema/problem.js";
 
 /** Authentication and rate limits for gRPC. */
 export interface Gate {
@@ -28,10 +28,10 @@ type Call = Pick<ServerUnaryCall<unknown, unknown>, "metadata" | "getPeer" | "ge
  * @throws Problem RATE_LIMIT_EXCEEDED, UNAUTHENTICATED or FORBIDDEN
  */
 export function admit(call: Call, gate: Gate, needed: Role, bearer?: Bearer): Omit<Caller, "requestId"> {
-  return admitAs(authorisationOf(call, gate, needed, bearer), call, gate);
+  return admitAs(authoriseCall(call, gate, needed, bearer), call, gate);
 }
 
-export function authorisationOf(call: Call, gate: Gate, needed: Role, bearer?: Bearer): Authorisation {
+export function authoriseCall(call: Call, gate: Gate, needed: Role, bearer?: Bearer): Authorisation {
   return gate.access.authorise(textOf(call.metadata, "x-api-key"), needed, bearer);
 }
 
@@ -40,8 +40,8 @@ export function admitAs(authorisation: Authorisation, call: Call, gate: Gate): O
   if (gate.limiter !== undefined) {
     const spent = gate.limiter.spend(budgetKey(authorisation, addressOf(call, gate.proxies)));
     if (!spent.allowed) {
-      const sentence = `more than ${spent.limit} calls in the current window; wait for the next one`;
-      throw new Problem("RATE_LIMIT_EXCEEDED", sentence, { retryAfterMs: spent.resetMs });
+      const message = `more than ${spent.limit} calls in the current window; wait for the next one`;
+      throw new Problem("RATE_LIMIT_EXCEEDED", message, { retryAfterMs: spent.resetMs });
     }
   }
   const admitted = requireAdmitted(authorisation);
@@ -49,33 +49,37 @@ export function admitAs(authorisation: Authorisation, call: Call, gate: Gate): O
     throw invalidField("idempotency-key", "absent from metadata: draws have the field idempotency_key");
   }
   const waitsMs = gate.access.waits(admitted);
-  if (waitsMs !== undefined) throw ownBudgetSpent(admitted, waitsMs);
+  if (waitsMs !== undefined) throw keyLimitProblem(admitted, waitsMs);
   return admitted;
 }
 
 /** @throws Problem UNAUTHENTICATED or FORBIDDEN */
 export function requireAdmitted(authorisation: Authorisation): Authorisation & { readonly ok: true } {
   if (authorisation.ok) return authorisation;
-  throw refusedCall(authorisation);
+  throw authProblem(authorisation);
 }
 
 /** An RPC's access rules. */
-type Audience<Request> = Pick<Rpc<Request, unknown>, "access" | "allowsRestrictedKeys" | "sequencesIn">;
+type AccessRules<Request> = Pick<Rpc<Request, unknown>, "access" | "allowsRestrictedKeys" | "sequencesIn">;
 
 /**
  * Restricted keys can't call an RPC whose messages don't name a sequence.
  * @throws Problem FORBIDDEN or UNAUTHENTICATED if the request is outside the caller's permissions
  */
-export function requireOwn<Request>(caller: Omit<Caller, "requestId">, request: Request, rpc: Audience<Request>): void {
+export function requireInScope<Request>(
+  caller: Omit<Caller, "requestId">,
+  request: Request,
+  rpc: AccessRules<Request>,
+): void {
   if (rpc.allowsRestrictedKeys === true) return;
   const { prefix, reservationId, kind } = Object(request) as Partial<Readonly<Record<string, unknown>>>;
-  const named = () => rpc.sequencesIn?.(request) ?? [prefix, reservedPrefix(reservationId)];
-  const problem = heldProblem(caller, { named, kind, isChange: rpc.access !== "reader" });
+  const namedPrefixes = () => rpc.sequencesIn?.(request) ?? [prefix, reservedPrefix(reservationId)];
+  const problem = checkRestrictions(caller, { named: namedPrefixes, kind, isChange: rpc.access !== "reader" });
   if (problem !== undefined) throw problem;
 }
 
 /** Verifies the bearer token; undefined if there is none, or this node accepts no tokens. */
-export function bearerOf(call: Call, { access: { tokens } }: Gate): Promise<Bearer> | undefined {
+export function verifyBearer(call: Call, { access: { tokens } }: Gate): Promise<Bearer> | undefined {
   const token = tokens === undefined ? undefined : tokenIn(textOf(call.metadata, "authorization"));
   return token === undefined ? undefined : tokens?.bearer(token);
 }
@@ -84,13 +88,13 @@ export function bearerOf(call: Call, { access: { tokens } }: Gate): Promise<Bear
  * Part of the client's deadline is reserved for the response that reports the outcome: the node checks deadlines ten
  * times a second, and the response needs time to travel.
  */
-const VERDICT_LATENESS_MS = 100;
-const WAY_BACK_SHARE = 0.125;
-const KEPT_MIN_MS = 500;
-const KEPT_MAX_MS = 1000;
+const DEADLINE_CHECK_MS = 100;
+const RETURN_TRIP_SHARE = 0.125;
+const RESERVE_MIN_MS = 500;
+const RESERVE_MAX_MS = 1000;
 
 /** @throws Problem NOT_EXECUTED when the client's deadline has passed already */
-export function proposeOptionsOf(call: Call): ProposeOptions | undefined {
+export function readDeadline(call: Call): ProposeOptions | undefined {
   return proposeOptionsWithin(timeLeftMs(call));
 }
 
@@ -104,9 +108,9 @@ export function timeLeftMs(call: Pick<Call, "getDeadline">): number {
 export function proposeOptionsWithin(remainingMs: number): ProposeOptions | undefined {
   if (remainingMs === Number.POSITIVE_INFINITY) return undefined;
   if (remainingMs <= 0) throw new Problem("NOT_EXECUTED", "the client's deadline had passed when the call arrived");
-  const wantedMs = Math.max(KEPT_MIN_MS, VERDICT_LATENESS_MS + remainingMs * WAY_BACK_SHARE);
-  const keptMs = Math.min(wantedMs, remainingMs / 2, KEPT_MAX_MS);
-  return { deadlineMs: Math.max(1, Math.floor(remainingMs - keptMs)) };
+  const wantedMs = Math.max(RESERVE_MIN_MS, DEADLINE_CHECK_MS + remainingMs * RETURN_TRIP_SHARE);
+  const reserveMs = Math.min(wantedMs, remainingMs / 2, RESERVE_MAX_MS);
+  return { deadlineMs: Math.max(1, Math.floor(remainingMs - reserveMs)) };
 }
 
 export function textOf(metadata: Metadata, name: string): string | undefined {

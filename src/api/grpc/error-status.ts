@@ -7,7 +7,7 @@ import type { Problem } from "../schema/problem.js";
 const DETAIL_LENGTH_MAX = 1000;
 
 /** Converts a problem to a gRPC status. Its trailer is a google.rpc.Status with an ErrorInfo and, if waiting helps, a RetryInfo. */
-export function statusOfProblem(problem: Problem, requestId: string): StatusObject {
+export function toGrpcStatus(problem: Problem, requestId: string): StatusObject {
   const { status: code, message, field, retryAfterSeconds } = failureOf(problem);
   const entries = Object.entries({ field, request_id: requestId }).filter(([, value]) => value !== "");
   const errorInfo = encode(

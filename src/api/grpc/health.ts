@@ -45,19 +45,19 @@ export class ServingStatus {
     this.#watchers.add(call);
     call.once("cancelled", () => {
       this.#watchers.delete(call);
-      if (this.#watchers.size === 0) this.#sleep();
+      if (this.#watchers.size === 0) this.#stopPolling();
     });
     this.#timer ??= setInterval(() => this.#update(), POLL_INTERVAL_MS).unref();
   }
 
-  #sleep(): void {
+  #stopPolling(): void {
     clearInterval(this.#timer);
     this.#timer = undefined;
   }
 
   /** NOT_SERVING from here on. Watchers are notified and disconnected, since they would keep the server from draining. */
   stop(): void {
-    this.#sleep();
+    this.#stopPolling();
     this.#stopped = true;
     this.#update();
     for (const watcher of this.#watchers) watcher.end();

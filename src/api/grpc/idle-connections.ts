@@ -27,17 +27,17 @@ export class IdleConnections {
   follow(socket: Socket): IdleSince {
     // Workers connect through a Unix socket, and are never evicted.
     if (socket.remotePort === undefined) return () => undefined;
-    const ends = endsOf(socket);
+    const key = connectionKey(socket);
     const activity = { calls: 0, idleSince: performance.now() };
-    this.#activities.set(ends, activity);
+    this.#activities.set(key, activity);
     socket.once("close", () => {
-      if (this.#activities.get(ends) === activity) this.#activities.delete(ends);
+      if (this.#activities.get(key) === activity) this.#activities.delete(key);
     });
     return () => (activity.calls === 0 ? activity.idleSince : undefined);
   }
 
   #countCalls(session: ServerHttp2Session): void {
-    const activity = this.#activities.get(endsOf(session.socket));
+    const activity = this.#activities.get(connectionKey(session.socket));
     if (activity === undefined) return;
     const ended = () => {
       if (--activity.calls === 0) activity.idleSince = performance.now();
@@ -49,6 +49,6 @@ export class IdleConnections {
   }
 }
 
-function endsOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+function connectionKey({ localAddress, remoteAddress, remotePort }: Socket): string {
   return `${localAddress} ${remoteAddress} ${remotePort}`;
 }

@@ -33,7 +33,7 @@ export class Listener {
 
   constructor(options: ListenerOptions) {
     this.#options = options;
-    this.#sweep = setInterval(() => this.#breakSilent(), options.silentMsMax ?? SILENT_MS_MAX).unref();
+    this.#sweep = setInterval(() => this.#destroySilent(), options.silentMsMax ?? SILENT_MS_MAX).unref();
   }
 
   /**
@@ -65,11 +65,11 @@ export class Listener {
   async close(limitMs: number): Promise<void> {
     const closed = this.refuse();
     clearInterval(this.#sweep);
-    const breaking = setTimeout(() => {
+    const timeout = setTimeout(() => {
       for (const socket of this.#sockets.keys()) socket.destroy();
     }, limitMs);
     await closed;
-    clearTimeout(breaking);
+    clearTimeout(timeout);
     this.#options.cap?.close();
   }
 
@@ -77,14 +77,14 @@ export class Listener {
    * grpc-js ends the session of a frozen or vanished peer but forgets its socket, which would count against the
    * connection limit forever.
    */
-  #breakSilent(): void {
+  #destroySilent(): void {
     for (const [socket, bytesRead] of this.#sockets) {
       if (socket.bytesRead === bytesRead) socket.destroy();
       else this.#sockets.set(socket, socket.bytesRead);
     }
   }
 
-  async #listenAt(place: ListenOptions): Promise<number> {
+  async #listenAt(address: ListenOptions): Promise<number> {
     const server = createServer((socket) => {
       if (this.#options.cap?.admits(socket, this.#options.idle?.follow(socket)) === false) return;
       // A new connection may stay silent until the second check from now.
@@ -93,7 +93,7 @@ export class Listener {
       this.#options.take(socket);
     });
     this.#options.cap?.watch(server);
-    server.listen(place);
+    server.listen(address);
     await once(server, "listening");
     this.#servers.push(server);
     const bound = server.address();

@@ -8,7 +8,7 @@ import type { PluginProtocol } from "./service-definitions.js";
 const METHOD = "ServerReflectionInfo";
 const SERVICES = ["grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"] as const;
 
-type Answer = handleBidiStreamingCall<unknown, unknown>;
+type Handler = handleBidiStreamingCall<unknown, unknown>;
 
 interface Service {
   readonly definition: ServiceDefinition;
@@ -20,15 +20,15 @@ interface Service {
  * first use, because parsing the descriptors would take a tenth of the start-up time.
  */
 export function addReflection(server: Server, plugins: readonly PluginProtocol[]): void {
-  let made: readonly Service[] | undefined;
-  SERVICES.forEach((name, place) => {
+  let services: readonly Service[] | undefined;
+  SERVICES.forEach((name, index) => {
     const service = (): Service => {
-      made ??= reflectionServices(plugins.map((plugin) => plugin.fileDescriptor));
-      const found = made[place];
+      services ??= reflectionServices(plugins.map((plugin) => plugin.fileDescriptor));
+      const found = services[index];
       if (found === undefined) throw new Error(`@grpc/reflection has no ${name}`);
       return found;
     };
-    const method = () => methodOf(service().definition);
+    const method = () => reflectionMethod(service().definition);
     const definition = {
       [METHOD]: {
         path: `/${name}/${METHOD}`,
@@ -40,21 +40,21 @@ export function addReflection(server: Server, plugins: readonly PluginProtocol[]
         responseDeserialize: (bytes: Buffer) => method().responseDeserialize(bytes),
       },
     };
-    const handler: Answer = (call) => (service().handlers[METHOD] as Answer)(call);
+    const handler: Handler = (call) => (service().handlers[METHOD] as Handler)(call);
     server.addService(definition, { [METHOD]: handler });
   });
 }
 
-function methodOf(definition: ServiceDefinition) {
+function reflectionMethod(definition: ServiceDefinition) {
   const method = definition[METHOD];
   if (method === undefined) throw new Error(`@grpc/reflection has no ${METHOD}`);
   return method;
 }
 
 /** The library's services, in the order of SERVICES. */
-function reflectionServices(ofPlugins: readonly string[]): readonly Service[] {
+function reflectionServices(pluginDescriptors: readonly string[]): readonly Service[] {
   const fileDescriptorProtos = [
-    ...[fileDescriptor, olderFileDescriptor, ...ofPlugins].map((file) => Buffer.from(file, "base64")),
+    ...[fileDescriptor, olderFileDescriptor, ...pluginDescriptors].map((file) => Buffer.from(file, "base64")),
     ...Object.values(healthService).flatMap((method) => method.requestType.fileDescriptorProtos),
   ];
   // The library reads only the descriptors. An enum is the one kind of definition that needs no codec.

@@ -15,7 +15,7 @@ interface GeneratedRpc {
 }
 
 /** Makes an RPC's decoder strict. A request that doesn't decode reaches the handler as Malformed. */
-function guarded(rpc: GeneratedRpc, nested?: NestedMessages): GeneratedRpc {
+function withStrictDecoding(rpc: GeneratedRpc, nested?: NestedMessages): GeneratedRpc {
   // The generated function passes its argument on to a decoder that also accepts a reader.
   const decode = (reader: BinaryReader) => rpc.requestDeserialize(reader as unknown as Buffer);
   return {
@@ -29,13 +29,13 @@ const STREAMED: NestedMessages = new Map([[1, new Map([[2, new Map()]])]]);
 
 /** Applies strict decoding to every RPC of a service. */
 export function guardedService(rpcs: Readonly<Record<string, GeneratedRpc>>): ServiceDefinition {
-  return Object.fromEntries(Object.entries(rpcs).map(([name, rpc]) => [name, guarded(rpc)]));
+  return Object.fromEntries(Object.entries(rpcs).map(([name, rpc]) => [name, withStrictDecoding(rpc)]));
 }
 
 /** service sequentialid.SequentialIDService. */
 export const sequentialIdDefinition: ServiceDefinition = {
   ...guardedService(wire.SequentialIDServiceService),
-  streamNext: guarded(wire.SequentialIDServiceService.streamNext, STREAMED),
+  streamNext: withStrictDecoding(wire.SequentialIDServiceService.streamNext, STREAMED),
 };
 /** service sequential_id.SequentialIDService. */
 export const olderDefinition = guardedService(older.SequentialIDServiceService);

@@ -1,9 +1,9 @@
 import type { handleServerStreamingCall, ServerWritableStream, StatusObject } from "@grpc/grpc-js";
 import type { StreamingRpc } from "../endpoint/rpc.js";
 import { Problem } from "../schema/problem.js";
-import { admit, authorisationOf, bearerOf, requireAdmitted, requireOwn } from "./call-context.js";
+import { admit, authoriseCall, requireAdmitted, requireInScope, verifyBearer } from "./call-context.js";
 import type { Malformed } from "./strict-decode.js";
-import { answered, assignRequestId, fail, shownName, startCall, type UnaryEdge, wellFormed } from "./unary.js";
+import { answered, assignRequestId, displayName, fail, type ServerContext, startCall, wellFormed } from "./unary.js";
 
 /** A client that reads nothing for this long is disconnected. */
 export const STALLED_MS = 60_000;
@@ -16,33 +16,33 @@ export const STALLED_MS = 60_000;
 export function streaming<Request, Response>(
   name: string,
   rpc: StreamingRpc<Request, Response>,
-  edge: UnaryEdge,
+  server: ServerContext,
 ): handleServerStreamingCall<Request | Malformed, Response> {
-  const answer = async (call: ServerWritableStream<Request | Malformed, Response>): Promise<void> => {
-    const record = startCall(shownName(name), rpc.access, call, edge);
-    const reading = new AbortController();
-    call.once("cancelled", () => reading.abort());
+  const serve = async (call: ServerWritableStream<Request | Malformed, Response>): Promise<void> => {
+    const record = startCall(displayName(name), rpc.access, call, server);
+    const cancellation = new AbortController();
+    call.once("cancelled", () => cancellation.abort());
     try {
       assignRequestId(record);
-      const caller = admit(call, edge, rpc.access, await bearerOf(call, edge));
+      const caller = admit(call, server, rpc.access, await verifyBearer(call, server));
       const request = wellFormed(call.request);
-      requireOwn(caller, request, rpc);
-      for await (const response of rpc.stream(request, reading.signal)) {
+      requireInScope(caller, request, rpc);
+      for await (const response of rpc.stream(request, cancellation.signal)) {
         // A stream may outlive the key or token that it started with.
-        const authorisation = authorisationOf(call, edge, rpc.access, await bearerOf(call, edge));
-        requireOwn(requireAdmitted(authorisation), request, rpc);
-        await sent(call, response, reading.signal);
+        const authorisation = authoriseCall(call, server, rpc.access, await verifyBearer(call, server));
+        requireInScope(requireAdmitted(authorisation), request, rpc);
+        await send(call, response, cancellation.signal);
       }
       call.end();
       answered(record);
     } catch (error) {
-      if (reading.signal.aborted) return;
+      if (cancellation.signal.aborted) return;
       const sendStatus = (status: StatusObject) => call.emit("error", status);
       fail(sendStatus, error, record);
     }
   };
   return (call) => {
-    void answer(call);
+    void serve(call);
   };
 }
 
@@ -50,7 +50,7 @@ export function streaming<Request, Response>(
  * Writes a response and waits until it has been sent, so that responses don't pile up in memory.
  * @throws Problem if the caller stalls, or the signal's reason if it disconnects
  */
-function sent<Response>(
+function send<Response>(
   call: ServerWritableStream<unknown, Response>,
   response: Response,
   signal: AbortSignal,
@@ -60,14 +60,14 @@ function sent<Response>(
     signal.throwIfAborted();
     const settle = (end: () => void) => {
       clearTimeout(stalled);
-      signal.removeEventListener("abort", gone);
+      signal.removeEventListener("abort", onCancel);
       end();
     };
-    const gone = () => settle(() => reject(signal.reason));
+    const onCancel = () => settle(() => reject(signal.reason));
     const tooLong = () =>
       reject(new Problem("NOT_EXECUTED", `the client read nothing for ${STALLED_MS / 1000} seconds`));
     const stalled = setTimeout(() => settle(tooLong), STALLED_MS);
-    signal.addEventListener("abort", gone);
+    signal.addEventListener("abort", onCancel);
     call.write(response, () => settle(resolve));
   });
 }

@@ -17,11 +17,11 @@ import type { CallSpan } from "../observability/spans.js";
 import type { Caller } from "../schema/caller.js";
 import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
 import { invalidField, Problem, problemOf } from "../schema/problem.js";
-import { addressOf, admit, bearerOf, type Gate, proposeOptionsOf, requireOwn, textOf } from "./call-context.js";
-import { statusOfProblem } from "./error-status.js";
+import { addressOf, admit, type Gate, readDeadline, requireInScope, textOf, verifyBearer } from "./call-context.js";
+import { toGrpcStatus } from "./error-status.js";
 import { Malformed } from "./strict-decode.js";
 
-export interface UnaryEdge extends Gate {
+export interface ServerContext extends Gate {
   readonly logger: Logger;
   readonly requestLog: RequestLog;
   readonly newRequestId: () => string;
@@ -29,9 +29,9 @@ export interface UnaryEdge extends Gate {
   readonly crash: (violation: InvariantViolation) => void;
 }
 
-export type GrpcHandlerOptions = Omit<UnaryEdge, "newRequestId" | "requestLog"> & RequestLogOptions;
+export type GrpcHandlerOptions = Omit<ServerContext, "newRequestId" | "requestLog"> & RequestLogOptions;
 
-export function createGrpcContext(options: GrpcHandlerOptions): UnaryEdge {
+export function createServerContext(options: GrpcHandlerOptions): ServerContext {
   return { ...options, newRequestId: requestIdGenerator(), requestLog: new RequestLog(options) };
 }
 
@@ -49,49 +49,51 @@ type AnyCall =
 export function unary<Request, Response>(
   name: string,
   rpc: Rpc<Request, Response>,
-  edge: UnaryEdge,
+  server: ServerContext,
 ): handleUnaryCall<Request | Malformed, Response> {
-  const rpcName = shownName(name);
+  const rpcName = displayName(name);
   const role = rpc.access === "open" ? "reader" : rpc.access;
   const handle = (
     call: ServerUnaryCall<Request | Malformed, Response>,
-    answer: sendUnaryData<Response>,
+    respond: sendUnaryData<Response>,
     bearer?: Bearer,
   ) => {
-    const record = startCall(rpcName, role, call, edge);
+    const record = startCall(rpcName, role, call, server);
     try {
       assignRequestId(record);
-      const caller = callerOf(rpc.access === "open" ? NO_CALLER : admit(call, edge, role, bearer), record);
-      const context = { caller, proposeOptions: proposeOptionsOf(call), isAborted: () => call.cancelled };
+      const caller = callerOf(rpc.access === "open" ? NO_CALLER : admit(call, server, role, bearer), record);
+      const context = { caller, proposeOptions: readDeadline(call), isAborted: () => call.cancelled };
       const request = wellFormed(call.request);
-      requireOwn(caller, request, rpc);
+      requireInScope(caller, request, rpc);
       rpc.run(request, context).then(
         (response) => {
-          answer(null, response);
+          respond(null, response);
           answered(record);
         },
-        (error: unknown) => fail(answer, error, record),
+        (error: unknown) => fail(respond, error, record),
       );
     } catch (error) {
-      fail(answer, error, record);
+      fail(respond, error, record);
     }
   };
-  return (call, answer) => {
-    const bearer = bearerOf(call, edge);
-    if (bearer === undefined) handle(call, answer);
-    else void bearer.then((known) => handle(call, answer, known));
+  return (call, respond) => {
+    const bearer = verifyBearer(call, server);
+    if (bearer === undefined) handle(call, respond);
+    else void bearer.then((verified) => handle(call, respond, verified));
   };
 }
 
 /** The RPC's name in the .proto file. */
-export function shownName(name: string): string {
+export function displayName(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1);
 }
 
 /** Starts timing and tracing a call. */
-export function startCall(rpc: string, role: Role, call: AnyCall, edge: UnaryEdge, requestId = ""): CallRecord {
-  const span = edge.requestLog.isTracing ? edge.requestLog.begin(rpc, textOf(call.metadata, "traceparent")) : undefined;
-  return { rpc, role, requestId, edge, call, startedMs: performance.now(), span };
+export function startCall(rpc: string, role: Role, call: AnyCall, server: ServerContext, requestId = ""): CallRecord {
+  const span = server.requestLog.isTracing
+    ? server.requestLog.begin(rpc, textOf(call.metadata, "traceparent"))
+    : undefined;
+  return { rpc, role, requestId, server, call, startedMs: performance.now(), span };
 }
 
 /**
@@ -101,7 +103,7 @@ export function startCall(rpc: string, role: Role, call: AnyCall, edge: UnaryEdg
 export function assignRequestId(record: CallRecord): void {
   const [sent] = record.call.metadata.get("x-request-id");
   if (typeof sent !== "string" || !REQUEST_ID.test(sent)) {
-    record.requestId = record.edge.newRequestId();
+    record.requestId = record.server.newRequestId();
     if (sent === undefined) return;
     throw invalidField("x-request-id", REQUEST_ID_EXPECTED);
   }
@@ -134,7 +136,7 @@ export function wellFormed<Request>(request: Request | Malformed): Request {
 export interface CallRecord {
   readonly rpc: string;
   requestId: string;
-  readonly edge: UnaryEdge;
+  readonly server: ServerContext;
   readonly call: AnyCall;
   readonly startedMs: number;
   readonly span: CallSpan | undefined;
@@ -143,36 +145,36 @@ export interface CallRecord {
 }
 
 /** Records a finished call in the metrics and the log. */
-export function answered({ rpc, requestId, edge, call, startedMs, span, role }: CallRecord, problem?: Problem): void {
+export function answered({ rpc, requestId, server, call, startedMs, span, role }: CallRecord, problem?: Problem): void {
   const seconds = (performance.now() - startedMs) / 1000;
   const status = problem === undefined ? "OK" : problem.grpcStatus;
-  const described = () => ({ request_id: requestId, caller: addressOf(call, edge.proxies) });
-  const { requestLog } = edge;
+  const describe = () => ({ request_id: requestId, caller: addressOf(call, server.proxies) });
+  const { requestLog } = server;
   requestLog.answered(
     { edge: "grpc", method: rpc, route: "", status, problem: problem?.code, seconds },
-    described,
+    describe,
     span,
   );
-  if (problem !== undefined) requestLog.refused({ method: rpc }, described, { role, problem });
+  if (problem !== undefined) requestLog.refused({ method: rpc }, describe, { role, problem });
 }
 
 /** Sends an error to the caller, and records it. */
-export function fail(answer: (status: StatusObject) => void, error: unknown, failed: CallRecord): void {
-  const problem = problemFor(error, failed);
-  answer(statusOfProblem(problem, failed.requestId));
-  answered(failed, problem);
-  if (error instanceof InvariantViolation) failed.edge.crash(error);
+export function fail(respond: (status: StatusObject) => void, error: unknown, record: CallRecord): void {
+  const problem = problemFor(error, record);
+  respond(toGrpcStatus(problem, record.requestId));
+  answered(record, problem);
+  if (error instanceof InvariantViolation) record.server.crash(error);
 }
 
 /** Turns an error into the caller's problem, and logs it if needed. */
-export function problemFor(error: unknown, { edge, rpc, requestId, call }: CallRecord): Problem {
+export function problemFor(error: unknown, { server, rpc, requestId, call }: CallRecord): Problem {
   const problem = problemOf(error);
-  const context = { rpc, request_id: requestId, caller: addressOf(call, edge.proxies), code: problem.code };
+  const context = { rpc, request_id: requestId, caller: addressOf(call, server.proxies), code: problem.code };
   // A cancelled call isn't this node's fault.
   if (problem.code === "INTERNAL_ERROR" && !call.cancelled) {
-    edge.logger.error({ ...context, err: error }, "request failed");
+    server.logger.error({ ...context, err: error }, "request failed");
   } else {
-    edge.logger.debug({ ...context, detail: problem.message }, "request refused");
+    server.logger.debug({ ...context, detail: problem.message }, "request refused");
   }
   return problem;
 }

@@ -75,7 +75,7 @@ export function olderRpcs(
       access: "reader",
       run: messageHandler(dependencies, sequence, async ({ prefix }, { backend }) => {
         const definition = await findDefinition(backend, prefix);
-        return { config: definition && configOf(definition), exists: definition !== undefined };
+        return { config: definition && toPrefixConfig(definition), exists: definition !== undefined };
       }),
     },
     updateConfig: { access: "operator", run: messageHandler(dependencies, configRequest, updateConfig) },
@@ -116,7 +116,12 @@ async function updateConfig(request: Fields<typeof configRequest>, { backend, pr
   if (old === undefined && !request.create_if_not_exists) throw notCreated(prefix);
   const configured = await propose(configureCommand({ prefix, change }, shared(ZoneCache)), "configured", fieldName);
   const message = describeConfigured(configured);
-  return { success: true, message, oldConfig: old && configOf(old), newConfig: configOf(configured.definition) };
+  return {
+    success: true,
+    message,
+    oldConfig: old && toPrefixConfig(old),
+    newConfig: toPrefixConfig(configured.definition),
+  };
 }
 
 /** Translates a field of a command to this package's name for it. */
@@ -125,7 +130,7 @@ function fieldName(field: string): string {
   return field === "padding" ? "padding_length" : snakeCase(field);
 }
 
-function configOf(definition: Definition): wire.PrefixConfig {
+function toPrefixConfig(definition: Definition): wire.PrefixConfig {
   return {
     prefix: definition.prefix,
     paddingLength: definition.padding,

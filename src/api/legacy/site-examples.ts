@@ -19,7 +19,7 @@ const record = {
   gapFilled: false,
 };
 
-export const ANSWER_EXAMPLES: Readonly<Record<string, unknown>> = {
+export const RESPONSE_EXAMPLES: Readonly<Record<string, unknown>> = {
   "/next": {
     sequenceNumbers: [2],
     firstSequenceNumber: 2,

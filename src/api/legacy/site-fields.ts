@@ -27,9 +27,9 @@ const WITHOUT_EFFECT = ["requestTime", "metadata"];
 /** A schema that accepts unknown fields, because callers of the older service send some. */
 export function open<Fields extends TProperties>(fields: Fields, examples: readonly object[] = []) {
   const names = Object.keys(fields);
-  const instead = Object.entries(INSTEAD).map(([name, meant]) => {
-    const isTaken = meant.includes(" ") || names.includes(meant);
-    return [name, isTaken ? meant : "this call does not take it"] as const;
+  const instead = Object.entries(INSTEAD).map(([name, suggestion]) => {
+    const isTaken = suggestion.includes(" ") || names.includes(suggestion);
+    return [name, isTaken ? suggestion : "this call does not take it"] as const;
   });
   const options = { additionalProperties: true, ...(examples.length === 0 ? {} : { examples: [...examples] }) };
   return withUnknownFields(Type.Object(fields, options), {
@@ -39,7 +39,7 @@ export function open<Fields extends TProperties>(fields: Fields, examples: reado
 }
 
 /** The body of a route that takes all its input from the query. */
-export function nothingBut(query: TProperties): TSchema {
+export function emptyBody(query: TProperties): TSchema {
   const instead = Object.fromEntries(Object.keys(query).map((name) => [name, "send it in the query"]));
   return withUnknownFields(Type.Object({}, { additionalProperties: true, examples: [{}] }), { older: { instead } });
 }

@@ -40,12 +40,12 @@ export class SiteNumbers {
     this.#backend = backend;
   }
 
-  async draw(asked: SiteDraw, provenance: Provenance): Promise<SiteNumbersDrawn> {
-    const { prefix, scope } = asked;
+  async draw(request: SiteDraw, provenance: Provenance): Promise<SiteNumbersDrawn> {
+    const { prefix, scope } = request;
     if (prefix === SITES_SEQUENCE && !this.#isOpen) await this.#open(provenance);
     const result = await (scope.documentType === SUPPRESSED
-      ? this.#hold(asked, provenance)
-      : this.#take(asked, provenance, 0));
+      ? this.#hold(request, provenance)
+      : this.#propose(request, provenance, 0));
     const drawn = result.kind === "reserved" ? result : resultOf(result, "drawn", fieldName);
     const { step } = drawn.definition;
     const counters = drawn.ranges.flatMap(({ first, last }) =>
@@ -60,22 +60,22 @@ export class SiteNumbers {
     };
   }
 
-  async #hold(asked: SiteDraw, provenance: Provenance): Promise<CommandResult> {
-    const heldMs = await this.#heldMs(asked.prefix);
-    const result = await this.#take(asked, provenance, heldMs);
+  async #hold(request: SiteDraw, provenance: Provenance): Promise<CommandResult> {
+    const heldMs = await this.#heldMs(request.prefix);
+    const result = await this.#propose(request, provenance, heldMs);
     const isMismatch = result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH";
     if (!isMismatch || this.#backend.cluster().level < HELD_KEYS_LEVEL) return result;
     // If the setting changed from or to 0 since the first attempt, the key stands for the other command.
-    return this.#take(asked, provenance, heldMs === 0 ? RESERVED_MS_MAX : 0);
+    return this.#propose(request, provenance, heldMs === 0 ? RESERVED_MS_MAX : 0);
   }
 
   /** @param heldMs 0: draws the numbers; otherwise reserves them */
-  #take({ prefix, scope, count, idempotencyKey }: SiteDraw, provenance: Provenance, heldMs: number) {
-    const asked = { provenance, prefix, count, scope, documentDate: "" };
+  #propose({ prefix, scope, count, idempotencyKey }: SiteDraw, provenance: Provenance, heldMs: number) {
+    const request = { provenance, prefix, count, scope, documentDate: "" };
     if (heldMs === 0) {
       return this.#backend.propose({
         kind: "draw",
-        ...asked,
+        ...request,
         batch: true,
         contiguous: false,
         documentRef: "",
@@ -84,7 +84,7 @@ export class SiteNumbers {
     }
     // Below that level, reservations have no idempotency keys.
     const key = this.#backend.cluster().level < ONE_CALL_LEVEL ? {} : { idempotencyKey };
-    return this.#backend.propose({ kind: "reserve", ...asked, limitMs: heldMs, late: false, ...key });
+    return this.#backend.propose({ kind: "reserve", ...request, limitMs: heldMs, late: false, ...key });
   }
 
   /** How long a suppressed number is reserved; 0: until a caller releases it. */

@@ -19,7 +19,7 @@ export interface SiteRelease {
 }
 
 /** How often to try if the number changes hands between the lookup and the release. */
-const LOOKS_MAX = 3;
+const ATTEMPTS_MAX = 3;
 
 /**
  * Releases a number on behalf of the site and partition that hold it.
@@ -28,20 +28,20 @@ const LOOKS_MAX = 3;
  */
 export async function releaseForSite(
   backend: Backend,
-  { prefix, counter, scope, ...given }: SiteRelease,
+  { prefix, counter, scope, ...details }: SiteRelease,
   provenance: Provenance,
   options: ProposeOptions | undefined,
 ): Promise<boolean> {
-  for (let looks = 1; ; looks++) {
+  for (let attempt = 1; ; attempt++) {
     const query = { kind: "counter", prefix, counter, period: "", scope } as const;
-    const livesIn = async (drawsMost?: number) => {
-      const asked = drawsMost === undefined ? query : { ...query, drawsMost };
-      return answerOf((await backend.query(asked, "linearizable", options)).answer, "number", prefix).numbers;
+    const readDraws = async (drawsMost?: number) => {
+      const limited = drawsMost === undefined ? query : { ...query, drawsMost };
+      return answerOf((await backend.query(limited, "linearizable", options)).answer, "number", prefix).numbers;
     };
-    const [holder] = await livesIn(1);
+    const [holder] = await readDraws(1);
     if (holder === undefined) throw new Problem("NOT_FOUND", `number ${counter} of ${prefix} was never drawn`);
-    if (!isOf(holder, scope)) {
-      if ((await livesIn()).some((life) => isOf(life, scope))) return false;
+    if (!belongsTo(holder, scope)) {
+      if ((await readDraws()).some((draw) => belongsTo(draw, scope))) return false;
       const { site = "", partition = "" } = holder.draw;
       const whose = site === "" ? "to no site" : `to ${site}, ${partition}`;
       const message = `number ${counter} of ${prefix} belongs ${whose}, and not to ${scope.site}, ${scope.partition}`;
@@ -50,13 +50,16 @@ export async function releaseForSite(
     const { period, scopeKey, fullNumber } = holder;
     const date = formatCivilDate(holder.date);
     const named = { prefix, period, scopeKey, counter, fullNumber, date, messageId: holder.draw.messageId };
-    const result = await backend.propose({ kind: "release", ...named, ...given, reservation: "", provenance }, options);
+    const result = await backend.propose(
+      { kind: "release", ...named, ...details, reservation: "", provenance },
+      options,
+    );
     // Another draw has taken the number since the lookup.
-    const hasGoneOn = result.kind === "refused" && result.field === "messageId";
-    if (!hasGoneOn || looks === LOOKS_MAX) return !resultOf(result, "released", fieldName).repeated;
+    const changedHands = result.kind === "refused" && result.field === "messageId";
+    if (!changedHands || attempt === ATTEMPTS_MAX) return !resultOf(result, "released", fieldName).repeated;
   }
 }
 
-function isOf({ draw }: FoundNumber, { site, partition }: ScopeValues): boolean {
+function belongsTo({ draw }: FoundNumber, { site, partition }: ScopeValues): boolean {
   return isEqual(draw.site ?? "", site) && isEqual(draw.partition ?? "", partition);
 }

@@ -23,9 +23,9 @@ export async function attempt(
   }
 }
 
-export function send(reply: FastifyReply, answer: object): string {
+export function send(reply: FastifyReply, body: object): string {
   reply.header("cache-control", "no-store").type("application/json; charset=utf-8");
-  return JSON.stringify(answer, undefined, 2);
+  return JSON.stringify(body, undefined, 2);
 }
 
 /** Reports an invalid request in the older service's format. */
@@ -33,6 +33,6 @@ export function sendOlderError(problem: Problem, request: FastifyRequest, reply:
   request.problem = problem;
   const [path = ""] = request.url.split("?");
   const { message } = problem;
-  const answer = { timestamp: `${exactTime(Date.now())}+00:00`, status: 400, error: "Bad Request", message, path };
-  return reply.status(400).send(send(reply, answer));
+  const body = { timestamp: `${exactTime(Date.now())}+00:00`, status: 400, error: "Bad Request", message, path };
+  return reply.status(400).send(send(reply, body));
 }

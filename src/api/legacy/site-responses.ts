@@ -11,7 +11,7 @@ export const SITES_SEQUENCE = "INVOICE";
 export const STRATEGY = "global-sequential";
 
 /** The node that served the request. */
-export interface AnsweringNode {
+export interface ServingNode {
   readonly nodeId: string;
   readonly instanceId: string;
 }
@@ -35,19 +35,19 @@ const OPERATIONS: { readonly [Kind in AuditRecord["kind"]]?: string } = {
 export const SITE_AUDIT_KINDS = ["drawn", "reserved", "released"] as const satisfies readonly AuditRecord["kind"][];
 
 /** Expands an audit record to one record for each number, highest first. */
-export function siteRecordsOf(record: AuditRecord, node: AnsweringNode, step: number): object[] {
+export function toSiteRecords(record: AuditRecord, node: ServingNode, step: number): object[] {
   const counters = (record.ranges ?? []).flatMap(({ first, last }) =>
     Array.from({ length: Math.min(RECORDS_MAX, (last - first) / step + 1) }, (_, place) => last - place * step),
   );
   return counters
     .slice(0, RECORDS_MAX)
     .sort((one, other) => other - one)
-    .map((counter) => siteRecordOf(record, node, counter));
+    .map((counter) => siteRecord(record, node, counter));
 }
 
 const RECORDS_MAX = 1000;
 
-function siteRecordOf(record: AuditRecord, node: AnsweringNode, counter: number): object {
+function siteRecord(record: AuditRecord, node: ServingNode, counter: number): object {
   const { kind, time, messageId, site = "", partition = "", documentType = "", reason, reused = [] } = record;
   const isReleased = kind === "released";
   const isRecovered = reused.some(({ first, last }) => counter >= first && counter <= last);
@@ -79,7 +79,7 @@ function siteRecordOf(record: AuditRecord, node: AnsweringNode, counter: number)
 }
 
 /** Copies the site, partition and document type of a draw to a later record about the same number. */
-export function placedAs({ site, partition, documentType }: AuditRecord, change: AuditRecord): AuditRecord {
+export function withScopeOfDraw({ site, partition, documentType }: AuditRecord, change: AuditRecord): AuditRecord {
   return {
     ...change,
     ...(site === undefined ? {} : { site }),
@@ -98,14 +98,14 @@ export async function withSites(
   for (const record of records) {
     const counter = record.kind === "released" ? record.ranges?.[0]?.first : undefined;
     const draw = counter === undefined ? undefined : await drawBefore(record, counter);
-    placed.push(draw === undefined ? record : placedAs(draw, record));
+    placed.push(draw === undefined ? record : withScopeOfDraw(draw, record));
   }
   return placed;
 
   async function drawBefore({ messageId, period = "", scopeKey = "" }: AuditRecord, counter: number) {
     const place = scopeValuesOf(scope, scopeKey) ?? EMPTY_SCOPE;
     const { answer } = await backend.query({ kind: "counter", prefix, counter, period, scope: place }, "local");
-    const lives = answer.kind === "number" ? answer.numbers : [];
-    return lives.find(({ changes }) => changes.some((change) => change.messageId === messageId))?.draw;
+    const draws = answer.kind === "number" ? answer.numbers : [];
+    return draws.find(({ changes }) => changes.some((change) => change.messageId === messageId))?.draw;
   }
 }

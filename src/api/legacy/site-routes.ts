@@ -6,7 +6,7 @@ import type { AuditRecord } from "../../sequence/query.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { answerOf } from "../endpoint/results.js";
 import { whileWaiting } from "../rest/disconnect.js";
-import { callerOf, idempotencyKeyOf, proposeOptionsOf } from "../rest/request-context.js";
+import { callerOf, idempotencyKeyOf, readDeadline } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
 import { strayValidator, withoutBody } from "../rest/validator.js";
 import { provenance } from "../schema/caller.js";
@@ -15,30 +15,30 @@ import { problemOf } from "../schema/problem.js";
 import { idempotencyHeaders } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { strayLog } from "../schema/unknown-fields.js";
-import { ANSWER_EXAMPLES, drawExample, releaseExample } from "./site-examples.js";
-import { nothingBut, open } from "./site-fields.js";
+import { drawExample, RESPONSE_EXAMPLES, releaseExample } from "./site-examples.js";
+import { emptyBody, open } from "./site-fields.js";
 import { SiteNumbers } from "./site-numbers.js";
 import { releaseForSite } from "./site-release.js";
 import { attempt, send, sendOlderError } from "./site-replies.js";
 import {
-  type AnsweringNode,
   exactTime,
-  placedAs,
   plainTime,
+  type ServingNode,
   SITE_AUDIT_KINDS,
   SITES_SEQUENCE,
   STRATEGY,
-  siteRecordsOf,
+  toSiteRecords,
+  withScopeOfDraw,
   withSites,
 } from "./site-responses.js";
-import { type AskedSeries, type FoundSeries, seriesAskedFor } from "./site-series.js";
+import { type FoundSeries, findSeries, type SeriesSelector } from "./site-series.js";
 import { SiteCalls, SiteStatistics, siteFigures } from "./site-statistics.js";
 
 const GET_COUNT_MAX = 100;
 const GAPS_MAX = 10_000;
 
-const countField = (most: number) =>
-  Type.Optional(Type.Integer({ minimum: 1, maximum: most, description: `an integer from 1 to ${most}` }));
+const countField = (maximum: number) =>
+  Type.Optional(Type.Integer({ minimum: 1, maximum: maximum, description: `an integer from 1 to ${maximum}` }));
 const counterField = Type.Integer({
   minimum: 1,
   maximum: Number.MAX_SAFE_INTEGER,
@@ -106,35 +106,38 @@ class SiteRoutes {
       url: string,
       summary: string,
       fields: TProperties,
-      answer: (request: FastifyRequest, reading: ProposeOptions) => Promise<object>,
+      answer: (request: FastifyRequest, readOptions: ProposeOptions) => Promise<object>,
     ) =>
       app.get(
         url,
         { config, schema: { ...described(url, "get", summary), querystring: open(fields) } },
         async (request, reply) => send(reply, await answer(request, whileWaiting(reply))),
       );
-    read("/stats", "How much was drawn, by site and partition", ofSeries, (request, reading) =>
-      this.#stats(askedFor(request), reading),
+    read("/stats", "How much was drawn, by site and partition", ofSeries, (request, readOptions) =>
+      this.#stats(seriesSelector(request), readOptions),
     );
-    read("/health", "Whether numbers can be drawn", ofSeries, (request) => this.#health(askedFor(request)));
-    read("/gaps", "Released numbers that are waiting to be drawn again", ofSeries, async (request, reading) => {
-      const gaps = await this.#gaps(askedFor(request), reading);
+    read("/health", "Whether numbers can be drawn", ofSeries, (request) => this.#health(seriesSelector(request)));
+    read("/gaps", "Released numbers that are waiting to be drawn again", ofSeries, async (request, readOptions) => {
+      const gaps = await this.#gaps(seriesSelector(request), readOptions);
       return { gaps, count: gaps.length, nextGap: gaps[0] ?? -1, timestamp: exactTime(Date.now()) };
     });
     read(
       "/validate",
       "Whether there are gaps, or numbers that were issued twice",
       ofSeries,
-      async (request, reading) => {
-        const asked = askedFor(request);
-        const [gaps, duplicates] = [await this.#gaps(asked, reading), await this.#duplicates(asked, reading)];
+      async (request, readOptions) => {
+        const selector = seriesSelector(request);
+        const [gaps, duplicates] = [
+          await this.#gaps(selector, readOptions),
+          await this.#duplicates(selector, readOptions),
+        ];
         const summary = `${gaps.length || "no"} gaps, ${duplicates.length || "no"} duplicates`;
         return { valid: gaps.length + duplicates.length === 0, gaps, duplicates, summary };
       },
     );
     const page = { ...ofSeries, limit: Type.Optional(pageLimitField) };
-    read("/audit", "What happened to all numbers, newest first", page, (request, reading) =>
-      this.#audit(request, reading),
+    read("/audit", "What happened to all numbers, newest first", page, (request, readOptions) =>
+      this.#audit(request, readOptions),
     );
     app.get(
       "/audit/:sequenceNumber",
@@ -147,7 +150,7 @@ class SiteRoutes {
         },
       },
       async (request, reply) =>
-        send(reply, await this.#auditOf(request, Number(request.params.sequenceNumber), whileWaiting(reply))),
+        send(reply, await this.#auditNumber(request, Number(request.params.sequenceNumber), whileWaiting(reply))),
     );
   }
 
@@ -171,8 +174,8 @@ class SiteRoutes {
       (request, reply) => this.#next(request.body, request, reply),
     );
     const named = { ...place, requestId: Type.Optional(nameField) };
-    const given = { ...ofSeries, sequenceNumber: counterField, ...named, reason: reasonField };
-    const released = open(given, [releaseExample]);
+    const releaseFields = { ...ofSeries, sequenceNumber: counterField, ...named, reason: reasonField };
+    const released = open(releaseFields, [releaseExample]);
     app.post(
       "/release",
       { config, schema: { ...described("/release", "post", "Release a number"), headers, body: released } },
@@ -189,7 +192,7 @@ class SiteRoutes {
         schema: {
           ...described("/reset", "post", "Restart at the first number; the audit trail is kept"),
           querystring: open(ofSeries),
-          body: nothingBut(ofSeries),
+          body: emptyBody(ofSeries),
         },
         preValidation: withoutBody,
       },
@@ -197,15 +200,15 @@ class SiteRoutes {
         const author = provenance({}, callerOf(request));
         const message = "the counter was restarted; the audit trail is kept";
         return attempt(request, reply, {}, async () => {
-          const asked = askedFor(request);
-          await this.#numbers.reset(asked.prefix, (await this.#seriesOf(asked)).series, author);
+          const selector = seriesSelector(request);
+          await this.#numbers.reset(selector.prefix, (await this.#findSeries(selector)).series, author);
           return { success: true, message, timestamp: exactTime(Date.now()) };
         });
       },
     );
   }
 
-  get #node(): AnsweringNode {
+  get #node(): ServingNode {
     const { nodeId } = this.#backend.cluster();
     return { nodeId: `node-${nodeId}`, instanceId: `Folio node ${nodeId}` };
   }
@@ -257,7 +260,7 @@ class SiteRoutes {
       const author = provenance({}, callerOf(request));
       const idempotencyKey = idempotencyKeyOf(request) ?? "";
       const released = { prefix, counter: sequenceNumber, scope, reason, idempotencyKey };
-      const changed = await releaseForSite(this.#backend, released, author, proposeOptionsOf(request));
+      const changed = await releaseForSite(this.#backend, released, author, readDeadline(request));
       if (!changed) reply.header("idempotency-replayed", "true");
       const message = changed
         ? `number ${sequenceNumber} was released: ${reason}`
@@ -266,19 +269,19 @@ class SiteRoutes {
     });
   }
 
-  #statisticsOf(prefix: string): SiteStatistics {
+  #statisticsFor(prefix: string): SiteStatistics {
     return this.#statistics.get(prefix) ?? new SiteStatistics(this.#backend, prefix);
   }
 
-  #seriesOf(asked: AskedSeries): Promise<FoundSeries> {
-    return seriesAskedFor(this.#backend, asked, this.#statisticsOf(asked.prefix));
+  #findSeries(selector: SeriesSelector): Promise<FoundSeries> {
+    return findSeries(this.#backend, selector, this.#statisticsFor(selector.prefix));
   }
 
-  async #gaps(asked: AskedSeries, reading: ProposeOptions): Promise<readonly number[]> {
-    const { prefix } = asked;
-    const { scopeKey } = await this.#seriesOf(asked);
+  async #gaps(selector: SeriesSelector, readOptions: ProposeOptions): Promise<readonly number[]> {
+    const { prefix } = selector;
+    const { scopeKey } = await this.#findSeries(selector);
     const query = { kind: "gaps", prefix, after: undefined, limit: 1000, states: ["released"] } as const;
-    const { answer } = await this.#backend.query(query, "linearizable", reading);
+    const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
     const counters: number[] = [];
     for (const { first, last, count, ...gap } of answerOf(answer, "gaps", prefix).gaps) {
@@ -290,11 +293,11 @@ class SiteRoutes {
   }
 
   /** Numbers that were issued twice without a release in between. */
-  async #duplicates(asked: AskedSeries, reading: ProposeOptions): Promise<readonly number[]> {
-    const { prefix } = asked;
-    const { scopeKey } = await this.#seriesOf(asked);
+  async #duplicates(selector: SeriesSelector, readOptions: ProposeOptions): Promise<readonly number[]> {
+    const { prefix } = selector;
+    const { scopeKey } = await this.#findSeries(selector);
     const query = { kind: "validation", prefix, after: undefined, limit: 1000, onlyRepeated: true } as const;
-    const { answer } = await this.#backend.query(query, "linearizable", reading);
+    const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
     const series = answerOf(answer, "validation", prefix).series.filter(
       (one) => scopeKey === undefined || scopeKey === one.scopeKey,
@@ -303,14 +306,14 @@ class SiteRoutes {
     return [...counters].sort((one, other) => one - other);
   }
 
-  async #stats(asked: AskedSeries, reading: ProposeOptions): Promise<object> {
-    const { prefix } = asked;
-    const statistics = this.#statisticsOf(prefix);
-    const answer = await this.#numbers.standing(prefix, (await this.#seriesOf(asked)).series);
+  async #stats(selector: SeriesSelector, readOptions: ProposeOptions): Promise<object> {
+    const { prefix } = selector;
+    const statistics = this.#statisticsFor(prefix);
+    const answer = await this.#numbers.standing(prefix, (await this.#findSeries(selector)).series);
     // Don't keep statistics for a sequence that has drawn nothing.
     if (answer.totalGenerated > 0) this.#statistics.set(prefix, statistics);
     await statistics.read();
-    const gaps = answer.released === 0 ? [] : await this.#gaps(asked, reading);
+    const gaps = answer.released === 0 ? [] : await this.#gaps(selector, readOptions);
     return siteFigures({
       statistics,
       gaps,
@@ -320,8 +323,8 @@ class SiteRoutes {
     });
   }
 
-  async #health(asked: AskedSeries): Promise<object> {
-    const answer = await this.#numbers.standing(asked.prefix, (await this.#seriesOf(asked)).series);
+  async #health(selector: SeriesSelector): Promise<object> {
+    const answer = await this.#numbers.standing(selector.prefix, (await this.#findSeries(selector)).series);
     const { ready, healthy: clusterHealthy } = this.#backend.cluster();
     const healthy = ready && clusterHealthy;
     return {
@@ -336,31 +339,31 @@ class SiteRoutes {
     };
   }
 
-  async #audit(request: FastifyRequest, reading: ProposeOptions): Promise<object> {
+  async #audit(request: FastifyRequest, readOptions: ProposeOptions): Promise<object> {
     const { limit = 100 } = request.query as { readonly limit?: number };
-    const prefix = prefixOf(request);
+    const prefix = requestPrefix(request);
     const filter = { kinds: SITE_AUDIT_KINDS };
     const query = { kind: "audit", prefix, newestFirst: true, after: "", limit, filter } as const;
-    const { answer } = await this.#backend.query(query, "linearizable", reading);
+    const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
     const { records } = answerOf(answer, "audit", prefix);
     const known = await this.#backend.query({ kind: "definition", prefix }, "local");
     // A deleted sequence keeps its audit trail.
     const definition = known.answer.kind === "definition" ? known.answer.definition : defaultDefinition(prefix, 0);
     const placed = await withSites(this.#backend, definition, records);
-    return placed.flatMap((record) => siteRecordsOf(record, this.#node, definition.step)).slice(0, limit);
+    return placed.flatMap((record) => toSiteRecords(record, this.#node, definition.step)).slice(0, limit);
   }
 
-  async #auditOf(request: FastifyRequest, counter: number, reading: ProposeOptions): Promise<object> {
-    const asked = askedFor(request);
-    const { prefix } = asked;
+  async #auditNumber(request: FastifyRequest, counter: number, readOptions: ProposeOptions): Promise<object> {
+    const selector = seriesSelector(request);
+    const { prefix } = selector;
     const records: AuditRecord[] = [];
-    for (const scope of (await this.#seriesOf(asked)).series) {
+    for (const scope of (await this.#findSeries(selector)).series) {
       const query = { kind: "counter", prefix, counter, period: "", scope } as const;
-      const { answer } = await this.#backend.query(query, "linearizable", reading);
+      const { answer } = await this.#backend.query(query, "linearizable", readOptions);
       if (answer.kind === "absent") return [];
       for (const { draw, changes } of answerOf(answer, "number", prefix).numbers) {
-        records.push(draw, ...changes.map((change) => placedAs(draw, change)));
+        records.push(draw, ...changes.map((change) => withScopeOfDraw(draw, change)));
       }
     }
     const ofNumber = records.map((record) => ({ ...record, ranges: [{ first: counter, last: counter }] }));
@@ -368,21 +371,21 @@ class SiteRoutes {
     return ofNumber
       .reverse()
       .sort((one, other) => other.time - one.time)
-      .flatMap((record) => siteRecordsOf(record, this.#node, 1));
+      .flatMap((record) => toSiteRecords(record, this.#node, 1));
   }
 }
 
-function prefixOf({ query }: FastifyRequest): string {
+function requestPrefix({ query }: FastifyRequest): string {
   return (query as { readonly prefix?: string }).prefix ?? SITES_SEQUENCE;
 }
 
-function askedFor(request: FastifyRequest): AskedSeries {
+function seriesSelector(request: FastifyRequest): SeriesSelector {
   const {
     siteId: site = "",
     partitionId: partition = "",
     invoiceType: documentType = "",
   } = request.query as Partial<DrawFields>;
-  return { prefix: prefixOf(request), place: { site, partition, documentType } };
+  return { prefix: requestPrefix(request), place: { site, partition, documentType } };
 }
 
 function described(url: string, method: string, summary: string) {
@@ -391,6 +394,6 @@ function described(url: string, method: string, summary: string) {
     tags: ["numbers"],
     operationId: `${method}-sites-${name}`.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()),
     summary,
-    response: { 200: Type.Unsafe<string>({ examples: [ANSWER_EXAMPLES[url]] }), ...problemResponses },
+    response: { 200: Type.Unsafe<string>({ examples: [RESPONSE_EXAMPLES[url]] }), ...problemResponses },
   };
 }

@@ -9,7 +9,7 @@ import type { SiteStatistics } from "./site-statistics.js";
 const SERIES_MAX = 1000;
 
 /** The series that a request names. */
-export interface AskedSeries {
+export interface SeriesSelector {
   readonly prefix: string;
   /** Selects a series, if the sequence has a counter for each site, partition or type. */
   readonly place: ScopeValues;
@@ -23,9 +23,9 @@ export interface FoundSeries {
 }
 
 /** Finds the series that a request names, or all series that were drawn from if it names none. */
-export async function seriesAskedFor(
+export async function findSeries(
   backend: Backend,
-  { prefix, place }: AskedSeries,
+  { prefix, place }: SeriesSelector,
   statistics: SiteStatistics,
 ): Promise<FoundSeries> {
   const { answer } = await backend.query({ kind: "definition", prefix }, "local");

@@ -5,7 +5,7 @@ import { plainTime, STRATEGY } from "./site-responses.js";
 
 const PAGE = 1000;
 /** Limits the work per call. The next call continues from there. */
-const PAGES_PER_READING = 50;
+const PAGES_PER_READ = 50;
 const COUNTED: AuditFilter = { kinds: ["drawn", "reserved", "confirmed", "released", "voided", "reset"] };
 /** The most released numbers whose release time is tracked. */
 const FREED_MAX = 10_000;
@@ -39,20 +39,20 @@ export class SiteStatistics {
 
   /** Reads the new records. @throws OperatingFailure if the journal can't be read */
   read(): Promise<void> {
-    this.#reading ??= this.#goOn().finally(() => {
+    this.#reading ??= this.#catchUp().finally(() => {
       this.#reading = undefined;
     });
     return this.#reading;
   }
 
-  async #goOn(): Promise<void> {
-    for (let pages = 0; pages < PAGES_PER_READING; pages++) {
+  async #catchUp(): Promise<void> {
+    for (let pages = 0; pages < PAGES_PER_READ; pages++) {
       const query = { kind: "events", prefix: this.#prefix, after: this.#after, limit: PAGE, filter: COUNTED } as const;
       const { records, next, isMore } = answerOf((await this.#backend.query(query, "local")).answer, "events", "");
       this.#after = next;
       for (const record of records) {
         if (record.kind === "reset") {
-          if (record.force === true) this.#beginAnew();
+          if (record.force === true) this.#restart();
         } else {
           this.#follow(record);
           if (record.kind === "drawn" || record.kind === "reserved") this.#add(record);
@@ -122,7 +122,7 @@ export class SiteStatistics {
     this.numbersByPlace.set(place, (this.numbersByPlace.get(place) ?? 0) + count);
   }
 
-  #beginAnew(): void {
+  #restart(): void {
     this.calls = 0;
     this.recovered = 0;
     this.#longestGapMs = 0;

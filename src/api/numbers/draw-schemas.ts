@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
 import type { Drawn } from "../../sequence/result.js";
-import { createdField, drawnEnds, type NumberFormatter, remainingField } from "../endpoint/number-formatter.js";
+import { counterBounds, createdField, type NumberFormatter, remainingField } from "../endpoint/number-formatter.js";
 import { batchDrawnExample, drawnExample } from "../schema/examples.js";
 import { countField, documentDateField, flagField, textField } from "../schema/fields.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
@@ -26,11 +26,11 @@ const remainingAnswer = Type.Optional(
   Type.Integer({ description: "How many numbers are left; absent while they are more than a tenth of the range" }),
 );
 
-export const createdAnswer = Type.Optional(
+export const createdSchema = Type.Optional(
   Type.Boolean({ description: "Present if this call created the sequence: check the prefix for a typo" }),
 );
 
-export const drawnAnswer = Type.Object(
+export const drawResponse = Type.Object(
   {
     full_number: Type.String({ examples: ["SG000001"] }),
     counter: Type.Integer(),
@@ -38,7 +38,7 @@ export const drawnAnswer = Type.Object(
     period: Type.String({ description: 'The series: "" when it never resets, else 2026, 2026-11 or 2026-11-20' }),
     generated_at: instant,
     message_id: Type.String(),
-    created: createdAnswer,
+    created: createdSchema,
     remaining: remainingAnswer,
   },
   { examples: [drawnExample] },
@@ -51,7 +51,7 @@ const rangeAnswer = Type.Object({
   last_full_number: Type.String(),
 });
 
-export const batchAnswer = Type.Object(
+export const batchResponse = Type.Object(
   {
     prefix: Type.String(),
     count: Type.Integer(),
@@ -63,14 +63,14 @@ export const batchAnswer = Type.Object(
     period: Type.String(),
     generated_at: instant,
     batch_id: Type.String(),
-    created: createdAnswer,
+    created: createdSchema,
     remaining: remainingAnswer,
   },
   { examples: [batchDrawnExample] },
 );
 
-export function answerOfBatch(formatter: NumberFormatter, drawn: Drawn, expand: boolean): Static<typeof batchAnswer> {
-  const { first, last } = drawnEnds(drawn);
+export function batchBody(formatter: NumberFormatter, drawn: Drawn, expand: boolean): Static<typeof batchResponse> {
+  const { first, last } = counterBounds(drawn);
   return {
     prefix: drawn.prefix,
     count: drawn.count,

@@ -13,11 +13,11 @@ import { requestReader } from "../endpoint/messages.js";
 import type { DrawStreamRpc } from "../endpoint/rpc.js";
 import {
   admitAs,
-  authorisationOf,
-  bearerOf,
+  authoriseCall,
   proposeOptionsWithin,
-  requireOwn,
+  requireInScope,
   timeLeftMs,
+  verifyBearer,
 } from "../grpc/call-context.js";
 import { failureOf } from "../grpc/error-status.js";
 import { STALLED_MS } from "../grpc/streaming.js";
@@ -28,8 +28,8 @@ import {
   callerOf,
   fail,
   problemFor,
+  type ServerContext,
   startCall,
-  type UnaryEdge,
   wellFormed,
 } from "../grpc/unary.js";
 import { counterField, requestIdField } from "../schema/fields.js";
@@ -51,33 +51,33 @@ type Call = ServerDuplexStream<StreamNextRequest | Malformed, StreamNextResponse
 /** Wraps StreamNext as a grpc-js handler. However the stream ends, every draw that was read gets its response first. */
 export function drawStream(
   rpc: DrawStreamRpc,
-  edge: UnaryEdge,
+  server: ServerContext,
 ): handleBidiStreamingCall<StreamNextRequest | Malformed, StreamNextResponse> {
   const open = (call: Call, bearer?: Bearer): void => {
     try {
-      const authorisation = authorisationOf(call, edge, rpc.access, bearer);
+      const authorisation = authoriseCall(call, server, rpc.access, bearer);
       // Normally each draw counts against the rate limit. A rejected stream has none, so it counts here.
-      if (!authorisation.ok) admitAs(authorisation, call, edge);
-      new DrawStream({ call, rpc, edge, bearer }).read();
+      if (!authorisation.ok) admitAs(authorisation, call, server);
+      new DrawStream({ call, rpc, server, bearer }).read();
     } catch (error) {
-      abort(call, edge, error);
+      abort(call, server, error);
     }
   };
   return (call) => {
-    const bearer = bearerOf(call, edge);
+    const bearer = verifyBearer(call, server);
     if (bearer === undefined) open(call);
     else void bearer.then((verified) => open(call, verified));
   };
 }
 
-function abort(call: Call, edge: UnaryEdge, error: unknown): void {
-  fail((status) => call.emit("error", status), error, startCall(NAME, ROLE, call, edge, edge.newRequestId()));
+function abort(call: Call, server: ServerContext, error: unknown): void {
+  fail((status) => call.emit("error", status), error, startCall(NAME, ROLE, call, server, server.newRequestId()));
 }
 
 interface StreamOptions {
   readonly call: Call;
   readonly rpc: DrawStreamRpc;
-  readonly edge: UnaryEdge;
+  readonly server: ServerContext;
   readonly bearer: Bearer | undefined;
 }
 
@@ -119,12 +119,12 @@ class DrawStream {
   #receive(message: StreamNextRequest | Malformed): void {
     // Ignore messages that were buffered when the stream stopped reading.
     if (this.#end !== undefined) return;
-    const { call, rpc, edge, bearer } = this.#options;
+    const { call, rpc, server, bearer } = this.#options;
     try {
       const { draws } = wellFormed(message);
       if (draws.length > DRAWS_PER_MESSAGE_MAX) throw invalidField("draws", `at most ${DRAWS_PER_MESSAGE_MAX}`);
       // The key may have been revoked since the last message.
-      const authorisation = authorisationOf(call, edge, rpc.access, bearer);
+      const authorisation = authoriseCall(call, server, rpc.access, bearer);
       for (const draw of draws) this.#draw(draw, authorisation);
       this.#updateFlow();
     } catch (error) {
@@ -133,16 +133,16 @@ class DrawStream {
   }
 
   #draw(draw: StreamedDraw, authorisation: Authorisation): void {
-    const { call, rpc, edge } = this.#options;
+    const { call, rpc, server } = this.#options;
     const { requestId, request } = draw;
-    const record = startCall(NAME, ROLE, call, edge, requestId);
+    const record = startCall(NAME, ROLE, call, server, requestId);
     this.#inFlight += 1;
     try {
       const timeoutMs = readEnvelope(draw).timeout_ms || Number.POSITIVE_INFINITY;
       if (request === undefined) throw invalidField("request", "a GetNextRequest");
-      const caller = callerOf(admitAs(authorisation, call, edge), record);
+      const caller = callerOf(admitAs(authorisation, call, server), record);
       const proposeOptions = proposeOptionsWithin(Math.min(timeLeftMs(call), timeoutMs));
-      requireOwn(caller, request, rpc);
+      requireInScope(caller, request, rpc);
       rpc.runEach(request, { caller, proposeOptions }).then(
         (number) => {
           this.#responses.push({ requestId, number, failure: undefined });
@@ -158,7 +158,7 @@ class DrawStream {
   #fail(record: CallRecord, error: unknown): void {
     const problem = problemFor(error, record);
     answered(record, problem);
-    if (error instanceof InvariantViolation) record.edge.crash(error);
+    if (error instanceof InvariantViolation) record.server.crash(error);
     this.#responses.push({ requestId: record.requestId, number: undefined, failure: failureOf(problem) });
   }
 
@@ -175,7 +175,7 @@ class DrawStream {
 
   /** Resumes or pauses reading, or ends the stream once it has stopped and nothing is in flight. */
   #updateFlow(): void {
-    const { call, edge } = this.#options;
+    const { call, server } = this.#options;
     if (this.#end === undefined) {
       if (this.#stallTimer !== undefined || this.#inFlight >= IN_FLIGHT_MAX) call.pause();
       else call.resume();
@@ -184,7 +184,7 @@ class DrawStream {
     if (this.#inFlight > 0) return;
     this.#cleanUp();
     if (this.#end.problem === undefined) call.end();
-    else abort(call, edge, this.#end.problem);
+    else abort(call, server, this.#end.problem);
   }
 
   #stop(problem?: Problem): void {
@@ -196,8 +196,8 @@ class DrawStream {
 
   #onStall(): void {
     this.#cleanUp();
-    const { call, edge } = this.#options;
-    abort(call, edge, new Problem("OUTCOME_UNKNOWN", `the client read no response for ${STALLED_MS / 1000} seconds`));
+    const { call, server } = this.#options;
+    abort(call, server, new Problem("OUTCOME_UNKNOWN", `the client read no response for ${STALLED_MS / 1000} seconds`));
   }
 
   #cleanUp(): void {

@@ -7,8 +7,8 @@ import type { DrawBackend } from "../backend.js";
 import type { Fields } from "../endpoint/endpoint.js";
 import { requestReader } from "../endpoint/messages.js";
 import {
+  counterBounds,
   createdField,
-  drawnEnds,
   hasCreated,
   NumberFormatter,
   remainingField,
@@ -16,17 +16,17 @@ import {
 } from "../endpoint/number-formatter.js";
 import { resultOf } from "../endpoint/results.js";
 import type { RpcNamed } from "../endpoint/rpc.js";
-import { callerOf, idempotencyKeyOf, KEY_HEADER, proposeOptionsOf } from "../rest/request-context.js";
+import { callerOf, idempotencyKeyOf, KEY_HEADER, readDeadline } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
 import { isDay } from "../schema/calendar-day.js";
 import { type Caller, requestProvenance, requestScope } from "../schema/caller.js";
 import { DAY_EXPECTED, FULL_NUMBERS_MAX, flagField, idempotencyKeyField, prefixField } from "../schema/fields.js";
-import { prefixAgain, prefixOf, prefixParams } from "../schema/path-prefix.js";
+import { optionalPrefix, prefixOf, prefixParams } from "../schema/path-prefix.js";
 import { invalidField, snakeCase } from "../schema/problem.js";
 import { idempotencyHeaders, noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { restName } from "../schema/setting-names.js";
-import { answerOfBatch, batchAnswer, batchProperties, drawnAnswer, drawProperties } from "./draw-schemas.js";
+import { batchBody, batchProperties, batchResponse, drawProperties, drawResponse } from "./draw-schemas.js";
 
 /**
  * Draws are the hot path, and worker processes serve them with a backend that can only propose. So they have their own routes
@@ -66,7 +66,7 @@ export function addDrawRoutes(app: RestApp, backend: DrawBackend): void {
   const draw = async (fields: DrawRequest, reply: FastifyReply, size?: DrawSize): Promise<Drawn> => {
     const { request } = reply;
     const command = drawCommand(fields, callerOf(request), idempotencyKeyOf(request), size);
-    const drawn = resultOf(await backend.propose(command, proposeOptionsOf(request)), "drawn", restFieldName);
+    const drawn = resultOf(await backend.propose(command, readDeadline(request)), "drawn", restFieldName);
     reply.header("cache-control", "no-store");
     if (drawn.replayed) reply.header("idempotency-replayed", "true");
     return drawn;
@@ -78,7 +78,7 @@ export function addDrawRoutes(app: RestApp, backend: DrawBackend): void {
     if (expand && count > FULL_NUMBERS_MAX) {
       throw invalidField("expand", `false for a count above ${FULL_NUMBERS_MAX}: the response then has ranges only`);
     }
-    return answerOfBatch(formatter, await draw(fields, reply, { count, batch: true, contiguous }), expand);
+    return batchBody(formatter, await draw(fields, reply, { count, batch: true, contiguous }), expand);
   };
 
   const config = { access: "drawer" } as const;
@@ -93,8 +93,8 @@ export function addDrawRoutes(app: RestApp, backend: DrawBackend): void {
 }
 
 const anyDraw = { tags: ["numbers"], headers: idempotencyHeaders };
-const oneNumber = { ...anyDraw, response: { 200: drawnAnswer, ...problemResponses } };
-const manyNumbers = { ...anyDraw, summary: "Draw many numbers", response: { 200: batchAnswer, ...problemResponses } };
+const oneNumber = { ...anyDraw, response: { 200: drawResponse, ...problemResponses } };
+const manyNumbers = { ...anyDraw, summary: "Draw many numbers", response: { 200: batchResponse, ...problemResponses } };
 const batchExample = { count: 3, document_ref: "import-7" };
 
 const NEXT = {
@@ -109,7 +109,7 @@ const NEXT_BY_GET = {
   summary: "Draw the next number, for callers that can only GET; prefer POST",
   deprecated: true,
   params: prefixParams,
-  querystring: Type.Object({ ...prefixAgain, ...drawProperties }, noExtraProperties),
+  querystring: Type.Object({ ...optionalPrefix, ...drawProperties }, noExtraProperties),
 };
 const BATCH = {
   ...manyNumbers,
@@ -123,14 +123,14 @@ const BATCH_OF_PREFIX = {
   ...manyNumbers,
   operationId: "drawNumbersOfPrefix",
   params: prefixParams,
-  body: Type.Object({ ...prefixAgain, ...batchProperties }, { ...noExtraProperties, examples: [batchExample] }),
+  body: Type.Object({ ...optionalPrefix, ...batchProperties }, { ...noExtraProperties, examples: [batchExample] }),
 };
 
 function restFieldName(field: string): string {
   return field === "idempotencyKey" ? KEY_HEADER : restName(field);
 }
 
-function nextBody(drawn: Drawn, formatter: NumberFormatter): Static<typeof drawnAnswer> {
+function nextBody(drawn: Drawn, formatter: NumberFormatter): Static<typeof drawResponse> {
   const { counter, fullNumber } = formatter.number(drawn);
   return {
     full_number: fullNumber,
@@ -192,7 +192,7 @@ function nextMessage(drawn: Drawn, formatter: NumberFormatter, atLeader = false)
 }
 
 export function batchMessage(drawn: Drawn, formatter: NumberFormatter, atLeader = false): GetNextBatchResponse {
-  const { first, last } = drawnEnds(drawn);
+  const { first, last } = counterBounds(drawn);
   return {
     fullNumbers: drawn.count <= FULL_NUMBERS_MAX ? formatter.fullNumbers(drawn) : [],
     prefix: drawn.prefix,

@@ -9,7 +9,7 @@ import { foundNumberExample } from "../schema/examples.js";
 import { counterField, FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { instant } from "../schema/responses.js";
-import { answerOfBatch, batchAnswer } from "./draw-schemas.js";
+import { batchBody, batchResponse } from "./draw-schemas.js";
 
 const foundNumber = Type.Object({
   full_number: Type.String(),
@@ -50,7 +50,7 @@ export const FIND_NUMBERS = defineEndpoint({
     document_ref: Type.Optional(textField),
     prefix: Type.Optional(prefixField),
   },
-  response: Type.Union([numberAnswer, batchAnswer]),
+  response: Type.Union([numberAnswer, batchResponse]),
   example: { response: foundNumberExample },
   handler: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, context) => {
     if (fullNumber !== undefined && documentRef !== undefined) {
@@ -72,11 +72,11 @@ async function numbersOf(
   { backend, formatter }: EndpointContext,
   documentRef: string,
   prefix: string,
-): Promise<Static<typeof batchAnswer>> {
+): Promise<Static<typeof batchResponse>> {
   const reading = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
   const { drawn } = answerOf(reading.answer, "document", prefix);
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
-  return answerOfBatch(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX);
+  return batchBody(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX);
 }
 
 async function drawsOf(

@@ -8,7 +8,7 @@ import type { Backend, ProposeOptions } from "../backend.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
 import { oldNumbers } from "../import/parse-numbers.js";
 import { requestScope } from "../schema/caller.js";
-import type { NamingFields } from "./resolve-number.js";
+import type { NumberFields } from "./resolve-number.js";
 
 /**
  * Where unused numbers have to be declared, a gap of an imported list can be released or voided like a drawn number. That takes
@@ -17,21 +17,21 @@ import type { NamingFields } from "./resolve-number.js";
  * @returns false if the number is no such gap
  */
 export async function importUnused(
-  given: NamingFields,
+  request: NumberFields,
   backend: Backend,
   provenance: Provenance,
   options: ProposeOptions | undefined,
 ): Promise<boolean> {
-  const { prefix = "", reason = "", period = "", message_id: messageId = "" } = given;
+  const { prefix = "", reason = "", period = "", message_id: messageId = "" } = request;
   // Such a gap has neither a period nor a draw.
   if (period !== "" || messageId !== "" || backend.cluster().level < FILL_LEVEL) return false;
   const { answer: known } = await backend.query({ kind: "definition", prefix }, "local");
   if (known.kind !== "definition" || !declaresUnused(known.definition)) return false;
   const { definition } = known;
-  const read = placeReader(definition)(given.full_number ?? "");
-  const counter = read?.counter ?? given.counter;
+  const read = placeReader(definition)(request.full_number ?? "");
+  const counter = read?.counter ?? request.counter;
   if (counter === undefined) return false;
-  const scopeKey = read?.place.scopeKey ?? scopeKeyOf(definition.scope, requestScope(given));
+  const scopeKey = read?.place.scopeKey ?? scopeKeyOf(definition.scope, requestScope(request));
   const gapAt = async (epoch: number) => {
     const after = { period, scopeKey, epoch, counter: counter - 1 };
     const { answer } = await backend.query(
@@ -44,7 +44,10 @@ export async function importUnused(
   if (gap !== undefined && gap.epoch > 0) gap = await gapAt(gap.epoch);
   if (gap?.first !== counter || gap.scopeKey !== scopeKey) return false;
   if (gap.listedOn === undefined || gap.numbers === undefined) return false;
-  const listed = { full_number: given.full_number ?? gap.numbers.first, document_date: formatCivilDate(gap.listedOn) };
+  const listed = {
+    full_number: request.full_number ?? gap.numbers.first,
+    document_date: formatCivilDate(gap.listedOn),
+  };
   const field = () => (read === undefined ? "counter" : "full_number");
   for (const number of oldNumbers(definition, [listed], field)) {
     resultOf(

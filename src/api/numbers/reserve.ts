@@ -14,7 +14,7 @@ import {
 import { invalidField } from "../schema/problem.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { instant, nullableInteger, nullableText } from "../schema/responses.js";
-import { createdAnswer } from "./draw-schemas.js";
+import { createdSchema } from "./draw-schemas.js";
 
 /** Reserves numbers. Unless they are confirmed in time, they are released automatically. */
 export const RESERVE = defineEndpoint({
@@ -44,7 +44,7 @@ export const RESERVE = defineEndpoint({
     full_numbers: Type.Array(Type.String()),
     period: Type.String(),
     expires_at: instant,
-    created: createdAnswer,
+    created: createdSchema,
   }),
   example: {
     request: { ttl_seconds: 900 },

@@ -9,7 +9,7 @@ import { requestScope } from "../schema/caller.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
 /** The request fields that identify a drawn number or a reservation. */
-export interface NamingFields {
+export interface NumberFields {
   readonly client_id?: string;
   readonly generated_by?: string;
   readonly correlation_id?: string;
@@ -31,7 +31,7 @@ export interface NamingFields {
  * @throws Problem if there is no such number, or it belongs to another draw
  */
 export async function namedNumber(
-  given: NamingFields,
+  given: NumberFields,
   backend: Backend,
   releasing: Provenance | undefined,
 ): Promise<NumberNamed & { readonly reservation: string }> {
@@ -67,7 +67,7 @@ export async function namedNumber(
 const DRAWS_MOST = 2;
 
 /** The latest draws of the number, oldest first. */
-async function livesOf(given: NamingFields, backend: Backend): Promise<readonly FoundNumber[]> {
+async function livesOf(given: NumberFields, backend: Backend): Promise<readonly FoundNumber[]> {
   const { prefix = "", counter, full_number: fullNumber, period = "" } = given;
   if ((counter === undefined) === (fullNumber === undefined)) {
     throw invalidField("full_number", "given, or counter, and not both");
@@ -86,7 +86,7 @@ async function livesOf(given: NamingFields, backend: Backend): Promise<readonly 
   return answerOf((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
 }
 
-function neverDrawn({ prefix, counter, full_number: fullNumber }: NamingFields): Problem {
+function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields): Problem {
   const field = counter === undefined ? "full_number" : "counter";
   const message = `${fullNumber ?? `number ${counter} of ${prefix}`} was never drawn`;
   return new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that was drawn", message }] });
@@ -98,7 +98,7 @@ function others({ fullNumber }: FoundNumber, field: string, expected: string, wh
 }
 
 /** A site, partition or type in the request must match the number's. */
-function requirePlace(found: FoundNumber, given: NamingFields): void {
+function requirePlace(found: FoundNumber, given: NumberFields): void {
   const { site, partition, documentType } = found.draw;
   const places = { site, partition, document_type: documentType, period: found.period };
   for (const name of ["site", "partition", "document_type", "period"] as const) {

@@ -23,7 +23,7 @@ import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { nullableInteger, nullableText } from "../schema/responses.js";
 import { fieldsValidator } from "../schema/validator.js";
 import { importUnused } from "./import-unused.js";
-import { type NamingFields, namedNumber } from "./resolve-number.js";
+import { type NumberFields, namedNumber } from "./resolve-number.js";
 
 /** Confirm, release and void: each settles one drawn number, and the first two also a reservation. */
 
@@ -143,7 +143,7 @@ function twoRouteRpc<Rpc extends "confirm" | "release">(rpc: Rpc, forNumber: TPr
 
 async function settle(
   action: Action,
-  request: NamingFields & { readonly document_ref?: string },
+  request: NumberFields & { readonly document_ref?: string },
   { backend, caller, formatter, propose, writeOptions }: EndpointContext,
 ): Promise<Static<typeof response>> {
   const author = requestProvenance(request, caller);

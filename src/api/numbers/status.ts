@@ -9,7 +9,7 @@ import { statusExample } from "../schema/examples.js";
 import { consistencyField, prefixField } from "../schema/fields.js";
 import { scopeProperties } from "../schema/requests.js";
 import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
-import { configInfoOf } from "../sequences/definition-schema.js";
+import { toConfigInfo } from "../sequences/definition-schema.js";
 
 const replicatedLog = {
   deprecated: true,
@@ -56,7 +56,7 @@ export const GET_STATUS = defineEndpoint({
   }),
   example: { response: statusExample },
   handler: async (fields, { backend }) => {
-    const { status, reading } = await readStatus(backend, fields);
+    const { status, reading: result } = await readStatus(backend, fields);
     const { definition } = status;
     return {
       prefix: definition.prefix,
@@ -71,14 +71,14 @@ export const GET_STATUS = defineEndpoint({
       is_active: definition.isActive,
       last_generated: status.lastGenerated === undefined ? null : instantText(status.lastGenerated),
       version: definition.version,
-      cluster_healthy: reading.clusterHealthy,
-      served_by: reading.servedBy,
-      leader_id: reading.leaderId ?? null,
-      applied_index: reading.appliedIndex,
-      lag: reading.lag,
-      redis_healthy: reading.clusterHealthy,
-      queue_healthy: reading.clusterHealthy,
-      database_healthy: reading.clusterHealthy,
+      cluster_healthy: result.clusterHealthy,
+      served_by: result.servedBy,
+      leader_id: result.leaderId ?? null,
+      applied_index: result.appliedIndex,
+      lag: result.lag,
+      redis_healthy: result.clusterHealthy,
+      queue_healthy: result.clusterHealthy,
+      database_healthy: result.clusterHealthy,
       last_audit_counter: status.currentCounter,
     };
   },
@@ -90,7 +90,7 @@ export const GET_STATUS_RPC = defineEndpoint({
   access: "reader",
   request,
   handler: async (fields, { backend }) => {
-    const { status, reading } = await readStatus(backend, fields);
+    const { status, reading: result } = await readStatus(backend, fields);
     const { definition } = status;
     const remaining = numbersLeft(status);
     return {
@@ -99,15 +99,15 @@ export const GET_STATUS_RPC = defineEndpoint({
       isActive: definition.isActive,
       lastGenerated: status.lastGenerated === undefined ? "" : instantText(status.lastGenerated),
       totalGenerated: BigInt(status.totalGenerated),
-      config: configInfoOf(definition),
+      config: toConfigInfo(definition),
       nextCounter: status.nextCounter === undefined ? undefined : BigInt(status.nextCounter),
       nextFullNumber: status.nextFullNumber ?? "",
       period: status.period,
-      clusterHealthy: reading.clusterHealthy,
-      servedBy: BigInt(reading.servedBy),
-      leaderId: BigInt(reading.leaderId ?? 0),
-      appliedIndex: BigInt(reading.appliedIndex),
-      lag: BigInt(reading.lag),
+      clusterHealthy: result.clusterHealthy,
+      servedBy: BigInt(result.servedBy),
+      leaderId: BigInt(result.leaderId ?? 0),
+      appliedIndex: BigInt(result.appliedIndex),
+      lag: BigInt(result.lag),
       released: BigInt(status.released),
       reserved: BigInt(status.reserved),
       remaining: remaining === undefined ? undefined : BigInt(remaining),
@@ -119,6 +119,6 @@ export async function readStatus(
   backend: Backend,
   { prefix, consistency = "linearizable", ...scope }: Fields<typeof request>,
 ) {
-  const reading = await backend.query({ kind: "status", prefix, scope: requestScope(scope) }, consistency);
-  return { reading, status: answerOf(reading.answer, "status", prefix) };
+  const result = await backend.query({ kind: "status", prefix, scope: requestScope(scope) }, consistency);
+  return { reading: result, status: answerOf(result.answer, "status", prefix) };
 }

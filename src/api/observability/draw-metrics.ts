@@ -22,7 +22,7 @@ export const DURATION_BUCKETS_SECONDS: readonly number[] = [
   0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
-interface Children {
+interface PrefixMetrics {
   readonly counters: Readonly<Record<DrawStatus, Series>>;
   readonly duration: Histogram.Internal<"prefix">;
 }
@@ -31,8 +31,8 @@ interface Children {
 export class DrawMetrics {
   readonly #generated: BufferedCounter;
   readonly #duration: Histogram<"prefix">;
-  readonly #labelled = new Map<string, Children>();
-  readonly #other: Children;
+  readonly #labelled = new Map<string, PrefixMetrics>();
+  readonly #other: PrefixMetrics;
   #waiting = 0;
 
   constructor(registry: Registry) {
@@ -54,7 +54,7 @@ export class DrawMetrics {
       collect: (): void => waiting.set(this.#waiting),
       registers: [registry],
     });
-    this.#other = this.#children(OTHER);
+    this.#other = this.#createMetrics(OTHER);
   }
 
   /** Counts a draw as waiting. Each call must be followed by a record of its outcome. */
@@ -64,21 +64,21 @@ export class DrawMetrics {
 
   record(outcome: DrawOutcome): void {
     this.#waiting -= 1;
-    const { counters, duration } = this.#childrenOf(outcome);
+    const { counters, duration } = this.#metricsFor(outcome);
     counters[outcome.status].count += outcome.count;
     duration.observe(outcome.durationSeconds);
   }
 
-  #childrenOf({ prefix, explicit }: DrawOutcome): Children {
+  #metricsFor({ prefix, explicit }: DrawOutcome): PrefixMetrics {
     const known = this.#labelled.get(prefix);
     if (known !== undefined) return known;
     if (explicit !== true || this.#labelled.size >= LABELLED_PREFIXES_MAX) return this.#other;
-    const children = this.#children(prefix);
-    this.#labelled.set(prefix, children);
-    return children;
+    const metrics = this.#createMetrics(prefix);
+    this.#labelled.set(prefix, metrics);
+    return metrics;
   }
 
-  #children(prefix: string): Children {
+  #createMetrics(prefix: string): PrefixMetrics {
     // Every status starts at 0, or its first draw wouldn't show as an increase.
     const series = STATUSES.map((status) => [status, this.#generated.series(prefix, status)]);
     return { counters: Object.fromEntries(series), duration: this.#duration.labels(prefix) };

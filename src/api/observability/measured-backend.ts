@@ -60,9 +60,9 @@ export class MeasuredBackend implements Backend {
     // Observe the promise without chaining, so that metrics don't delay the response.
     proposed.then(
       (result) => {
-        this.#draws.record(outcomeOf(command, result, secondsSince(startedMs)));
+        this.#draws.record(drawOutcome(command, result, secondsSince(startedMs)));
         if (result.kind !== "drawn" || result.replayed) return;
-        this.#origins?.record(originOf(command), result.count);
+        this.#origins?.record(drawOrigin(command), result.count);
         this.#drawn(result);
       },
       (error: unknown) => {
@@ -76,12 +76,12 @@ export class MeasuredBackend implements Backend {
   }
 }
 
-function originOf({ scope, provenance }: Draw): DrawOrigin {
+function drawOrigin({ scope, provenance }: Draw): DrawOrigin {
   const { site, partition } = scope;
   return { site, partition, person: provenance.generatedBy || provenance.principal };
 }
 
-function outcomeOf(command: Draw, result: CommandResult, durationSeconds: number): DrawOutcome {
+function drawOutcome(command: Draw, result: CommandResult, durationSeconds: number): DrawOutcome {
   const { prefix } = command;
   if (result.kind === "drawn") {
     const status = result.replayed ? "replayed" : "success";

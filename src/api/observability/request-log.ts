@@ -3,7 +3,7 @@ import type { Logger } from "pino";
 import type { Role } from "../auth/roles.js";
 import type { Problem } from "../schema/problem.js";
 import { RefusalLog } from "./denial-log.js";
-import type { AnsweredCall, RequestMetrics } from "./request-metrics.js";
+import type { FinishedRequest, RequestMetrics } from "./request-metrics.js";
 import type { CallSpan, SpanAttributes, Tracing } from "./spans.js";
 
 export interface RequestLogOptions {
@@ -25,7 +25,7 @@ export interface LoggedCall {
 }
 
 /** A finished request at any port; `edge` is the port's name. */
-export type PortCall = Omit<AnsweredCall, "edge"> & { readonly edge: string };
+export type PortCall = Omit<FinishedRequest, "edge"> & { readonly edge: string };
 
 /** Why a request failed, and who sent it. */
 export interface RefusedCall {
@@ -37,7 +37,7 @@ export interface RefusedCall {
 }
 
 /** Refusals caused by the caller's identity rather than the request. */
-const OF_CALLERS: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "FORBIDDEN"]);
+const AUTH_FAILURES: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "FORBIDDEN"]);
 const URL_LENGTH_MAX = 200;
 
 /** The gRPC statuses that are the server's fault, by OpenTelemetry's conventions. */
@@ -46,12 +46,12 @@ const FAULTS: ReadonlySet<string | number> = new Set([
 ]);
 
 /** undefined if the call succeeded or the caller was at fault: the span is then not an error. */
-function faultOf({ status, problem }: AnsweredCall): string | undefined {
+function serverFault({ status, problem }: FinishedRequest): string | undefined {
   const isFault = typeof status === "number" ? status >= 500 : FAULTS.has(status);
   return isFault ? (problem ?? String(status)) : undefined;
 }
 
-function attributesOf({ edge, method, route, status, problem }: AnsweredCall): SpanAttributes {
+function spanAttributes({ edge, method, route, status, problem }: FinishedRequest): SpanAttributes {
   const why = problem === undefined ? {} : { "folio.code": problem };
   if (edge === "grpc") return { "folio.status": status, ...why };
   const matched = route === "" ? {} : { "http.route": route };
@@ -88,10 +88,10 @@ export class RequestLog {
   }
 
   /** Logs an unauthorised change, if warnings are enabled. */
-  refused({ method }: Pick<AnsweredCall, "method">, describe: () => LoggedCall, refused: RefusedCall): void {
+  refused({ method }: Pick<FinishedRequest, "method">, describe: () => LoggedCall, refused: RefusedCall): void {
     const { role, problem } = refused;
     const { code, message: detail, principal = refused.principal } = problem;
-    if (role === "reader" || !OF_CALLERS.has(code)) return;
+    if (role === "reader" || !AUTH_FAILURES.has(code)) return;
     const { url, ...call } = describe();
     // Drop the query, which may contain secrets.
     const path = url === undefined ? {} : { url: url.split("?", 1)[0]?.slice(0, URL_LENGTH_MAX) };
@@ -99,14 +99,14 @@ export class RequestLog {
   }
 
   /** @param describe is called only if a line is written */
-  answered(call: AnsweredCall, describe: () => LoggedCall, span?: CallSpan): void {
-    span?.end({ "folio.request_id": describe().request_id, ...attributesOf(call) }, faultOf(call));
+  answered(call: FinishedRequest, describe: () => LoggedCall, span?: CallSpan): void {
+    span?.end({ "folio.request_id": describe().request_id, ...spanAttributes(call) }, serverFault(call));
     this.#metrics?.answered(call);
-    this.answeredAtPort(call, describe);
+    this.logOnly(call, describe);
   }
 
   /** Only logs a request. The plugins' ports have their own metrics, or none. */
-  answeredAtPort(call: PortCall, describe: () => LoggedCall): void {
+  logOnly(call: PortCall, describe: () => LoggedCall): void {
     if (this.#write === undefined) return;
     const { edge, method, route, status, problem, seconds } = call;
     const where = route === "" ? {} : { route };

@@ -3,7 +3,7 @@ import { BufferedCounter, type Series } from "./buffered-counter.js";
 import { DURATION_BUCKETS_SECONDS } from "./draw-metrics.js";
 
 /** A finished REST or gRPC request. */
-export interface AnsweredCall {
+export interface FinishedRequest {
   readonly edge: "rest" | "grpc";
   /** GET, or an RPC's name. */
   readonly method: string;
@@ -50,7 +50,7 @@ export class RequestMetrics {
     for (const edge of ["rest", "grpc"]) this.#refused.series(edge, "INTERNAL_ERROR");
   }
 
-  answered({ edge, method, route, status, problem, seconds }: AnsweredCall): void {
+  answered({ edge, method, route, status, problem, seconds }: FinishedRequest): void {
     const methods = this.#routes.get(route) ?? remember(this.#routes, route, new Map());
     const { duration, byStatus } =
       methods.get(method) ?? remember(methods, method, this.#newRoute(edge, method, route));
@@ -61,12 +61,12 @@ export class RequestMetrics {
     if (problem !== undefined) this.#refused.series(edge, problem).count += 1;
   }
 
-  #newRoute(edge: AnsweredCall["edge"], method: string, route: string): RouteMetrics {
+  #newRoute(edge: FinishedRequest["edge"], method: string, route: string): RouteMetrics {
     const duration = edge === "grpc" ? this.#grpcDuration.labels(method) : this.#httpDuration.labels(method, route);
     return { duration, byStatus: new Map() };
   }
 
-  #newSeries(edge: AnsweredCall["edge"], method: string, route: string, status: string): Series {
+  #newSeries(edge: FinishedRequest["edge"], method: string, route: string, status: string): Series {
     return edge === "grpc" ? this.#grpc.series(method, status) : this.#http.series(method, route, status);
   }
 }

@@ -1,5 +1,5 @@
-import { TRIED_PARAMETERS } from "../schema/examples.js";
-import { FIELD_PURPOSES, OWN_PURPOSES } from "./field-descriptions.js";
+import { EXAMPLE_PARAMETERS } from "../schema/examples.js";
+import { FIELD_PURPOSES, OPERATION_PURPOSES } from "./field-descriptions.js";
 
 /**
  * The schemas of requests say what a field may hold, since that is what an error quotes. The documentation should first say what a
@@ -31,7 +31,9 @@ interface Operation {
 type PathItem = Readonly<Record<string, Operation>>;
 
 export function explained<Document extends { readonly paths?: unknown }>(document: Document): Document {
-  const paths = mapped(Object(document.paths) as Readonly<Record<string, PathItem>>, (item) => mapped(item, operation));
+  const paths = mapValues(Object(document.paths) as Readonly<Record<string, PathItem>>, (item) =>
+    mapValues(item, operation),
+  );
   return { ...document, paths };
 }
 
@@ -42,7 +44,7 @@ function operation(one: Operation): Operation {
     ...(parameters === undefined ? {} : { parameters: parameters.map((each) => parameter(operationId, each)) }),
     ...(requestBody === undefined
       ? {}
-      : { requestBody: { ...requestBody, content: mapped(requestBody.content, body) } }),
+      : { requestBody: { ...requestBody, content: mapValues(requestBody.content, body) } }),
   };
 
   function body<Media extends { readonly schema?: Schema }>(media: Media): Media {
@@ -51,17 +53,17 @@ function operation(one: Operation): Operation {
 }
 
 /**
- * Swagger UI sends every parameter that has an example, so only required ones and those in TRIED_PARAMETERS keep
+ * Swagger UI sends every parameter that has an example, so only required ones and those in EXAMPLE_PARAMETERS keep
  * theirs.
  */
-function parameter(operationId: string, { example, ...given }: Parameter): Parameter {
-  const { examples: _, ...schema } = given.schema;
-  const tried = TRIED_PARAMETERS[operationId]?.[given.name] ?? (given.required === true ? example : undefined);
+function parameter(operationId: string, { example, ...declared }: Parameter): Parameter {
+  const { examples: _, ...schema } = declared.schema;
+  const tried = EXAMPLE_PARAMETERS[operationId]?.[declared.name] ?? (declared.required === true ? example : undefined);
   return {
-    ...given,
+    ...declared,
     ...(tried === undefined ? {} : { example: tried }),
     schema,
-    ...described(operationId, given.name, { ...schema, description: given.description }),
+    ...described(operationId, declared.name, { ...schema, description: declared.description }),
   };
 }
 
@@ -73,7 +75,7 @@ function withPurposes(operationId: string, schema: Schema): Schema {
     ...(properties === undefined
       ? {}
       : {
-          properties: mapped(properties, (field, name) => ({
+          properties: mapValues(properties, (field, name) => ({
             ...withPurposes(operationId, field),
             ...described(operationId, name, field),
           })),
@@ -83,12 +85,12 @@ function withPurposes(operationId: string, schema: Schema): Schema {
 
 /** Enums and booleans need no description of their values. */
 function described(operationId: string, name: string, { type, enum: choices, description }: Schema) {
-  const purpose = OWN_PURPOSES[operationId]?.[name] ?? FIELD_PURPOSES[name];
-  const isSeen = type === "boolean" || choices !== undefined || description === undefined;
-  return purpose === undefined ? {} : { description: isSeen ? purpose : `${purpose} (${description})` };
+  const purpose = OPERATION_PURPOSES[operationId]?.[name] ?? FIELD_PURPOSES[name];
+  const isSelfEvident = type === "boolean" || choices !== undefined || description === undefined;
+  return purpose === undefined ? {} : { description: isSelfEvident ? purpose : `${purpose} (${description})` };
 }
 
-function mapped<Value, Result>(
+function mapValues<Value, Result>(
   values: Readonly<Record<string, Value>>,
   change: (value: Value, name: string) => Result,
 ): Readonly<Record<string, Result>> {

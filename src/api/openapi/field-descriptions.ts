@@ -95,7 +95,7 @@ const FILTERS = {
 };
 
 /** Purposes that differ in one operation. */
-export const OWN_PURPOSES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+export const OPERATION_PURPOSES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   listRecords: FILTERS,
   listAllRecords: FILTERS,
   listEvents: { ...FILTERS, prefix: "Only this sequence", expand: "List every number of an event" },

@@ -10,7 +10,7 @@ const CLOSE_BRACE = 0x7d;
  * log may keep the first, so the request is ambiguous.
  * @param text well-formed JSON
  */
-export function repeatedMember(text: string): string | undefined {
+export function findDuplicateKey(text: string): string | undefined {
   const seen = new Set<string>();
   let depth = 0;
   let opening = 0;
@@ -24,7 +24,7 @@ export function repeatedMember(text: string): string | undefined {
         break;
       case COLON: {
         if (depth !== 1) break;
-        const name = textOf(text.slice(opening, closing + 1));
+        const name = unquote(text.slice(opening, closing + 1));
         if (seen.has(name)) return name;
         seen.add(name);
         break;
@@ -55,6 +55,6 @@ function isEscaped(text: string, at: number): boolean {
   return backslashes % 2 === 1;
 }
 
-function textOf(quoted: string): string {
+function unquote(quoted: string): string {
   return quoted.includes("\\") ? String(JSON.parse(quoted)) : quoted.slice(1, -1);
 }

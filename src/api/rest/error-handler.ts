@@ -13,7 +13,7 @@ export const BODY_LIMIT_BYTES = 64 * 1024;
 type Reporting = Pick<RestOptions, "logger" | "crash" | "proxies">;
 
 /** Sends every error of the app as a problem (RFC 9457). */
-export function answerProblems(app: RestApp, options: Reporting): void {
+export function handleErrors(app: RestApp, options: Reporting): void {
   app.setErrorHandler((error, request, reply) => replyToError(error, request, reply, options));
 }
 
@@ -68,7 +68,10 @@ export function problemOfFastify(error: unknown, bodyBytesMax = BODY_LIMIT_BYTES
   if (!(error instanceof Error) || error instanceof Problem) return undefined;
   const { statusCode } = error as Partial<FastifyError>;
   if (statusCode === undefined || statusCode < 400 || statusCode > 499) return undefined;
-  return new Problem(CODES[statusCode] ?? "VALIDATION_ERROR", detailOf(error as FastifyError, bodyBytesMax));
+  return new Problem(
+    CODES[statusCode] ?? "VALIDATION_ERROR",
+    describeFastifyError(error as FastifyError, bodyBytesMax),
+  );
 }
 
 const CODES: Readonly<Record<number, ProblemCode>> = {
@@ -81,7 +84,7 @@ const CODES: Readonly<Record<number, ProblemCode>> = {
   429: "RATE_LIMIT_EXCEEDED",
 };
 
-function detailOf(error: FastifyError, bodyBytesMax: number): string {
+function describeFastifyError(error: FastifyError, bodyBytesMax: number): string {
   switch (error.code) {
     case "FST_ERR_CTP_INVALID_MEDIA_TYPE":
       return "the body must be sent as content-type application/json";
@@ -98,12 +101,12 @@ function detailOf(error: FastifyError, bodyBytesMax: number): string {
 }
 
 /** Responds to input that isn't valid HTTP, directly on the socket. */
-export function answerClientError(error: NodeJS.ErrnoException, socket: Socket, requestId: string): void {
+export function handleClientError(error: NodeJS.ErrnoException, socket: Socket, requestId: string): void {
   if (error.code === "ECONNRESET" || !socket.writable) {
     socket.destroy();
     return;
   }
-  const problem = problemOfParser(error.code);
+  const problem = parserProblem(error.code);
   const body = documentOf(problem, requestId);
   const head = [
     `HTTP/1.1 ${problem.status} ${STATUS_CODES[problem.status] ?? ""}`,
@@ -116,7 +119,7 @@ export function answerClientError(error: NodeJS.ErrnoException, socket: Socket, 
   socket.end(`${head.join("\r\n")}\r\n\r\n${body}`);
 }
 
-function problemOfParser(code: string | undefined): Problem {
+function parserProblem(code: string | undefined): Problem {
   if (code === "ERR_HTTP_REQUEST_TIMEOUT") {
     return new Problem("REQUEST_TIMEOUT", "the request did not arrive completely in time");
   }

@@ -13,9 +13,7 @@ export const conditionHeaders = Type.Object({
 
 /** The conditional headers of a request that reads a definition. */
 export const readingHeaders = Type.Object({
-  "if-match": Type.Optional(
-    Type.String({ description: "ETags of versions, or *: 412 unless one of them is current" }),
-  ),
+  "if-match": Type.Optional(Type.String({ description: "ETags of versions, or *: 412 unless one of them is current" })),
   "if-none-match": Type.Optional(
     Type.String({ description: "ETags of versions, or *: 304 if one of them is current" }),
   ),
@@ -41,7 +39,7 @@ export interface Condition {
  */
 export function conditionOf(headers: IncomingHttpHeaders): Condition {
   const { "if-match": ifMatch, "if-none-match": ifNoneMatch } = headers;
-  if (ifNoneMatch === undefined) return { wanted: wantedBy(ifMatch), header: "If-Match" };
+  if (ifNoneMatch === undefined) return { wanted: parseIfMatch(ifMatch), header: "If-Match" };
   if (ifNoneMatch !== "*") throw invalidField("If-None-Match", "*, to create the definition only if there is none");
   if (ifMatch !== undefined) throw invalidField("If-None-Match", "absent if If-Match is given");
   return { wanted: [0], header: "If-None-Match" };
@@ -53,7 +51,7 @@ const OWN_TAG = /^"?([1-9][0-9]{0,14})"?$/;
 const TAG_MARK = "\u0000";
 
 /** Tags are compared strongly (RFC 9110 §13.1.1): weak tags, and tags that aren't versions, match nothing. */
-function wantedBy(ifMatch: string | undefined): Condition["wanted"] {
+function parseIfMatch(ifMatch: string | undefined): Condition["wanted"] {
   if (ifMatch === undefined) return undefined;
   if (ifMatch.trim() === "*") return "any";
   if (/^[0-9]{1,15}$/.test(ifMatch)) return versionsIn([ifMatch]);
@@ -76,41 +74,42 @@ function versionsIn(tags: readonly string[]): number[] {
 /**
  * Chooses the version that the command expects. Apply compares only one version, so a list is resolved here first. If
  * another change comes in between, apply still refuses the command.
- * @param inForce reads the current version; undefined: there is no definition
+ * @param current reads the current version; undefined: there is no definition
  * @returns undefined: any version
  * @throws Problem PRECONDITION_FAILED
  */
 export async function expectedVersionOf(
   { wanted, header }: Condition,
-  inForce: () => Promise<number | undefined>,
+  current: () => Promise<number | undefined>,
 ): Promise<number | undefined> {
   if (wanted === undefined) return undefined;
   if (wanted !== "any" && wanted.length === 1) return wanted[0];
-  const found = await inForce();
+  const found = await current();
   if (found !== undefined) {
     // If the sequence is deleted in between, the change creates it again.
     if (wanted === "any") return undefined;
     if (wanted.includes(found)) return found;
   }
-  throw unmet(header, found);
+  throw preconditionFailed(header, found);
 }
 
 /**
  * If-Match also applies to reads, so that a client learns when its version is outdated.
  * @throws Problem VALIDATION_ERROR or PRECONDITION_FAILED
  */
-export function requireWanted(inForce: number, headers: IncomingHttpHeaders): void {
-  const wanted = wantedBy(headers["if-match"]);
-  if (wanted !== undefined && wanted !== "any" && !wanted.includes(inForce)) throw unmet("If-Match", inForce);
+export function requireWanted(current: number, headers: IncomingHttpHeaders): void {
+  const wanted = parseIfMatch(headers["if-match"]);
+  if (wanted !== undefined && wanted !== "any" && !wanted.includes(current))
+    throw preconditionFailed("If-Match", current);
 }
 
-function unmet(header: string, found: number | undefined): Problem {
+function preconditionFailed(header: string, found: number | undefined): Problem {
   const message = `${header} doesn't match the current version: ${found === undefined ? "there is no definition yet" : `it is ${found}`}`;
   return new Problem("PRECONDITION_FAILED", message, { errors: [{ field: header, expected: "met", message }] });
 }
 
 /** Whether the client has this version already. If-None-Match compares ETags weakly. */
 export function isUnchanged(version: number, headers: IncomingHttpHeaders): boolean {
-  const held = headers["if-none-match"]?.split(",") ?? [];
-  return held.some((tag) => tag.trim() === "*" || tag.trim().replace(/^W\//, "") === versionTag(version));
+  const cached = headers["if-none-match"]?.split(",") ?? [];
+  return cached.some((tag) => tag.trim() === "*" || tag.trim().replace(/^W\//, "") === versionTag(version));
 }

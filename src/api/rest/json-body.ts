@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { invalidField, type Problem } from "../schema/problem.js";
-import { shownName } from "../schema/validator.js";
-import { repeatedMember } from "./duplicate-json-keys.js";
+import { displayName } from "../schema/validator.js";
+import { findDuplicateKey } from "./duplicate-json-keys.js";
 import { whenDue } from "./scheduler.js";
 import type { RestApp } from "./types.js";
 
@@ -24,9 +24,9 @@ export function acceptJsonOnly(app: RestApp): void {
       }
       const text = body.toString("utf8");
       const check = (error: Error | null, value?: unknown) => {
-        if (error) return done(problemOfText(text));
-        const duplicate = repeatedMember(text);
-        return duplicate === undefined ? done(null, value) : done(invalidField(shownName(duplicate), "sent once"));
+        if (error) return done(describeBadJson(text));
+        const duplicate = findDuplicateKey(text);
+        return duplicate === undefined ? done(null, value) : done(invalidField(displayName(duplicate), "sent once"));
       };
       const value = parseHarmless(text);
       if (value === undefined) void parse(request, text, check);
@@ -52,7 +52,7 @@ function parseHarmless(text: string): unknown {
   }
 }
 
-function problemOfText(text: string): Problem {
+function describeBadJson(text: string): Problem {
   if (text.trim() === "") return invalidField("", "a JSON object, not an empty body");
   try {
     JSON.parse(text);

@@ -13,14 +13,14 @@ import type { RestApp } from "./types.js";
  * @param lookup undefined: the system's resolver
  */
 export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, lookup: Lookup | undefined): void {
-  const further: Server[] = [];
+  const extraServers: Server[] = [];
   const closed: Promise<unknown>[] = [];
   cap?.watch(app.server);
   app.server.on("connection", (socket) => cap?.admits(socket, () => app.idleSince(socket)));
   const bind = async (address: string, port: number): Promise<number> => {
     if (!app.server.listening) {
       await app.listen({ host: address, port });
-      return portOf(app.server);
+      return boundPort(app.server);
     }
     // The same socket options as an HTTP server's.
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
@@ -29,14 +29,14 @@ export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, l
     cap?.watch(server);
     server.listen({ host: address, port });
     await once(server, "listening");
-    further.push(server);
-    return portOf(server);
+    extraServers.push(server);
+    return boundPort(server);
   };
   app.decorate("listenAt", (host, port) => bindEverywhere({ host, port, lookup, bind }));
   app.addHook("preClose", (done) => {
     // Close right after pending connections were accepted: the system resets any still in its backlog.
     setImmediate(() => {
-      closed.push(...further.map((server) => new Promise((resolve) => server.close(resolve))));
+      closed.push(...extraServers.map((server) => new Promise((resolve) => server.close(resolve))));
       // Close only the listener. http.Server's close also ends idle connections, so it comes later.
       Reflect.apply(Server.prototype.close, app.server, []);
       done();
@@ -49,14 +49,14 @@ export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, l
   });
 }
 
-function portOf(server: Server): number {
+function boundPort(server: Server): number {
   const bound = server.address();
   if (bound === null || typeof bound === "string") throw new Error("a server that listens has an address with a port");
   return bound.port;
 }
 
 /** Enables TLS, if it is configured. Call it before the app listens. */
-export function speakTls(app: RestApp, tls: CallerSecurity | undefined): void {
+export function enableTls(app: RestApp, tls: CallerSecurity | undefined): void {
   if (tls === undefined) return;
   const secure = secureServer(app.server, tls);
   app.addHook("preClose", async () => secure.close());

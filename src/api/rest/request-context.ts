@@ -33,7 +33,7 @@ const WAIT_PREFERENCE = /(?:^|[,;]\s*)wait=(\d{1,6}(?:\.\d{1,3})?)(?:$|[\s,;])/;
  * Unknown preferences are ignored, as the RFC requires. Fractions are accepted beyond the RFC, since a client that
  * tries several nodes may have less than a second for each.
  */
-export function proposeOptionsOf(request: FastifyRequest): ProposeOptions | undefined {
+export function readDeadline(request: FastifyRequest): ProposeOptions | undefined {
   const { prefer } = request.headers;
   if (prefer === undefined) return undefined;
   const seconds = WAIT_PREFERENCE.exec(String(prefer))?.[1];

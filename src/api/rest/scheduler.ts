@@ -3,7 +3,7 @@ const LONG_BODY_LENGTH = 65_536;
 
 /** The queue of waiters, first in, first out. */
 const waiting: (() => void)[] = [];
-let isTaken = false;
+let isBusy = false;
 
 /**
  * Yields to other work. Waiters resume one at a time, each followed by a pause as long as its own run: a draw needs several turns of
@@ -12,21 +12,21 @@ let isTaken = false;
 export function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => {
     waiting.push(resolve);
-    if (!isTaken) takeTurn();
+    if (!isBusy) takeTurn();
   });
 }
 
 function takeTurn(): void {
-  isTaken = true;
+  isBusy = true;
   setImmediate(() => {
-    const begun = performance.now();
+    const startedMs = performance.now();
     waiting.shift()?.();
-    setImmediate(() => setTimeout(endTurn, performance.now() - begun));
+    setImmediate(() => setTimeout(endTurn, performance.now() - startedMs));
   });
 }
 
 function endTurn(): void {
-  isTaken = false;
+  isBusy = false;
   if (waiting.length > 0) takeTurn();
 }
 

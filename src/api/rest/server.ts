@@ -5,12 +5,12 @@ import { ANONYMOUS } from "../auth/api-keys.js";
 import { RequestLog, requestIdGenerator } from "../observability/request-log.js";
 import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
 import { invalidField, type Problem } from "../schema/problem.js";
-import { answerClientError, answerProblems, BODY_LIMIT_BYTES, frameworkProblem } from "./error-handler.js";
+import { BODY_LIMIT_BYTES, frameworkProblem, handleClientError, handleErrors } from "./error-handler.js";
 import { PARAMETER_LENGTH_MAX } from "./hooks/not-found.js";
 import { acceptJsonOnly } from "./json-body.js";
-import { listenEverywhere, speakTls } from "./listen.js";
+import { enableTls, listenEverywhere } from "./listen.js";
 import { addressOf } from "./request-context.js";
-import { answerWriter } from "./serializer.js";
+import { responseSerializer } from "./serializer.js";
 import { endConnectionsOnClose } from "./shutdown.js";
 import type { RestApp, RestOptions } from "./types.js";
 import { requestValidator } from "./validator.js";
@@ -24,7 +24,7 @@ const HEADERS_TIMEOUT_MS = 15_000;
 /** How often Node checks both limits. */
 const ARRIVAL_CHECK_MS = 5000;
 /** A socket's idle timeout is the backend's deadline plus this margin. */
-const SILENCE_MARGIN_MS = 20_000;
+const IDLE_MARGIN_MS = 20_000;
 const DRAIN_MS = 5000;
 
 /** The options that the node's and the workers' REST servers share. */
@@ -34,7 +34,7 @@ export type ServerOptions = Omit<
 >;
 
 /** Creates a fastify instance with the limits of a REST port. */
-export function openServer(options: ServerOptions): RestApp {
+export function createRestServer(options: ServerOptions): RestApp {
   const newRequestId = requestIdGenerator();
   const { proxies, keepAliveTimeoutMs } = options;
   const app: RestApp = fastify({
@@ -47,7 +47,7 @@ export function openServer(options: ServerOptions): RestApp {
       headersTimeout: HEADERS_TIMEOUT_MS,
       connectionsCheckingInterval: ARRIVAL_CHECK_MS,
     },
-    connectionTimeout: options.requestDeadlineMs + SILENCE_MARGIN_MS,
+    connectionTimeout: options.requestDeadlineMs + IDLE_MARGIN_MS,
     keepAliveTimeout: keepAliveTimeoutMs,
     // Only for `request.host`. The client's address comes from `addressOf`, as over gRPC.
     ...(proxies === undefined ? {} : { trustProxy: (address?: string) => proxies.has(address ?? "") }),
@@ -64,25 +64,25 @@ export function openServer(options: ServerOptions): RestApp {
     clientErrorHandler: (error, socket) => {
       // Load balancers open connections in advance. One that has sent nothing yet gets the keep-alive timeout.
       if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && socket.bytesRead === 0) socket.setTimeout(keepAliveTimeoutMs);
-      else answerClientError(error, socket, newRequestId());
+      else handleClientError(error, socket, newRequestId());
     },
   }).withTypeProvider<TypeBoxTypeProvider>();
 
   app.setValidatorCompiler(requestValidator);
-  app.setSerializerCompiler(answerWriter);
+  app.setSerializerCompiler(responseSerializer);
   acceptJsonOnly(app);
   return app;
 }
 
 /** Adds request ids, error handling, the request log, TLS, listening and graceful shutdown. */
-export function answerInOrder(app: RestApp, options: ServerOptions): void {
+export function addServerHooks(app: RestApp, options: ServerOptions): void {
   app.addHook("onRequest", (request, reply, done) => {
     reply.header("x-request-id", request.id);
     done(checkRequestId(request) ?? checkQueryEncoding(request));
   });
-  answerProblems(app, options);
-  reportAnswers(app, options);
-  speakTls(app, options.isBehindWorkers === true ? undefined : options.tls);
+  handleErrors(app, options);
+  logResponses(app, options);
+  enableTls(app, options.isBehindWorkers === true ? undefined : options.tls);
   // Registered before the hook that waits for the remaining clients.
   listenEverywhere(app, connectionCap(options), options.lookup);
   endConnectionsOnClose(app, options.drainMs ?? DRAIN_MS);
@@ -111,7 +111,7 @@ function connectionCap({ connectionsMax, logger, isHandedOver }: ServerOptions):
 /** The route label of requests that matched none. */
 const NO_ROUTE = "none";
 
-function reportAnswers(app: RestApp, options: ServerOptions): void {
+function logResponses(app: RestApp, options: ServerOptions): void {
   const log = new RequestLog(options);
   app.decorateRequest("problem", undefined);
   app.decorateRequest("span", undefined);

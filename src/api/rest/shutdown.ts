@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Problem } from "../schema/problem.js";
 import type { RestApp } from "./types.js";
 
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** A busy client sends its next request within this time. */
 const BETWEEN_CALLS_MS = 300;
 
@@ -54,7 +54,7 @@ export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
       connection.idleSince = performance.now();
     });
     if (connection.ends) late.add(request);
-    else if (isEnding) endWithNewest(connection);
+    else if (isEnding) closeAfterNewest(connection);
   });
   app.decorate("idleSince", (socket) => {
     const connection = open.get(socket);
@@ -69,27 +69,27 @@ export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
   app.decorate("endKeepAlive", async () => {
     isEnding = true;
     const known = [...open];
-    for (const [, connection] of known) endWithNewest(connection);
+    for (const [, connection] of known) closeAfterNewest(connection);
     const isAwaited = ([socket, connection]: readonly [Socket, Connection]) =>
       open.has(socket) && !connection.ends && isBetweenCalls(connection);
-    while (known.some(isAwaited)) await pause(LOOK_EVERY_MS);
+    while (known.some(isAwaited)) await pause(POLL_INTERVAL_MS);
   });
   app.addHook("preClose", async () => {
     await app.endKeepAlive();
     // New connections are refused by now, and each response closes its own.
-    while ([...open.values()].some(isBetweenCalls)) await pause(LOOK_EVERY_MS);
-    const looking = setInterval(() => {
+    while ([...open.values()].some(isBetweenCalls)) await pause(POLL_INTERVAL_MS);
+    const polling = setInterval(() => {
       const now = performance.now();
       for (const [socket, { exchanges }] of open) {
-        if (!exchanges.some((exchange) => isOwed(exchange, now, drainMs))) socket.destroy();
+        if (!exchanges.some((exchange) => isPending(exchange, now, drainMs))) socket.destroy();
       }
-      if (open.size === 0 && !app.server.listening) clearInterval(looking);
-    }, LOOK_EVERY_MS);
+      if (open.size === 0 && !app.server.listening) clearInterval(polling);
+    }, POLL_INTERVAL_MS);
   });
 }
 
 /** Closes the connection after its newest request, so that all pipelined requests get their responses. */
-function endWithNewest(connection: Connection): void {
+function closeAfterNewest(connection: Connection): void {
   const newest = connection.exchanges.at(-1)?.response;
   if (newest === undefined || newest.headersSent) return;
   newest.shouldKeepAlive = false;
@@ -100,7 +100,7 @@ function isBetweenCalls({ exchanges, idleSince }: Connection): boolean {
   return exchanges.length === 0 && performance.now() < idleSince + BETWEEN_CALLS_MS;
 }
 
-function isOwed(exchange: Exchange, now: number, drainMs: number): boolean {
+function isPending(exchange: Exchange, now: number, drainMs: number): boolean {
   if (!exchange.request.complete) return false;
   // The backend enforces its own deadline.
   if (!exchange.response.headersSent) return true;

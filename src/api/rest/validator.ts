@@ -7,7 +7,7 @@ import { type FieldCheck, fieldCheck } from "../schema/validator.js";
 import type { RestApp } from "./types.js";
 
 /** A route without a query schema accepts no query, so that a `count` in the query of a POST isn't ignored silently. */
-export function refuseUnknownQueries(app: RestApp): void {
+export function rejectUnknownQueries(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     if (route.schema !== undefined) route.schema = { querystring: Type.Object({}, noExtraProperties), ...route.schema };
   });
@@ -30,11 +30,11 @@ export function isChanging(route: RouteOptions): boolean {
 
 function takesHeader({ schema }: RouteOptions, name: string): boolean {
   const headers = schema?.headers as TSchema | undefined;
-  return headers !== undefined && Object.hasOwn(propertiesOf(headers), name);
+  return headers !== undefined && Object.hasOwn(schemaProperties(headers), name);
 }
 
 /** Headers that callers rely on, and the error text for a change that doesn't support them. */
-const RELIED_ON = {
+const SAFETY_HEADERS = {
   "idempotency-key":
     "absent: only draws and orders take a key; if the outcome of another call is unknown, check the current state first",
   "if-match": "absent: this call doesn't check versions",
@@ -45,17 +45,17 @@ const RELIED_ON = {
 export function refuseLostHeaders(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     if (!isChanging(route)) return;
-    const lost = Object.entries(RELIED_ON).filter(([name]) => !takesHeader(route, name));
-    if (lost.length === 0) return;
+    const unsupported = Object.entries(SAFETY_HEADERS).filter(([name]) => !takesHeader(route, name));
+    if (unsupported.length === 0) return;
     const refuse = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
-      const first = lost.find(([name]) => name in request.headers);
+      const first = unsupported.find(([name]) => name in request.headers);
       done(first === undefined ? undefined : invalidField(...first));
     };
     route.preValidation = [...[route.preValidation ?? []].flat(), refuse];
   });
 }
 
-type Verdict = true | { readonly value: unknown } | { readonly error: Problem };
+type ValidationResult = true | { readonly value: unknown } | { readonly error: Problem };
 
 /**
  * Compiles a route's schemas. Bodies are never coerced or given defaults, and null counts as absent. In a query,
@@ -63,12 +63,12 @@ type Verdict = true | { readonly value: unknown } | { readonly error: Problem };
  */
 export const requestValidator: FastifySchemaCompiler<TSchema> = ({ schema, httpPart }) => {
   const check = fieldCheck(schema);
-  if (httpPart === "body") return (body: unknown) => bodyVerdict(check, body, schema);
-  if (httpPart !== "querystring") return (value: unknown) => verdict(check, value) ?? true;
+  if (httpPart === "body") return (body: unknown) => validateBody(check, body, schema);
+  if (httpPart !== "querystring") return (value: unknown) => failure(check, value) ?? true;
   const readers = queryReaders(schema);
-  return (query: unknown): Verdict => {
+  return (query: unknown): ValidationResult => {
     const value = readQuery(query, readers);
-    return verdict(check, value) ?? { value };
+    return failure(check, value) ?? { value };
   };
 };
 
@@ -87,7 +87,7 @@ export function strayValidator(
 ): FastifySchemaCompiler<TSchema> {
   return (part) => {
     const { schema, method, url, httpPart } = part;
-    const validate = requestValidator(part) as (value: unknown) => Verdict;
+    const validate = requestValidator(part) as (value: unknown) => ValidationResult;
     const hasStrays = httpPart === "body" || httpPart === "querystring";
     const straysIn = hasStrays ? strayCheck(schema, passedOver(`${method} ${url}`), fallback) : () => [];
     return (value: unknown) => {
@@ -106,31 +106,31 @@ export function withoutBody(request: FastifyRequest, _reply: FastifyReply, done:
   done();
 }
 
-function verdict(check: FieldCheck, value: unknown): { readonly error: Problem } | undefined {
+function failure(check: FieldCheck, value: unknown): { readonly error: Problem } | undefined {
   const errors = check(value);
   return errors.length === 0 ? undefined : { error: invalidFields(errors) };
 }
 
 /** No schema accepts null, so only a body that fails needs to be searched for nulls. */
-function bodyVerdict(check: FieldCheck, body: unknown, schema: TSchema): Verdict {
-  const failed = verdict(check, body);
+function validateBody(check: FieldCheck, body: unknown, schema: TSchema): ValidationResult {
+  const failed = failure(check, body);
   if (failed === undefined) return true;
   const value = withoutNulls(body, schema);
-  return value === body ? failed : (verdict(check, value) ?? { value });
+  return value === body ? failed : (failure(check, value) ?? { value });
 }
 
 /** Many programs send null for absent fields. An unknown field keeps its null, so that a typo is still reported. */
 function withoutNulls(body: unknown, schema: TSchema): unknown {
-  const known = propertiesOf(schema);
+  const known = schemaProperties(schema);
   if (typeof body !== "object" || body === null || Array.isArray(body)) return body;
   const members = Object.entries(body);
-  const given = members.filter(([name, value]) => value !== null || !Object.hasOwn(known, name));
-  return given.length === members.length ? body : Object.fromEntries(given);
+  const sent = members.filter(([name, value]) => value !== null || !Object.hasOwn(known, name));
+  return sent.length === members.length ? body : Object.fromEntries(sent);
 }
 
 type Properties = Readonly<Record<string, { readonly type?: string }>>;
 
-function propertiesOf(schema: TSchema): Properties {
+function schemaProperties(schema: TSchema): Properties {
   return (schema as { readonly properties?: Properties }).properties ?? {};
 }
 
@@ -138,7 +138,7 @@ type Reader = (text: string) => unknown;
 
 function queryReaders(schema: TSchema): ReadonlyMap<string, Reader> {
   const readers = new Map<string, Reader>();
-  for (const [name, { type }] of Object.entries(propertiesOf(schema))) {
+  for (const [name, { type }] of Object.entries(schemaProperties(schema))) {
     if (type === "integer") readers.set(name, readInteger);
     if (type === "boolean") readers.set(name, readBoolean);
   }
@@ -149,8 +149,8 @@ function readQuery(query: unknown, readers: ReadonlyMap<string, Reader>): unknow
   if (typeof query !== "object" || query === null) return query;
   const read: Record<string, unknown> = { ...query };
   for (const [name, reader] of readers) {
-    const given = read[name];
-    if (typeof given === "string") read[name] = reader(given);
+    const sent = read[name];
+    if (typeof sent === "string") read[name] = reader(sent);
   }
   return read;
 }

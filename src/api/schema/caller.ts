@@ -1,5 +1,5 @@
 import type { Provenance, ScopeValues } from "../../sequence/command.js";
-import { underOneName } from "./requests.js";
+import { readAliased } from "./requests.js";
 
 /** The provenance and scope of commands. For every text, absent and empty mean the same. */
 
@@ -48,7 +48,7 @@ export interface AuthoredRequest {
 
 /** @throws Problem VALIDATION_ERROR if `generated_by` and its older name differ */
 export function requestProvenance(request: AuthoredRequest, caller: Caller): Provenance {
-  const generatedBy = underOneName(request, "generated_by", "admin_user");
+  const generatedBy = readAliased(request, "generated_by", "admin_user");
   return provenance({ clientId: request.client_id, generatedBy, correlationId: request.correlation_id }, caller);
 }
 

@@ -12,7 +12,7 @@ import {
 const TIME = "2026-12-18T06:05:24.749Z";
 
 /** The parameters that "Try it out" sends, by operation, where a required parameter's own example doesn't fit. */
-export const TRIED_PARAMETERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+export const EXAMPLE_PARAMETERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   defineSequence: { prefix: "LEX" },
   setDefinition: { prefix: "LEX" },
   deleteSequence: { prefix: "INVV", reason: "misspelt" },

@@ -25,23 +25,27 @@ export const REASON_LENGTH_MAX = 500;
 const PRINTABLE = "^[^\\u0000-\\u001f\\u007f-\\u009f\\u2028\\u2029\\ud800-\\udfff]*$";
 export const SAFE_INTEGER = `an integer from 0 to ${Number.MAX_SAFE_INTEGER}`;
 
-function printable(least: number, most: number) {
-  const size = least === 0 ? `at most ${most}` : `${least} to ${most}`;
+function printable(minimum: number, maximum: number) {
+  const size = minimum === 0 ? `at most ${maximum}` : `${minimum} to ${maximum}`;
   return Type.String({
-    ...(least === 0 ? {} : { minLength: least }),
-    maxLength: most,
+    ...(minimum === 0 ? {} : { minLength: minimum }),
+    maxLength: maximum,
     pattern: PRINTABLE,
     description: `${size} printable characters`,
   });
 }
 
-function counter(least: number) {
-  const expected = least === 0 ? SAFE_INTEGER : `an integer from ${least} to ${Number.MAX_SAFE_INTEGER}`;
-  return Type.Integer({ minimum: least, maximum: Number.MAX_SAFE_INTEGER, description: expected });
+function counter(minimum: number) {
+  const expected = minimum === 0 ? SAFE_INTEGER : `an integer from ${minimum} to ${Number.MAX_SAFE_INTEGER}`;
+  return Type.Integer({ minimum: minimum, maximum: Number.MAX_SAFE_INTEGER, description: expected });
 }
 
-export function integer(least: number, most: number, what = "") {
-  return Type.Integer({ minimum: least, maximum: most, description: `an integer from ${least} to ${most}${what}` });
+export function integer(minimum: number, maximum: number, what = "") {
+  return Type.Integer({
+    minimum: minimum,
+    maximum: maximum,
+    description: `an integer from ${minimum} to ${maximum}${what}`,
+  });
 }
 
 export function word(values: readonly string[]) {
@@ -59,16 +63,16 @@ export const textField = printable(0, TEXT_LENGTH_MAX);
 /** Longer than any number, even with a site in it. */
 export const fullNumberField = printable(1, 1000);
 /** Text that isn't blank. */
-function worded(most: number) {
+function nonBlank(maximum: number) {
   return Type.String({
     minLength: 1,
-    maxLength: most,
+    maxLength: maximum,
     pattern: PRINTABLE.replace("^", "^(?=.*\\S)"),
-    description: `1 to ${most} printable characters, not only blanks`,
+    description: `1 to ${maximum} printable characters, not only blanks`,
   });
 }
-export const reasonField = worded(REASON_LENGTH_MAX);
-export const nameField = worded(TEXT_LENGTH_MAX);
+export const reasonField = nonBlank(REASON_LENGTH_MAX);
+export const nameField = nonBlank(TEXT_LENGTH_MAX);
 export const countField = integer(1, COUNT_MAX);
 export const reservedCountField = integer(1, RESERVED_MAX);
 export const ttlField = integer(1, RESERVED_SECONDS_MAX, " (seconds)");

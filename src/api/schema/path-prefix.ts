@@ -9,7 +9,7 @@ export const prefixParams = Type.Object({ prefix: prefixField }, noExtraProperti
  * A request whose path has the prefix may repeat it in the body or query, for clients that send the same body to every
  * route.
  */
-export const prefixAgain = { prefix: Type.Optional(prefixField) };
+export const optionalPrefix = { prefix: Type.Optional(prefixField) };
 
 /** @throws Problem VALIDATION_ERROR if the path and the fields name different prefixes */
 export function prefixOf(params: Static<typeof prefixParams>, fields: { readonly prefix?: string }): string {

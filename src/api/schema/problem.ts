@@ -69,12 +69,12 @@ export interface ProblemDetails {
 }
 
 /** The error for a key that has exceeded its own rate limit. */
-export function ownBudgetSpent(
+export function keyLimitProblem(
   { principal, callsPerMinute }: { readonly principal: string; readonly callsPerMinute?: number },
   retryAfterMs: number,
 ): Problem {
-  const sentence = `the key of ${principal} may make ${callsPerMinute} calls a minute; wait for the next one`;
-  return new Problem("RATE_LIMIT_EXCEEDED", sentence, { retryAfterMs });
+  const message = `the key of ${principal} may make ${callsPerMinute} calls a minute; wait for the next one`;
+  return new Problem("RATE_LIMIT_EXCEEDED", message, { retryAfterMs });
 }
 
 /** An error for the caller. `message` is a sentence that contains no secrets. */
@@ -129,19 +129,19 @@ export function invalidFields(errors: readonly FieldError[]): Problem {
 
 /**
  * Converts a refusal by the domain to a problem.
- * @param wireName translates a field of the command to the request's name for it
+ * @param fieldName translates a field of the command to the request's name for it
  */
-export function problemOfRefusal(refused: Refused, wireName: (field: string) => string): Problem {
+export function problemOfRefusal(refused: Refused, fieldName: (field: string) => string): Problem {
   const { code, field: domainName, detail } = refused;
   if (domainName === "") return new Problem(code, detail);
-  const field = wireName(domainName);
+  const field = fieldName(domainName);
   // The message comes from apply and uses the command's field name, so replace that with the caller's.
-  const sentence = detail.startsWith(`${domainName} `) ? field + detail.slice(domainName.length) : detail;
-  return new Problem(code, sentence, { errors: [{ field, expected: sentence, message: sentence }] });
+  const message = detail.startsWith(`${domainName} `) ? field + detail.slice(domainName.length) : detail;
+  return new Problem(code, message, { errors: [{ field, expected: message, message: message }] });
 }
 
 /** Converts a failed authorization to a problem. */
-export function refusedCall({ refusal }: Authorisation & { readonly ok: false }): Problem {
+export function authProblem({ refusal }: Authorisation & { readonly ok: false }): Problem {
   const { code, detail, principal } = refusal;
   return new Problem(code, detail, { principal });
 }

@@ -32,7 +32,7 @@ export const olderAuthorProperties = { admin_user: Type.Optional(deprecated(text
  * Reads a field that also has an older name.
  * @throws Problem VALIDATION_ERROR if both are given and differ
  */
-export function underOneName<Name extends string, Value>(
+export function readAliased<Name extends string, Value>(
   body: { readonly [Key in Name]?: Value },
   name: Name,
   olderName: Name,

@@ -9,26 +9,26 @@ import {
 import { snakeCase } from "./problem.js";
 
 /** Settings that ConfigInfo has under other names. */
-const OTHERWISE_IN_GRPC = { template: "format", start: "initialValue", maximum: "maxValue" } as const;
+const GRPC_ALIASES = { template: "format", start: "initialValue", maximum: "maxValue" } as const;
 
 export type RestName<Name extends SettingName> = CalledSetting<Name>;
-export type GrpcName<Name extends SettingName> = Name extends keyof typeof OTHERWISE_IN_GRPC
-  ? (typeof OTHERWISE_IN_GRPC)[Name]
+export type GrpcName<Name extends SettingName> = Name extends keyof typeof GRPC_ALIASES
+  ? (typeof GRPC_ALIASES)[Name]
   : Name;
 
-type EdgeNames = {
+type PublicNames = {
   /** The setting's name in JSON, and in ConfigInfo, which has every setting. */
   readonly [Name in SettingName]: { readonly rest: RestName<Name>; readonly grpc: GrpcName<Name> & keyof ConfigInfo };
 };
 
-const inGrpc: ReadonlyMap<string, string> = new Map(Object.entries(OTHERWISE_IN_GRPC));
+const inGrpc: ReadonlyMap<string, string> = new Map(Object.entries(GRPC_ALIASES));
 
 const names: Readonly<Record<string, unknown>> = Object.fromEntries(
   SETTING_NAMES.map((name) => [name, { rest: calledSetting(name), grpc: inGrpc.get(name) ?? name }]),
 );
 
 /** The public names of a definition's settings. */
-export const EDGE_NAMES = names as EdgeNames;
+export const EDGE_NAMES = names as PublicNames;
 
 export type ByRestName<Value extends Readonly<Record<SettingName, unknown>>> = {
   [Name in SettingName as RestName<Name>]: Value[Name];
@@ -36,8 +36,8 @@ export type ByRestName<Value extends Readonly<Record<SettingName, unknown>>> = {
 
 /** Converts the settings in a validated body to the domain's change. Absent settings stay absent. */
 export function changeOf(body: Readonly<Partial<ByRestName<Required<SettingChange>>>>): SettingChange {
-  const given = SETTING_NAMES.map((name) => [name, body[EDGE_NAMES[name].rest]]);
-  return Object.fromEntries(given.filter(([, value]) => value !== undefined));
+  const entries = SETTING_NAMES.map((name) => [name, body[EDGE_NAMES[name].rest]]);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
 const SETTINGS: ReadonlyMap<string, { readonly rest: string }> = new Map(Object.entries(EDGE_NAMES));

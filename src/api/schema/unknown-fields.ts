@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import { type TSchema, Type } from "typebox";
 import type { FieldError } from "./problem.js";
-import { type FieldCheck, nearName, plainName, shownName, unknownAmong } from "./validator.js";
+import { displayName, type FieldCheck, nearName, plainName, unknownAmong } from "./validator.js";
 
 /**
  * For the shop's and the older services' calls, whose callers send more than is read. An unknown field is ignored and logged once,
@@ -67,14 +67,14 @@ function namesIn({ properties = {}, items }: SchemaNode): readonly string[] {
  * @param fallback the table for objects that have none
  */
 export function strayCheck(schema: TSchema, pass: (field: string) => void, fallback: OlderService = {}): FieldCheck {
-  const ofCall = namesIn(schema);
+  const callFields = namesIn(schema);
   return (request) => {
     const errors: FieldError[] = [];
     // Every item of a long list may have the same unknown fields.
     const passed = new Set<string>();
     for (const stray of straysIn(request, schema, "")) {
       const place = stray.path.replace(/\[\d+\]/g, "[]");
-      const error = passed.has(place) ? undefined : errorOf(stray, ofCall, fallback);
+      const error = passed.has(place) ? undefined : rejection(stray, callFields, fallback);
       if (error === undefined) passed.add(place);
       else if (errors.push(error) === ERRORS_MAX) break;
       if (passed.size > IGNORED_MAX) return [TOO_MANY];
@@ -110,22 +110,23 @@ function* strayMembers(value: object, node: SchemaNode, start: string): Generato
 }
 
 /** @returns undefined if the field is ignored */
-function errorOf(
+function rejection(
   { name, path, node }: Stray,
-  ofCall: readonly string[],
+  callFields: readonly string[],
   fallback: OlderService,
 ): FieldError | undefined {
   const { properties = {}, [RULES]: { older = fallback, sentBack = [], harmless = [], misplaced = [] } = {} } = node;
   if (harmless.includes(name)) return undefined;
   const known = Object.keys(properties);
-  const given = plainName(name);
-  const isGiven = (one: string) => plainName(one) === given;
-  const synonyms = older.synonyms?.map((row) => row.split(" ")).find((row) => row.some(isGiven)) ?? [];
-  const [, advice = misplaced.some(isGiven) ? "send it in the body" : undefined] =
-    Object.entries(older.instead ?? {}).find(([one]) => isGiven(one)) ?? [];
-  const meant = known.find(isGiven) ?? advice ?? synonyms.find((one) => known.includes(one)) ?? nearName(name, known);
-  const isSlip = (meant ?? nearName(name, [...ofCall, ...sentBack])) !== undefined;
-  return isSlip || older.rejects?.(name, known) === true ? unknownAmong(path, known, meant) : undefined;
+  const normalized = plainName(name);
+  const isSameName = (one: string) => plainName(one) === normalized;
+  const synonyms = older.synonyms?.map((row) => row.split(" ")).find((row) => row.some(isSameName)) ?? [];
+  const [, advice = misplaced.some(isSameName) ? "send it in the body" : undefined] =
+    Object.entries(older.instead ?? {}).find(([one]) => isSameName(one)) ?? [];
+  const suggestion =
+    known.find(isSameName) ?? advice ?? synonyms.find((one) => known.includes(one)) ?? nearName(name, known);
+  const isMistake = (suggestion ?? nearName(name, [...callFields, ...sentBack])) !== undefined;
+  return isMistake || older.rejects?.(name, known) === true ? unknownAmong(path, known, suggestion) : undefined;
 }
 
 /**
@@ -133,12 +134,12 @@ function errorOf(
  * would drop.
  */
 export function lostChanges(
-  given: Readonly<Record<string, unknown>>,
+  normalized: Readonly<Record<string, unknown>>,
   stored: Readonly<Record<string, unknown>>,
   sentBack: readonly string[],
 ): readonly FieldError[] {
   return sentBack.flatMap((field) => {
-    const value = given[field];
+    const value = normalized[field];
     if (value === undefined || value === null || JSON.stringify(value) === JSON.stringify(stored[field])) return [];
     const expected = "as it was read, or absent";
     return [{ field, expected, message: `${field} cannot be changed by this call: send it ${expected}` }];
@@ -155,6 +156,6 @@ export function strayLog(logger: Pick<Logger, "info"> | undefined): (call: strin
     const name = `${call} ${field}`;
     if (reported.has(name) || reported.size >= NAMES_MAX) return;
     reported.add(name);
-    logger?.info({ call, field: shownName(field) }, "callers send a field that this call does not read");
+    logger?.info({ call, field: displayName(field) }, "callers send a field that this call does not read");
   };
 }

@@ -32,7 +32,7 @@ export function fieldCheck(schema: TSchema): FieldCheck {
   let compiled: ReturnType<typeof Compile> | undefined;
   return (value) => {
     compiled ??= Compile(schema);
-    return compiled.Check(value) ? [] : errorsOf(compiled.Errors(value)[1], schema, value);
+    return compiled.Check(value) ? [] : describeIssues(compiled.Errors(value)[1], schema, value);
   };
 }
 
@@ -48,10 +48,10 @@ export function fieldsValidator<Request extends TProperties>(
   };
 }
 
-function errorsOf(issues: readonly SchemaIssue[], schema: TSchema, value: unknown): readonly FieldError[] {
+function describeIssues(issues: readonly SchemaIssue[], schema: TSchema, value: unknown): readonly FieldError[] {
   const errors = new Map<string, FieldError>();
   for (const issue of issues) {
-    for (const error of errorsOfIssue(issue, schema, value)) {
+    for (const error of describeIssue(issue, schema, value)) {
       if (errors.size < ERRORS_MAX && !errors.has(error.field)) errors.set(error.field, error);
     }
   }
@@ -60,7 +60,7 @@ function errorsOf(issues: readonly SchemaIssue[], schema: TSchema, value: unknow
   return [...errors.values()];
 }
 
-function errorsOfIssue(issue: SchemaIssue, schema: TSchema, value: unknown): FieldError[] {
+function describeIssue(issue: SchemaIssue, schema: TSchema, value: unknown): FieldError[] {
   const path = segments(issue.instancePath);
   switch (issue.keyword) {
     // The schema `false` that stands for unknown fields.
@@ -94,14 +94,14 @@ function unknownField(path: readonly string[], schema: TSchema): FieldError {
 /** @param likely the field that the caller probably meant, or a sentence that says what to do */
 export function unknownAmong(path: string, known: readonly string[], likely: string | undefined): FieldError {
   const expected = known.length === 0 ? "no field at all" : `one of ${known.join(", ")}`;
-  const field = shownName(path);
+  const field = displayName(path);
   const header = HEADERS.get(plainName(path));
-  const meant = likely ?? (header && `send the header ${header}`);
-  if (meant?.includes(" ")) {
-    return { field, expected: "absent", message: `${field} is not a field of this request: ${meant}` };
+  const suggestion = likely ?? (header && `send the header ${header}`);
+  if (suggestion?.includes(" ")) {
+    return { field, expected: "absent", message: `${field} is not a field of this request: ${suggestion}` };
   }
-  const advice = meant === undefined ? `; it takes ${expected}` : `: did you mean ${meant}?`;
-  return { field, expected: meant ?? expected, message: `${field} is not a field of this request${advice}` };
+  const advice = suggestion === undefined ? `; it takes ${expected}` : `: did you mean ${suggestion}?`;
+  return { field, expected: suggestion ?? expected, message: `${field} is not a field of this request${advice}` };
 }
 
 /** In shorter names, one letter more or less makes another word: age, page. */
@@ -114,16 +114,16 @@ export function plainName(name: string): string {
 
 /** Finds the known name that differs by at most one added, missing, changed or swapped letter. */
 export function nearName(name: string, known: readonly string[]): string | undefined {
-  const given = plainName(name);
-  const same = known.find((one) => plainName(one) === given);
+  const sent = plainName(name);
+  const same = known.find((one) => plainName(one) === sent);
   const isTypoOf = (one: string) =>
-    (given.length === one.length || Math.max(given.length, one.length) >= NEAR_LENGTH_MIN) && isNearly(given, one);
+    (sent.length === one.length || Math.max(sent.length, one.length) >= NEAR_LENGTH_MIN) && isNearly(sent, one);
   return same ?? known.find((one) => isTypoOf(plainName(one)));
 }
 
 function missingField(path: readonly string[], schema: TSchema): FieldError {
   const expected = nodeAt(schema, path)?.description ?? "present";
-  const field = shown(path);
+  const field = displayPath(path);
   return { field, expected, message: `${field} is missing; it must be ${expected}` };
 }
 
@@ -134,7 +134,7 @@ function wrongField(path: readonly string[], schema: TSchema, value: unknown): F
   }
   const described = node?.description ?? (node?.type === undefined ? "valid" : `of type ${node.type}`);
   const expected = withType(described, node?.type, memberAt(value, path));
-  const field = shown(path);
+  const field = displayPath(path);
   return { field, expected, message: `${field} must be ${expected}` };
 }
 
@@ -142,9 +142,9 @@ function wrongField(path: readonly string[], schema: TSchema, value: unknown): F
 const QUOTED_LITERAL = /^(-?[0-9]{1,16}|true|false)$/;
 
 /** "At most 200 characters" doesn't help a caller that sent the number 4711. */
-function withType(described: string, type: string | undefined, given: unknown): string {
-  if (type === "string") return typeof given === "string" ? described : `text: ${described}`;
-  return typeof given === "string" && QUOTED_LITERAL.test(given) ? `${described}, without quotes` : described;
+function withType(described: string, type: string | undefined, sent: unknown): string {
+  if (type === "string") return typeof sent === "string" ? described : `text: ${described}`;
+  return typeof sent === "string" && QUOTED_LITERAL.test(sent) ? `${described}, without quotes` : described;
 }
 
 function memberAt(value: unknown, path: readonly string[]): unknown {
@@ -184,12 +184,12 @@ function segments(pointer: string): string[] {
 
 const NAME_LENGTH_MAX = 100;
 
-function shown(path: readonly string[]): string {
-  return shownName(path.join("."));
+function displayPath(path: readonly string[]): string {
+  return displayName(path.join("."));
 }
 
 /** Makes a field name safe to echo: limits its length and replaces control characters. */
-export function shownName(name: string): string {
+export function displayName(name: string): string {
   // An empty name would read as the request as a whole.
   return name === "" ? '""' : name.slice(0, NAME_LENGTH_MAX).replace(/\p{C}/gu, "?");
 }

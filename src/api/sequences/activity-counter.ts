@@ -22,7 +22,7 @@ export class DrawTally {
 
   /** Advances the window to `now`, and drops the slots that fall out of it. */
   moveOn(now: number): void {
-    const latest = slotOf(now);
+    const latest = slotAt(now);
     if (latest <= this.#latest) return;
     this.#latest = latest;
     for (const [prefix, counts] of this.#counts) {
@@ -36,7 +36,7 @@ export class DrawTally {
     if (time < this.beginsAt()) return;
     const counts = this.#counts.get(prefix) ?? new Map<number, number>();
     this.#counts.set(prefix, counts);
-    counts.set(slotOf(time), (counts.get(slotOf(time)) ?? 0) + count);
+    counts.set(slotAt(time), (counts.get(slotAt(time)) ?? 0) + count);
   }
 
   /** The counts of each hour, with the current one last. */
@@ -44,8 +44,8 @@ export class DrawTally {
     const hours = Array.from({ length: TALLIED_HOURS }, () => 0);
     const runningHour = Math.floor(this.#latest / SLOTS_PER_HOUR);
     for (const [slot, count] of this.#counts.get(prefix) ?? []) {
-      const place = TALLIED_HOURS - 1 - (runningHour - Math.floor(slot / SLOTS_PER_HOUR));
-      if (place >= 0) hours[place] = (hours[place] ?? 0) + count;
+      const index = TALLIED_HOURS - 1 - (runningHour - Math.floor(slot / SLOTS_PER_HOUR));
+      if (index >= 0) hours[index] = (hours[index] ?? 0) + count;
     }
     return hours;
   }
@@ -60,6 +60,6 @@ export class DrawTally {
   }
 }
 
-function slotOf(time: number): number {
+function slotAt(time: number): number {
   return Math.floor(time / SLOT_MS);
 }

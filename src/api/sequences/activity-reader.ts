@@ -6,7 +6,7 @@ import { DrawTally } from "./activity-counter.js";
 
 const PAGE = 1000;
 /** Limits the work per call. The next call continues from there. */
-const PAGES_PER_READING = 20;
+const PAGES_PER_READ = 20;
 const DRAWS: AuditFilter = { kinds: ["drawn"] };
 
 /**
@@ -33,7 +33,7 @@ export class DrawActivity {
    * @throws OperatingFailure when the journal cannot be read
    */
   async read(now: number): Promise<{ readonly tally: DrawTally; readonly since: number }> {
-    this.#reading ??= this.#goOn(now).finally(() => {
+    this.#reading ??= this.#catchUp(now).finally(() => {
       this.#reading = undefined;
     });
     await this.#reading;
@@ -48,7 +48,7 @@ export class DrawActivity {
     return { draws, isComplete: since <= tally.beginsAt() };
   }
 
-  async #goOn(now: number): Promise<void> {
+  async #catchUp(now: number): Promise<void> {
     this.#tally.moveOn(now);
     let pages = 0;
     if (this.#newest === undefined) {
@@ -58,16 +58,16 @@ export class DrawActivity {
       this.#oldest = after(end.next);
       this.#countedSince = now;
     }
-    for (let isMore = true; isMore && pages < PAGES_PER_READING; pages++) {
+    for (let isMore = true; isMore && pages < PAGES_PER_READ; pages++) {
       const page = await this.#events(this.#newest);
       this.#newest = page.next;
       isMore = page.isMore;
       this.#add(page.records);
     }
-    while (this.#countedSince > this.#tally.beginsAt() && pages++ < PAGES_PER_READING) await this.#goBack();
+    while (this.#countedSince > this.#tally.beginsAt() && pages++ < PAGES_PER_READ) await this.#readOlder();
   }
 
-  async #goBack(): Promise<void> {
+  async #readOlder(): Promise<void> {
     const from = this.#tally.beginsAt();
     const query = {
       kind: "audit",

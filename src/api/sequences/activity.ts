@@ -1,14 +1,14 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { definitionsFor } from "../endpoint/restricted-keys.js";
+import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { activityExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
 import { instant, nullableText } from "../schema/responses.js";
 import { TALLIED_HOURS } from "./activity-counter.js";
 import { DrawActivity } from "./activity-reader.js";
 
-const activityAnswer = Type.Object({
+const activitySchema = Type.Object({
   prefix: Type.String(),
   drawn_today: Type.Integer({ description: "Numbers since midnight in the sequence's time zone" }),
   drawn_by_hour: Type.Array(Type.Integer(), {
@@ -30,10 +30,10 @@ export const LIST_ACTIVITY = defineEndpoint({
     starts_with: Type.Optional(prefixField),
     limit: Type.Optional(pageLimitField),
   },
-  response: Type.Object({ since: instant, sequences: Type.Array(activityAnswer), next: nullableText }),
+  response: Type.Object({ since: instant, sequences: Type.Array(activitySchema), next: nullableText }),
   example: { response: activityExample },
   handler: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "" }, { backend, caller, shared }) => {
-    const { definitions, next } = await definitionsFor(caller, backend, { after, limit, start }, "local");
+    const { definitions, next } = await visibleDefinitions(caller, backend, { after, limit, start }, "local");
     const { tally, since } = await shared(DrawActivity).read(Date.now() + backend.cluster().timeAheadMs);
     return {
       since: instantText(since),

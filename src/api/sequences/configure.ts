@@ -22,8 +22,8 @@ import { flagField, prefixField, settingFields, versionField } from "../schema/f
 import { invalidField, Problem, snakeCase } from "../schema/problem.js";
 import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
 import { changeOf, EDGE_NAMES, restName } from "../schema/setting-names.js";
-import { configInfoOf, definitionAnswer, definitionOf, settingProperties } from "./definition-schema.js";
-import { overlapField, requireOwnNumbers } from "./overlap-check.js";
+import { definitionOf, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
+import { overlapField, requireNoOverlap } from "./overlap-check.js";
 import { startHint } from "./start-hint.js";
 import { ZoneCache } from "./zone-transitions.js";
 
@@ -35,7 +35,7 @@ const read = {
   summary: "The definition of a sequence",
   request: { prefix: prefixField },
   headers: readingHeaders,
-  response: definitionAnswer,
+  response: definitionResponse,
   otherResponses: { 304: Type.Null({ description: "The version is the one in If-None-Match" }) },
   example: { response: definitionExample },
   handler: async ({ prefix }: { readonly prefix: string }, { backend, reply }: RestContext) => {
@@ -63,7 +63,7 @@ const write = {
   summary: "Create a sequence or change its definition; omitted fields stay as they are",
   request: writeRequest,
   headers: conditionHeaders,
-  response: Type.Object({ ...definitionAnswer.properties, message: Type.String() }),
+  response: Type.Object({ ...definitionResponse.properties, message: Type.String() }),
   example: { request: settingsExample, response: { ...definitionExample, message: "LEX was created" } },
   handler: async (request: Fields<typeof writeRequest>, context: RestContext) => {
     const { prefix, allow_overlap: allowsOverlap = false } = request;
@@ -101,7 +101,7 @@ export const DEFINITION_ENDPOINTS = [
     request: { prefix: prefixField },
     handler: async ({ prefix }, { backend }) => {
       const definition = await findDefinition(backend, prefix);
-      return { found: definition !== undefined, config: definition && configInfoOf(definition) };
+      return { found: definition !== undefined, config: definition && toConfigInfo(definition) };
     },
   }),
   defineEndpoint({
@@ -120,7 +120,7 @@ export const DEFINITION_ENDPOINTS = [
     handler: async ({ config, allow_overlap: allowsOverlap }, context) => {
       const command = commandOfConfig(config, context.shared(ZoneCache));
       const { definition, message } = await configure(command, context, { allowsOverlap, fieldName: configFieldName });
-      return { success: true, message, config: configInfoOf(definition) };
+      return { success: true, message, config: toConfigInfo(definition) };
     },
   }),
 ];
@@ -155,7 +155,7 @@ async function configure(
   { backend, caller, propose, writeOptions: options }: EndpointContext,
   { allowsOverlap, fieldName }: { readonly allowsOverlap: boolean; readonly fieldName: (field: string) => string },
 ) {
-  if (!allowsOverlap) await requireOwnNumbers(backend, command, { field: fieldName("template"), options, caller });
+  if (!allowsOverlap) await requireNoOverlap(backend, command, { field: fieldName("template"), options, caller });
   const configured = await propose(command, "configured", fieldName);
   const hint = await startHint(backend, command, configured, options);
   return { definition: configured.definition, message: describeConfigured(configured) + hint };

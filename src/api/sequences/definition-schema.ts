@@ -27,7 +27,7 @@ export const settingProperties = byRestName<{
   readonly [Name in SettingName]: TOptional<TUnsafe<NonNullable<SettingChange[Name]>>>;
 }>((name) => Type.Optional(settingFields[name]));
 
-const answeredAs: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["kind"], () => TSchema>> = {
+const responseTypes: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["kind"], () => TSchema>> = {
   integer: () => Type.Integer(),
   flag: () => Type.Boolean(),
   text: () => Type.String(),
@@ -35,10 +35,10 @@ const answeredAs: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["kin
   template: () => Type.String(),
 };
 
-export const definitionAnswer = Type.Object({
+export const definitionResponse = Type.Object({
   prefix: Type.String(),
   ...byRestName<{ readonly [Name in SettingName]: TUnsafe<DefinitionSettings[Name]> }>((name) =>
-    answeredAs[DEFINITION_SETTINGS[name].kind](),
+    responseTypes[DEFINITION_SETTINGS[name].kind](),
   ),
   version: Type.Integer(),
   explicit: Type.Boolean({ description: "True if it was defined, false if a draw created it" }),
@@ -47,7 +47,7 @@ export const definitionAnswer = Type.Object({
   warning: Type.Optional(Type.String({ description: "A problem that needs an administrator's attention" })),
 });
 
-export function definitionOf(definition: Definition): Static<typeof definitionAnswer> {
+export function definitionOf(definition: Definition): Static<typeof definitionResponse> {
   const warning = definitionWarning(definition, Date.now());
   return {
     prefix: definition.prefix,
@@ -68,7 +68,7 @@ type Settings = { readonly [Name in SettingName as GrpcName<Name>]: never };
 type Whole<Message> = { readonly [Field in keyof Required<Message>]: Message[Field] };
 
 /** Converts a definition to a ConfigInfo message. */
-export function configInfoOf(definition: Definition): Whole<ConfigInfo> {
+export function toConfigInfo(definition: Definition): Whole<ConfigInfo> {
   const settings = SETTING_NAMES.map((name) => [EDGE_NAMES[name].grpc, wireValue(name, definition[name])]);
   return {
     prefix: definition.prefix,

@@ -2,15 +2,15 @@ import { Type } from "typebox";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { definitionsFor } from "../endpoint/restricted-keys.js";
+import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { answerOf } from "../endpoint/results.js";
 import { definitionExample } from "../schema/examples.js";
 import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
 import { nullableText } from "../schema/responses.js";
-import { definitionAnswer, definitionOf } from "./definition-schema.js";
+import { definitionOf, definitionResponse } from "./definition-schema.js";
 
 const listed = Type.Object({
-  ...definitionAnswer.properties,
+  ...definitionResponse.properties,
   status: Type.Optional(
     Type.Object(
       { next_full_number: nullableText, total_generated: Type.Integer() },
@@ -38,16 +38,16 @@ export const LIST_SEQUENCES = defineEndpoint({
     { after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status },
     { backend, caller },
   ) => {
-    const { definitions, next } = await definitionsFor(caller, backend, { after, limit, start }, "linearizable");
+    const { definitions, next } = await visibleDefinitions(caller, backend, { after, limit, start }, "linearizable");
     const sequences = definitions.map(definitionOf);
     if (with_status !== true) return { sequences, next: next ?? null };
-    const standing = await Promise.all(definitions.map(({ prefix }) => standingOf(backend, prefix)));
-    return { sequences: sequences.map((one, place) => ({ ...one, ...standing[place] })), next: next ?? null };
+    const statuses = await Promise.all(definitions.map(({ prefix }) => shortStatus(backend, prefix)));
+    return { sequences: sequences.map((one, index) => ({ ...one, ...statuses[index] })), next: next ?? null };
   },
 });
 
 /** A local read is enough: this node has just caught up to read the definitions. */
-async function standingOf(backend: Backend, prefix: string) {
+async function shortStatus(backend: Backend, prefix: string) {
   const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.
   if (answer.kind === "absent") return {};

@@ -20,7 +20,7 @@ export const overlapField = Type.Boolean({
  * @param caller learns about the other sequence only if it may read it
  * @throws Problem CONFLICT with a number that both would produce
  */
-export async function requireOwnNumbers(
+export async function requireNoOverlap(
   backend: Backend,
   { prefix, change }: Pick<Configure, "prefix" | "change">,
   {
@@ -50,8 +50,8 @@ export async function sharedNumbers(
 ): Promise<readonly (string | undefined)[]> {
   const { answer } = await backend.query({ kind: "sharedNumbers", definitions }, "local");
   const { shared } = answerOf(answer, "sharedNumbers", "");
-  return definitions.map(({ prefix }, place) => {
-    const number = shared[place];
+  return definitions.map(({ prefix }, index) => {
+    const number = shared[index];
     const other = number && mayRead(caller, number.prefix) ? number.prefix : "another sequence";
     return number && sharedSentence(prefix, { ...number, prefix: other });
   });

@@ -29,7 +29,9 @@ const planned = Type.Object({
   }),
   version: Type.Integer({ description: "The current version, for If-Match; 0 if the sequence doesn't exist" }),
   changes: Type.Array(Type.Object({ setting: Type.String(), from: Type.Unknown(), to: Type.Unknown() })),
-  next_full_numbers: Type.Array(Type.String(), { description: "The first numbers that would be drawn after the change" }),
+  next_full_numbers: Type.Array(Type.String(), {
+    description: "The first numbers that would be drawn after the change",
+  }),
   code: { ...nullableText, description: "The error code, if the change would be refused" },
   detail: nullableText,
 });
@@ -91,7 +93,9 @@ export const PLAN_SEQUENCES = defineEndpoint({
     const sequences = outcomes.map((outcome, index) => {
       const conflict = outcome.result.kind === "refused" ? undefined : conflicts.next().value;
       const allowsOverlap = request.sequences[index]?.allow_overlap === true;
-      return conflict === undefined || allowsOverlap ? plannedOf(outcome) : refusal(outcome, "CONFLICT", conflict);
+      return conflict === undefined || allowsOverlap
+        ? describeOutcome(outcome)
+        : refusal(outcome, "CONFLICT", conflict);
     });
     return { sequences };
   },
@@ -115,7 +119,7 @@ function refusal({ prefix, before }: RehearsedConfigure, code: string, detail: s
   };
 }
 
-function plannedOf(dryRun: RehearsedConfigure): Static<typeof planned> {
+function describeOutcome(dryRun: RehearsedConfigure): Static<typeof planned> {
   const { prefix, before, result, nextNumbers } = dryRun;
   if (result.kind === "refused") return refusal(dryRun, result.code, problemOfRefusal(result, restName).message);
   const version = before?.version ?? 0;

@@ -18,8 +18,8 @@ import {
   deprecated,
   noExtraProperties,
   olderAuthorProperties,
+  readAliased,
   scopeProperties,
-  underOneName,
 } from "../schema/requests.js";
 
 const series = { period: Type.Optional(periodField), ...scopeProperties };
@@ -99,7 +99,7 @@ export const RESET_COUNTER_RPC = defineEndpoint({
  */
 export async function resetCounter(fields: Fields<typeof request>, { propose }: EndpointContext, seriesPath = "") {
   const { prefix, reason, force = false, period = "", expected_version: expectedVersion } = fields;
-  const newValue = underOneName<"new_value" | "set_to", number>(fields, "new_value", "set_to");
+  const newValue = readAliased<"new_value" | "set_to", number>(fields, "new_value", "set_to");
   if (newValue === undefined) throw invalidField("new_value", SAFE_INTEGER);
   const command = {
     kind: "reset",

@@ -22,8 +22,8 @@ export async function startHint(
   const { nextCounter = 0, nextFullNumber = `number ${nextCounter}` } = answer;
   const isOne = scope === "global";
   if (isOne && nextCounter === start) return "";
-  const goesOn = isOne ? `${prefix} continues with ${nextFullNumber}` : "counters in use continue where they are";
-  const hint = `; start applies from the next series, and ${goesOn}`;
+  const continuation = isOne ? `${prefix} continues with ${nextFullNumber}` : "counters in use continue where they are";
+  const hint = `; start applies from the next series, and ${continuation}`;
   if (isOne && start < nextCounter) return hint;
   const which = isOne ? "" : ` --${scope.replace("_", "-")} NAME`;
   return `${hint}. To begin at ${start} now: folio reset ${prefix} ${start - step}${which} --reason WHY`;

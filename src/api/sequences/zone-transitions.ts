@@ -20,7 +20,7 @@ const END_MS = Date.UTC(2101, 0, 1);
  */
 const STRIDE_MS = 4 * 24 * 60 * 60 * 1000;
 const SECOND_MS = 1000;
-const SHOWN = /^(\d+)\/(\d+)\/(\d+), (\d+):(\d+):(\d+)$/;
+const FORMATTED = /^(\d+)\/(\d+)\/(\d+), (\d+):(\d+):(\d+)$/;
 
 /**
  * Expands an IANA zone through Intl; exact to the second, some 30 ms of work.
@@ -95,9 +95,9 @@ function zoneFormat(timeZone: string): Intl.DateTimeFormat {
 }
 
 function offsetSeconds(format: Intl.DateTimeFormat, time: number): number {
-  const shown = SHOWN.exec(format.format(time));
-  invariant(shown !== null, "Intl shows a time as month/day/year, hour:minute:second");
-  const [month, day, year, hour, minute, second] = shown.slice(1).map(Number) as [
+  const parts = FORMATTED.exec(format.format(time));
+  invariant(parts !== null, "Intl shows a time as month/day/year, hour:minute:second");
+  const [month, day, year, hour, minute, second] = parts.slice(1).map(Number) as [
     number,
     number,
     number,

@@ -3,11 +3,11 @@ import { ANONYMOUS, type Authorisation, type CallerAccess } from "../../api/auth
 import type { DrawBackend } from "../../api/backend.js";
 import { requireAdmitted } from "../../api/grpc/call-context.js";
 import { type Caller, provenance } from "../../api/schema/caller.js";
-import { ownBudgetSpent, type Problem, problemOf } from "../../api/schema/problem.js";
+import { keyLimitProblem, type Problem, problemOf } from "../../api/schema/problem.js";
 import { InvariantViolation } from "../../lib/assert.js";
 import type { Draw } from "../../sequence/command.js";
 import type { Credentials } from "./credentials.js";
-import type { CarriedAnswer, CarriedDraw, CarriedProblem } from "./messages.js";
+import type { DrawResponse, ForwardedDraw, SerializedProblem } from "./messages.js";
 
 export interface AdmissionOptions {
   readonly access: CallerAccess;
@@ -25,19 +25,19 @@ export class Admission {
     this.#options = options;
   }
 
-  async draw({ id, command, credentials, deadlineMs }: CarriedDraw): Promise<CarriedAnswer> {
+  async draw({ id, command, credentials, deadlineMs }: ForwardedDraw): Promise<DrawResponse> {
     const { backend, logger, crash } = this.#options;
     try {
       const authorisation = this.#authorise(credentials);
       const admitted = this.#admit(authorisation instanceof Promise ? await authorisation : authorisation);
       const options = deadlineMs === undefined ? undefined : { deadlineMs };
-      const result = await backend.propose(signed(command, admitted), options);
+      const result = await backend.propose(withCaller(command, admitted), options);
       return { id, result, atLeader: backend.isLeader === true };
     } catch (error) {
       if (error instanceof InvariantViolation) crash(error);
       const problem = problemOf(error);
       if (problem.code === "INTERNAL_ERROR") logger.error({ err: error }, "a draw failed");
-      return { id, problem: carried(problem) };
+      return { id, problem: serializeProblem(problem) };
     }
   }
 
@@ -51,13 +51,13 @@ export class Admission {
   #admit(authorisation: Authorisation): Authorisation & { readonly ok: true } {
     const admitted = requireAdmitted(authorisation);
     const waitsMs = this.#options.access.waits(admitted);
-    if (waitsMs !== undefined) throw ownBudgetSpent(admitted, waitsMs);
+    if (waitsMs !== undefined) throw keyLimitProblem(admitted, waitsMs);
     return admitted;
   }
 }
 
 /** Puts the authenticated caller into a draw's provenance. */
-function signed(command: Draw, { earlierPrincipals, ...known }: Omit<Caller, "requestId">): Draw {
+function withCaller(command: Draw, { earlierPrincipals, ...known }: Omit<Caller, "requestId">): Draw {
   const { requestId, traceparent } = command.provenance;
   const isRemembered = command.idempotencyKey !== "" && earlierPrincipals !== undefined;
   return {
@@ -67,6 +67,6 @@ function signed(command: Draw, { earlierPrincipals, ...known }: Omit<Caller, "re
   };
 }
 
-function carried({ code, message, errors, principal = ANONYMOUS, retryAfterMs }: Problem): CarriedProblem {
+function serializeProblem({ code, message, errors, principal = ANONYMOUS, retryAfterMs }: Problem): SerializedProblem {
   return { code, message, errors, principal, retryAfterMs };
 }

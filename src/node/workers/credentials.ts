@@ -16,7 +16,7 @@ const COUNTER_BYTES = 16;
  * Authorization in a worker, which knows no keys and accepts every call. The credentials stand in for the caller's name
  * until the draw is forwarded (`open`). They are encrypted, because names are logged and keys must not be.
  */
-export class CarriedCredentials implements CallerAccess {
+export class SealedCredentials implements CallerAccess {
   readonly tokens: KnownTokens | undefined;
   readonly #secret = randomBytes(32);
   #sealed = 0n;

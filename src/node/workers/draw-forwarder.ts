@@ -1,11 +1,11 @@
 import type { Backend, DrawBackend, ProposeOptions } from "../../api/backend.js";
-import type { AnsweredCall } from "../../api/observability/request-metrics.js";
+import type { FinishedRequest } from "../../api/observability/request-metrics.js";
 import { Problem } from "../../api/schema/problem.js";
 import { invariant } from "../../lib/assert.js";
 import { Batcher } from "../../lib/batcher.js";
 import type { CommandResult } from "../../sequence/result.js";
-import type { CarriedCredentials } from "./credentials.js";
-import type { CarriedAnswer, CarriedDraw, ToNode } from "./messages.js";
+import type { SealedCredentials } from "./credentials.js";
+import type { DrawResponse, ForwardedDraw, ToNode } from "./messages.js";
 
 interface Waiting {
   readonly resolve: (result: CommandResult) => void;
@@ -17,15 +17,15 @@ export class DrawForwarder implements DrawBackend {
   /** Whether the node was the leader at its latest response. */
   isLeader = false;
   readonly #waiting = new Map<number, Waiting>();
-  readonly #batcher: Batcher<CarriedDraw | AnsweredCall>;
-  readonly #credentials: Pick<CarriedCredentials, "open">;
+  readonly #batcher: Batcher<ForwardedDraw | FinishedRequest>;
+  readonly #credentials: Pick<SealedCredentials, "open">;
   #lastId = 0;
 
-  constructor(credentials: Pick<CarriedCredentials, "open">, send: (message: ToNode) => void) {
+  constructor(credentials: Pick<SealedCredentials, "open">, send: (message: ToNode) => void) {
     this.#credentials = credentials;
     this.#batcher = new Batcher((items) => {
-      const draws: CarriedDraw[] = [];
-      const answered: AnsweredCall[] = [];
+      const draws: ForwardedDraw[] = [];
+      const answered: FinishedRequest[] = [];
       for (const item of items) {
         if ("command" in item) draws.push(item);
         else answered.push(item);
@@ -44,18 +44,18 @@ export class DrawForwarder implements DrawBackend {
   }
 
   /** Reports a finished request, for the node's metrics. */
-  answered(call: AnsweredCall): void {
+  answered(call: FinishedRequest): void {
     this.#batcher.push(call);
   }
 
-  take(answers: readonly CarriedAnswer[]): void {
-    for (const answer of answers) {
-      const waiting = this.#waiting.get(answer.id);
-      this.#waiting.delete(answer.id);
-      if ("result" in answer) {
-        this.isLeader = answer.atLeader;
-        waiting?.resolve(answer.result);
-      } else waiting?.reject(new Problem(answer.problem.code, answer.problem.message, answer.problem));
+  take(answers: readonly DrawResponse[]): void {
+    for (const response of answers) {
+      const waiting = this.#waiting.get(response.id);
+      this.#waiting.delete(response.id);
+      if ("result" in response) {
+        this.isLeader = response.atLeader;
+        waiting?.resolve(response.result);
+      } else waiting?.reject(new Problem(response.problem.code, response.problem.message, response.problem));
     }
   }
 }

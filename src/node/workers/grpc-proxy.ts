@@ -20,10 +20,10 @@ const REQUEST_ID = "x-request-id";
 
 type Call = ServerUnaryCall<Buffer, Buffer> | ServerWritableStream<Buffer, Buffer>;
 
-const asItIs = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 
 /** Proxies calls to the node without decoding them. */
-export class GrpcRelay {
+export class GrpcProxy {
   readonly #client: Client;
 
   /** @param path the node's Unix socket */
@@ -44,7 +44,7 @@ export class GrpcRelay {
       return {
         name,
         method: handler === undefined ? asBytes(method) : method,
-        handler: handler ?? this.#relay(method),
+        handler: handler ?? this.#proxy(method),
       };
     });
     server.addService(
@@ -57,47 +57,47 @@ export class GrpcRelay {
     this.#client.close();
   }
 
-  #relay({ path, requestStream, responseStream }: MethodDefinition<unknown, unknown>): UntypedHandleCall {
+  #proxy({ path, requestStream, responseStream }: MethodDefinition<unknown, unknown>): UntypedHandleCall {
     if (requestStream) throw new Error(`${path} has a request stream, which can't be proxied`);
-    return responseStream ? this.#stream(path) : this.#ask(path);
+    return responseStream ? this.#stream(path) : this.#unary(path);
   }
 
-  #ask(path: string): handleUnaryCall<Buffer, Buffer> {
-    return (call, answer) => {
+  #unary(path: string): handleUnaryCall<Buffer, Buffer> {
+    return (call, respond) => {
       const options = { deadline: call.getDeadline() };
-      const onward = this.#client.makeUnaryRequest<Buffer, Buffer>(
-        ...([path, asItIs, asItIs, call.request, metadataOf(call), options] as const),
+      const upstream = this.#client.makeUnaryRequest<Buffer, Buffer>(
+        ...([path, identity, identity, call.request, forwardedMetadata(call), options] as const),
         (error, response) => {
-          if (error === null) answer(null, response);
-          else answer(statusOf(error));
+          if (error === null) respond(null, response);
+          else respond(toStatus(error));
         },
       );
-      onward.once("metadata", (initial) => nameCall(call, initial));
-      call.once("cancelled", () => onward.cancel());
+      upstream.once("metadata", (initial) => echoRequestId(call, initial));
+      call.once("cancelled", () => upstream.cancel());
     };
   }
 
   #stream(path: string): handleServerStreamingCall<Buffer, Buffer> {
     return (call) => {
       const options = { deadline: call.getDeadline() };
-      const onward = this.#client.makeServerStreamRequest<Buffer, Buffer>(
-        ...([path, asItIs, asItIs, call.request, metadataOf(call), options] as const),
+      const upstream = this.#client.makeServerStreamRequest<Buffer, Buffer>(
+        ...([path, identity, identity, call.request, forwardedMetadata(call), options] as const),
       );
-      onward.once("metadata", (initial) => nameCall(call, initial));
-      onward.once("error", (error: ServiceError) => call.emit("error", statusOf(error)));
-      call.once("cancelled", () => onward.cancel());
+      upstream.once("metadata", (initial) => echoRequestId(call, initial));
+      upstream.once("error", (error: ServiceError) => call.emit("error", toStatus(error)));
+      call.once("cancelled", () => upstream.cancel());
       // grpc-js declares its own stream type, but the object is a Node stream.
-      onward.pipe(call as unknown as Writable);
+      upstream.pipe(call as unknown as Writable);
     };
   }
 }
 
 function asBytes(method: MethodDefinition<unknown, unknown>): MethodDefinition<Buffer, Buffer> {
-  const codec = { requestSerialize: asItIs, requestDeserialize: asItIs, responseSerialize: asItIs };
-  return { ...method, ...codec, responseDeserialize: asItIs };
+  const codec = { requestSerialize: identity, requestDeserialize: identity, responseSerialize: identity };
+  return { ...method, ...codec, responseDeserialize: identity };
 }
 
-function metadataOf(call: Call): Metadata {
+function forwardedMetadata(call: Call): Metadata {
   const metadata = call.metadata.clone();
   const peer = call.getPeer();
   metadata.add("x-forwarded-for", peer.slice(0, peer.lastIndexOf(":")));
@@ -105,7 +105,7 @@ function metadataOf(call: Call): Metadata {
 }
 
 /** The node echoes a request id that the caller sent. */
-function nameCall(call: Call, initial: Metadata): void {
+function echoRequestId(call: Call, initial: Metadata): void {
   const [requestId] = initial.get(REQUEST_ID);
   if (requestId === undefined) return;
   const named = new Metadata();
@@ -113,6 +113,6 @@ function nameCall(call: Call, initial: Metadata): void {
   call.sendMetadata(named);
 }
 
-function statusOf({ code, details, metadata }: ServiceError): StatusObject {
+function toStatus({ code, details, metadata }: ServiceError): StatusObject {
   return { code, details, metadata };
 }

@@ -4,10 +4,10 @@ import type { DrawBackend } from "../../api/backend.js";
 import { addReflection } from "../../api/grpc/reflection.js";
 import { type GrpcPortOptions, type GrpcServer, openGrpcPort, serverOptions } from "../../api/grpc/server.js";
 import { olderDefinition, type PluginProtocol, sequentialIdDefinition } from "../../api/grpc/service-definitions.js";
-import { createGrpcContext, type GrpcHandlerOptions, unary } from "../../api/grpc/unary.js";
+import { createServerContext, type GrpcHandlerOptions, unary } from "../../api/grpc/unary.js";
 import { drawRpcs } from "../../api/numbers/draw.js";
 import { drawStream } from "../../api/numbers/draw-stream.js";
-import { GrpcRelay } from "./grpc-proxy.js";
+import { GrpcProxy } from "./grpc-proxy.js";
 
 export interface WorkerGrpcOptions
   extends Omit<GrpcHandlerOptions, "limiter">,
@@ -21,20 +21,20 @@ export interface WorkerGrpcOptions
 /** A worker's gRPC server. It serves draws with the same code as the node, and proxies all other calls. */
 export function buildWorkerGrpcServer(options: WorkerGrpcOptions): GrpcServer {
   const server = new Server(serverOptions);
-  const edge = createGrpcContext({ ...options, limiter: undefined });
+  const context = createServerContext({ ...options, limiter: undefined });
   const [leaving, closing] = [new AbortController(), new AbortController()];
-  const relay = new GrpcRelay(options.innerPath);
+  const proxy = new GrpcProxy(options.innerPath);
   const { getNext, getNextBatch } = drawRpcs(options.draws);
-  relay.addService(server, sequentialIdDefinition, {
-    getNext: unary("getNext", getNext, edge) as UntypedHandleCall,
-    getNextBatch: unary("getNextBatch", getNextBatch, edge) as UntypedHandleCall,
+  proxy.addService(server, sequentialIdDefinition, {
+    getNext: unary("getNext", getNext, context) as UntypedHandleCall,
+    getNextBatch: unary("getNextBatch", getNextBatch, context) as UntypedHandleCall,
     streamNext: drawStream(
       { access: "drawer", runEach: getNext.run, leaving: leaving.signal, closing: closing.signal },
-      edge,
+      context,
     ) as UntypedHandleCall,
   });
-  const ofPlugins = options.plugins.map(({ definition }) => definition);
-  for (const definition of [olderDefinition, ...ofPlugins, healthService]) relay.addService(server, definition);
+  const pluginServices = options.plugins.map(({ definition }) => definition);
+  for (const definition of [olderDefinition, ...pluginServices, healthService]) proxy.addService(server, definition);
   addReflection(server, options.plugins);
   return openGrpcPort(server, { ...options, leaves: () => leaving.abort(), ends: () => closing.abort() });
 }

@@ -1,4 +1,4 @@
-import type { AnsweredCall } from "../../api/observability/request-metrics.js";
+import type { FinishedRequest } from "../../api/observability/request-metrics.js";
 import type { FieldError, ProblemCode } from "../../api/schema/problem.js";
 import type { Draw } from "../../sequence/command.js";
 import type { CommandResult } from "../../sequence/result.js";
@@ -13,7 +13,7 @@ import type { Credentials } from "./credentials.js";
  */
 export const WORKER_MARKER = "FOLIO_FRONT";
 
-export interface CarriedDraw {
+export interface ForwardedDraw {
   /** Unique within the worker. */
   readonly id: number;
   /** The node fills in the caller's name. */
@@ -23,7 +23,7 @@ export interface CarriedDraw {
   readonly deadlineMs: number | undefined;
 }
 
-export interface CarriedProblem {
+export interface SerializedProblem {
   readonly code: ProblemCode;
   readonly message: string;
   readonly errors: readonly FieldError[];
@@ -32,9 +32,9 @@ export interface CarriedProblem {
   readonly retryAfterMs: number | undefined;
 }
 
-export type CarriedAnswer =
+export type DrawResponse =
   | { readonly id: number; readonly result: CommandResult; readonly atLeader: boolean }
-  | { readonly id: number; readonly problem: CarriedProblem };
+  | { readonly id: number; readonly problem: SerializedProblem };
 
 /** The Unix sockets on which the node serves everything except draws. */
 export interface InnerPorts {
@@ -53,11 +53,11 @@ export type ToNode =
   | { readonly kind: "sentAway" }
   /** A line for the node's log. Two processes writing to it directly would interleave. */
   | { readonly kind: "line"; readonly line: string }
-  | { readonly kind: "calls"; readonly draws: readonly CarriedDraw[]; readonly answered: readonly AnsweredCall[] };
+  | { readonly kind: "calls"; readonly draws: readonly ForwardedDraw[]; readonly answered: readonly FinishedRequest[] };
 
 export type ToWorker =
   | { readonly kind: "begin"; readonly nodeId: number; readonly inner: InnerPorts }
-  | { readonly kind: "answers"; readonly answers: readonly CarriedAnswer[] }
+  | { readonly kind: "answers"; readonly answers: readonly DrawResponse[] }
   /** Tell clients to move to other nodes. */
   | { readonly kind: "sendAway" }
   /** Finish the requests in flight, and exit. */

@@ -8,7 +8,7 @@ import { Batcher } from "../../lib/batcher.js";
 import { ListenFailure } from "../../lib/errors.js";
 import { Interrupted } from "../join/join.js";
 import type { Admission } from "./admission.js";
-import { type CarriedAnswer, type InnerPorts, type ToNode, type ToWorker, WORKER_MARKER } from "./messages.js";
+import { type DrawResponse, type InnerPorts, type ToNode, type ToWorker, WORKER_MARKER } from "./messages.js";
 
 /** A worker that exited is restarted after this delay. */
 const RESTART_MS = 500;
@@ -35,13 +35,13 @@ interface WorkerPoolOptions extends WorkerHost {
 export function workersFor({
   logger,
   ...options
-}: Pick<WorkerPoolOptions, "count" | "logger" | "writeLine">): ((desk: WorkerHost) => WorkerPool) | undefined {
+}: Pick<WorkerPoolOptions, "count" | "logger" | "writeLine">): ((host: WorkerHost) => WorkerPool) | undefined {
   // A worker of the host program's node:cluster can't fork its own workers.
   if (cluster.isWorker) return undefined;
   try {
     const folder = mkdtempSync(join(tmpdir(), "folio-workers-"));
     process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-    return (desk) => new WorkerPool({ ...options, ...desk, folder });
+    return (host) => new WorkerPool({ ...options, ...host, folder });
   } catch (error) {
     // For example, in a container that can write only to its data directory.
     const why = (error as Error).message;
@@ -51,7 +51,7 @@ export function workersFor({
 }
 
 /** How a worker exited. */
-interface Ending {
+interface Exit {
   readonly code: number | null;
   readonly signal: string | null;
 }
@@ -80,7 +80,7 @@ export class WorkerPool {
   async start(): Promise<void> {
     // With structured clones, objects that the responses of one message share are sent once.
     cluster.setupPrimary({ serialization: "advanced" });
-    await Promise.all(Array.from({ length: this.#options.count }, () => this.#begin()));
+    await Promise.all(Array.from({ length: this.#options.count }, () => this.#spawn()));
   }
 
   /** Sends clients to other nodes. @returns when busy clients have been told */
@@ -111,16 +111,16 @@ export class WorkerPool {
     clearTimeout(late);
   }
 
-  async #begin(): Promise<void> {
+  async #spawn(): Promise<void> {
     const worker = cluster.fork({ [WORKER_MARKER]: "1" });
     this.#starting.add(worker);
-    const answers = new Batcher<CarriedAnswer>((items) => post(worker, { kind: "answers", answers: items }));
+    const responses = new Batcher<DrawResponse>((items) => post(worker, { kind: "answers", answers: items }));
     await new Promise<void>((resolve, reject) => {
-      const end = (ending: Ending): void => {
+      const end = (exit: Exit): void => {
         const isEarly = this.#starting.delete(worker);
         this.#listening.delete(worker);
-        if (isEarly) reject(earlyEnd(ending));
-        else this.#replace(ending);
+        if (isEarly) reject(startupError(exit));
+        else this.#replace(exit);
       };
       worker.on("message", (message: ToNode) => {
         if (message.kind === "listens") {
@@ -130,7 +130,7 @@ export class WorkerPool {
         } else if (message.kind === "fails") {
           reject(new ListenFailure(message.sentence));
         } else {
-          this.#take(message, worker, answers);
+          this.#handleMessage(message, worker, responses);
         }
       });
       worker.once("exit", (code, signal) => end({ code, signal }));
@@ -143,10 +143,10 @@ export class WorkerPool {
     });
   }
 
-  #take(
+  #handleMessage(
     message: Exclude<ToNode, { readonly kind: "listens" | "fails" }>,
     worker: Worker,
-    answers: Batcher<CarriedAnswer>,
+    responses: Batcher<DrawResponse>,
   ): void {
     const { nodeId, admission, requestMetrics, writeLine } = this.#options;
     switch (message.kind) {
@@ -159,23 +159,23 @@ export class WorkerPool {
       case "sentAway":
         break;
       case "calls":
-        for (const draw of message.draws) void admission.draw(draw).then((answer) => answers.push(answer));
+        for (const draw of message.draws) void admission.draw(draw).then((answer) => responses.push(answer));
         for (const call of message.answered) requestMetrics.answered(call);
     }
   }
 
   /** Restarts a worker, and keeps retrying if that fails. */
-  #replace(ending: Partial<Ending>, why = "a worker process exited"): void {
+  #replace(exit: Partial<Exit>, why = "a worker process exited"): void {
     if (this.#isClosing) return;
-    this.#options.logger.warn(ending, `${why}: starting another one`);
+    this.#options.logger.warn(exit, `${why}: starting another one`);
     setTimeout(() => {
-      if (!this.#isClosing) this.#begin().catch((error: Error) => this.#replace({}, error.message));
+      if (!this.#isClosing) this.#spawn().catch((error: Error) => this.#replace({}, error.message));
     }, RESTART_MS).unref();
   }
 }
 
 /** Ctrl-C and service managers signal the whole process group, and a process that is just starting doesn't ignore that yet. */
-function earlyEnd({ code, signal }: Ending): Error {
+function startupError({ code, signal }: Exit): Error {
   if (signal === "SIGINT" || signal === "SIGTERM") return new Interrupted();
   return new ListenFailure(`a worker process exited before it was listening (${signal ?? `code ${code}`})`);
 }

@@ -7,7 +7,7 @@ import { addressAt } from "../config/parsers.js";
 import { openSecurity } from "../join/tls.js";
 import { PLUGINS } from "../plugins/registry.js";
 import { createLogger } from "../telemetry/logger.js";
-import { CarriedCredentials } from "./credentials.js";
+import { SealedCredentials } from "./credentials.js";
 import { DrawForwarder } from "./draw-forwarder.js";
 import { buildWorkerGrpcServer } from "./grpc-server.js";
 import type { ToNode, ToWorker } from "./messages.js";
@@ -28,7 +28,7 @@ export async function runWorker(config: Config): Promise<void> {
   process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));
   // Only the node talks to its peers.
   const security = await openSecurity({ ...config, nodeId, peerTlsDir: "" }, logger);
-  const access = new CarriedCredentials(config.tokens !== undefined || config.tokenSecret !== "");
+  const access = new SealedCredentials(config.tokens !== undefined || config.tokenSecret !== "");
   const draws = new DrawForwarder(access, post);
   const shared = {
     logger,
@@ -46,17 +46,17 @@ export async function runWorker(config: Config): Promise<void> {
       process.disconnect();
     },
   };
-  const most = connectionsMax();
+  const limits = connectionsMax();
   const { requestDeadlineMs, keepAliveTimeoutMs, host, port, grpcPort } = config;
   const times = { requestDeadlineMs, keepAliveTimeoutMs };
   const rest = await buildWorkerRestServer({
     ...shared,
     ...times,
-    connectionsMax: most.rest,
+    connectionsMax: limits.rest,
     innerPath: begin.inner.rest,
   });
   const plugins = PLUGINS.flatMap(({ protocols }) => protocols);
-  const grpc = buildWorkerGrpcServer({ ...shared, plugins, connectionsMax: most.grpc, innerPath: begin.inner.grpc });
+  const grpc = buildWorkerGrpcServer({ ...shared, plugins, connectionsMax: limits.grpc, innerPath: begin.inner.grpc });
   process.on("message", (message: ToWorker) => {
     if (message.kind === "answers") draws.take(message.answers);
     if (message.kind === "sendAway") {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { repeatedMember } from "../../../src/api/rest/duplicate-json-keys.js";
+import { findDuplicateKey } from "../../../src/api/rest/duplicate-json-keys.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 const NEXT = "/api/v1/next";
@@ -36,7 +36,7 @@ t.test("the first name that repeats is found in any object, and none in one with
     );
     const all = members.map(([name]) => name);
     const expected = all.find((name, place) => all.indexOf(name) < place);
-    return repeatedMember(`{${texts.join(",")}}`) === expected;
+    return findDuplicateKey(`{${texts.join(",")}}`) === expected;
   });
   t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
 });

@@ -1,7 +1,7 @@
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import type { Backend } from "../../../src/api/backend.js";
-import { FIELD_PURPOSES, OWN_PURPOSES } from "../../../src/api/openapi/field-descriptions.js";
+import { FIELD_PURPOSES, OPERATION_PURPOSES } from "../../../src/api/openapi/field-descriptions.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
@@ -53,7 +53,7 @@ t.test("the documentation says of every field of a request what it is for", asyn
     for (const name of [...parameters.map((each) => each.name), ...bodies]) {
       named.add(name);
       owned.add(`${operationId} ${name}`);
-      t.ok(OWN_PURPOSES[operationId]?.[name] ?? FIELD_PURPOSES[name], `${operationId}: ${name}`);
+      t.ok(OPERATION_PURPOSES[operationId]?.[name] ?? FIELD_PURPOSES[name], `${operationId}: ${name}`);
     }
   }
   t.same(
@@ -61,7 +61,7 @@ t.test("the documentation says of every field of a request what it is for", asyn
     [],
     "nothing is told of what there is not",
   );
-  const own = Object.entries(OWN_PURPOSES).flatMap(([id, fields]) =>
+  const own = Object.entries(OPERATION_PURPOSES).flatMap(([id, fields]) =>
     Object.keys(fields).map((name) => `${id} ${name}`),
   );
   t.same(

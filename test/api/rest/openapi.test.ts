@@ -1,7 +1,7 @@
 import { createConfig, lintFromString } from "@redocly/openapi-core";
 import type { HTTPMethods } from "fastify";
 import t, { type Test } from "tap";
-import { answerWriter } from "../../../src/api/rest/serializer.js";
+import { responseSerializer } from "../../../src/api/rest/serializer.js";
 import { call, startTestServer } from "../harness/rest.js";
 
 interface Body {
@@ -50,7 +50,7 @@ t.test("every answer can be written, though its schema is compiled at the first 
       const contents = Object.values(responses).flatMap(({ content = {} }) => Object.values(content));
       for (const { schema, example } of contents) {
         if (schema === undefined || example === undefined) continue;
-        t.same(JSON.parse(answerWriter({ schema })(example)), example, path);
+        t.same(JSON.parse(responseSerializer({ schema })(example)), example, path);
         written++;
       }
     }

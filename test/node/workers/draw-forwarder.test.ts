@@ -5,7 +5,7 @@ import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import type { DrawBackend } from "../../../src/api/backend.js";
 import { drawCommand } from "../../../src/api/numbers/draw.js";
 import { Admission } from "../../../src/node/workers/admission.js";
-import { CarriedCredentials } from "../../../src/node/workers/credentials.js";
+import { SealedCredentials } from "../../../src/node/workers/credentials.js";
 import { DrawForwarder } from "../../../src/node/workers/draw-forwarder.js";
 import type { ToNode } from "../../../src/node/workers/messages.js";
 import type { Draw } from "../../../src/sequence/command.js";
@@ -33,7 +33,7 @@ function joined() {
   const access = new ApiKeys(KEYS, undefined, TOKENS);
   const admission = new Admission({ access, backend, logger: pino({ level: "silent" }), crash });
   const messages: ToNode[] = [];
-  const credentials = new CarriedCredentials(true);
+  const credentials = new SealedCredentials(true);
   const draws: DrawForwarder = new DrawForwarder(credentials, (message) => {
     messages.push(message);
     const told = structuredClone(message);
@@ -91,7 +91,7 @@ t.test("a front process learns with each answer whether its node leads", async (
 });
 
 t.test("what a caller sent is sealed where its name would stand", (t) => {
-  const credentials = new CarriedCredentials(true);
+  const credentials = new SealedCredentials(true);
   holds(
     t,
     fc.property(fc.string({ minLength: 8, unit: "binary" }), (key) => {

@@ -4,8 +4,8 @@ import { ANONYMOUS, type Authorisation, type CallerAccess, tokenIn } from "../..
 import type { RateLimiter } from "../../auth/rate-limit.js";
 import { budgetKey } from "../../auth/rate-limit-key.js";
 import type { Role } from "../../auth/roles.js";
-import { heldProblem } from "../../endpoint/restricted-keys.js";
-import { ownBudgetSpent, Problem, refusedCall } from "../../schema/problem.js";
+import { checkRestrictions } from "../../endpoint/restricted-keys.js";
+import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
 import { addressOf } from "../request-context.js";
 import type { RestApp, RestOptions } from "../types.js";
 
@@ -33,7 +33,7 @@ export async function controlAccess(
     await readToken(this);
     const { config } = this.routeOptions;
     const authorisation = authorise(access, config, this);
-    return authorisation.ok && problemOfHeld(config, this, authorisation) === undefined;
+    return authorisation.ok && restrictionProblem(config, this, authorisation) === undefined;
   });
   if (tokens !== undefined) {
     // Verifying a token is asynchronous, so it runs before the routes' own synchronous hooks.
@@ -58,7 +58,7 @@ export async function controlAccess(
       route.onRequest = [readTicket, ...[route.onRequest ?? []].flat()];
     }
     // Runs after parsing, because the body may name the sequence.
-    route.preValidation = [...before, (request, _reply, done) => done(problemOfHeld(config, request, request))];
+    route.preValidation = [...before, (request, _reply, done) => done(restrictionProblem(config, request, request))];
   });
 }
 
@@ -78,9 +78,9 @@ async function openTicket({ query, headers }: FastifyRequest, tickets: RestOptio
 function enforce(access: CallerAccess, config: FastifyContextConfig): onRequestHookHandler {
   return (request, _reply, done) => {
     const authorisation = authorise(access, config, request);
-    if (!authorisation.ok) return done(refusedCall(authorisation));
+    if (!authorisation.ok) return done(authProblem(authorisation));
     const waitsMs = access.waits(authorisation);
-    if (waitsMs !== undefined) return done(ownBudgetSpent(authorisation, waitsMs));
+    if (waitsMs !== undefined) return done(keyLimitProblem(authorisation, waitsMs));
     request.principal = authorisation.principal;
     request.earlierPrincipals = authorisation.earlierPrincipals;
     request.isAdministrator = authorisation.isAdministrator === true;
@@ -92,22 +92,22 @@ function enforce(access: CallerAccess, config: FastifyContextConfig): onRequestH
 }
 
 /** Restricted keys can't call a route that doesn't declare which sequences it concerns. */
-function problemOfHeld(
+function restrictionProblem(
   config: FastifyContextConfig,
   { query, params, body }: FastifyRequest,
-  caller: Parameters<typeof heldProblem>[0],
+  caller: Parameters<typeof checkRestrictions>[0],
 ): Error | undefined {
   if (config.allowsRestrictedKeys === true) return undefined;
   const named = () =>
     config.sequencesIn?.({ params, body }) ?? [query, params, body].map((part) => Object(part).prefix);
   const { kind } = Object(query);
-  return heldProblem(caller, { named, preset: config.defaultPrefix, kind, isChange: config.access !== "reader" });
+  return checkRestrictions(caller, { named, preset: config.defaultPrefix, kind, isChange: config.access !== "reader" });
 }
 
 function authorise(access: CallerAccess, config: FastifyContextConfig, request: FastifyRequest): Authorisation {
   const { "x-api-key": sent } = request.headers;
   const isClient = config.takesClientCredentials === true;
-  const key = isClient ? (clientCredentialsOf(request).secret ?? sent) : sent;
+  const key = isClient ? (readClientCredentials(request).secret ?? sent) : sent;
   return access.authorise(typeof key === "string" ? key : undefined, roleFor(config, request.query), request.bearer);
 }
 
@@ -126,7 +126,7 @@ interface ClientCredentials {
 }
 
 /** Reads client credentials from Authorization, or else from the body (RFC 6749, 2.3.1). */
-export function clientCredentialsOf({ headers, body }: Pick<FastifyRequest, "headers" | "body">): ClientCredentials {
+export function readClientCredentials({ headers, body }: Pick<FastifyRequest, "headers" | "body">): ClientCredentials {
   const pair = BASIC.exec(headers.authorization ?? "")?.groups?.["pair"];
   if (pair === undefined) {
     const { client_id: name, client_secret: secret } = Object(body);

@@ -1,6 +1,6 @@
 import { type ApiKeys, type Authorisation, tokenIn } from "../../auth/api-keys.js";
 import type { Role } from "../../auth/roles.js";
-import { ownBudgetSpent, Problem, refusedCall } from "../../schema/problem.js";
+import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
 
 /** The credentials of a request. */
 interface Credentials {
@@ -32,13 +32,13 @@ export class ClusterCallers {
     const bearer = sent !== undefined && "fault" in sent && (key ?? "") !== "" ? undefined : sent;
     if (bearer === undefined && !access.isHeldByCluster(key)) return undefined;
     const found = access.authorise(key, needed, bearer);
-    if (!found.ok) throw refusedCall(found);
+    if (!found.ok) throw authProblem(found);
     if (found.isRestricted === true && needed !== "reader") {
       const why = `the key of ${found.principal} is restricted to some sequences or sites, and can't make changes at this port`;
       throw new Problem("FORBIDDEN", why, { principal: found.principal });
     }
     const waitsMs = access.waits(found);
-    if (waitsMs !== undefined) throw ownBudgetSpent(found, waitsMs);
+    if (waitsMs !== undefined) throw keyLimitProblem(found, waitsMs);
     return found;
   }
 }

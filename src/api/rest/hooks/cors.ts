@@ -9,21 +9,21 @@ import { isChanging } from "../validator.js";
 const ANY = "*";
 
 /** Whether web pages of an origin may call this node. */
-export type AllowedPages = (origin: string) => boolean;
+export type OriginCheck = (origin: string) => boolean;
 
 /** Allows the configured origins, and those of the other members, whose consoles fail over to this node. */
-export function allowedPages({
+export function allowedOriginCheck({
   allowedOrigins = [],
   backend,
   tls,
-}: Pick<RestOptions, "allowedOrigins" | "backend" | "tls">): AllowedPages {
+}: Pick<RestOptions, "allowedOrigins" | "backend" | "tls">): OriginCheck {
   const isNamed = namedPages(allowedOrigins);
-  const scheme = schemeOf({ tls });
+  const scheme = urlScheme({ tls });
   return (origin) => isNamed(origin) || isOriginOfMember(origin, backend.cluster(), scheme);
 }
 
 /** Allows only the configured origins. */
-export function namedPages(allowedOrigins: readonly string[]): AllowedPages {
+export function namedPages(allowedOrigins: readonly string[]): OriginCheck {
   return (origin) => allowedOrigins.includes(ANY) || allowedOrigins.includes(origin);
 }
 
@@ -36,7 +36,7 @@ const PREFLIGHT_SECONDS = 600;
  * Adds CORS for the allowed origins. Call it before all other hooks, so that pages can read errors too, and before
  * methods are collected, because the plugin adds its own OPTIONS route.
  */
-export async function answerAllowedPages(app: RestApp, isAllowed: AllowedPages): Promise<void> {
+export async function enableCors(app: RestApp, isAllowed: OriginCheck): Promise<void> {
   await app.register(cors, {
     // Other origins get no CORS headers.
     origin: (origin, done) => done(null, origin !== undefined && isAllowed(origin)),
@@ -48,13 +48,13 @@ export async function answerAllowedPages(app: RestApp, isAllowed: AllowedPages):
 }
 
 /** Browsers send at least one of these headers with a page's requests. Programs send none. */
-export const SENT_FOR_PAGES = ["origin", "referer", "sec-fetch-site"] as const;
+export const BROWSER_HEADERS = ["origin", "referer", "sec-fetch-site"] as const;
 
 /**
  * Rejects changes that a page of another origin sends. CORS isn't enough: browsers send no preflight for a link, a form
  * or an image, and a GET can draw. Call it before the routes are added.
  */
-export function refuseForeignPages(app: RestApp, isAllowed: AllowedPages): void {
+export function refuseForeignPages(app: RestApp, isAllowed: OriginCheck): void {
   const refuse = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
     const page = foreignPage(request);
     done(page === undefined || isAllowed(page) ? undefined : refusal(page));
@@ -78,24 +78,24 @@ function refusal(page: string): Problem {
 function foreignPage(request: FastifyRequest): string | undefined {
   const { origin, referer, "sec-fetch-site": relation } = request.headers;
   if (relation === "same-origin" || relation === "none") return undefined;
-  const page = origin ?? originOf(referer);
+  const page = origin ?? refererOrigin(referer);
   if (relation !== undefined) return page ?? "";
   return page === undefined || isOwn(page, request) ? undefined : page;
 }
 
 function isOwn(page: string, { host, headers }: FastifyRequest): boolean {
   const own = host.toLowerCase();
-  if (hostOf(page) === own) return true;
+  if (originHost(page) === own) return true;
   // Proxies often drop the port. A page on another port couldn't send a key without a preflight.
   return headers["x-api-key"] !== undefined && URL.canParse(page) && new URL(page).hostname === own;
 }
 
 /** An image or a link sends no Origin, but usually a Referer. */
-function originOf(referer: string | undefined): string | undefined {
+function refererOrigin(referer: string | undefined): string | undefined {
   return referer !== undefined && URL.canParse(referer) ? new URL(referer).origin : undefined;
 }
 
-function hostOf(origin: string): string {
+function originHost(origin: string): string {
   return URL.canParse(origin) ? new URL(origin).host : "";
 }
 
@@ -104,7 +104,7 @@ const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]"]);
 export type Scheme = "http" | "https";
 
 /** All members use TLS if this one does. */
-export function schemeOf({ tls }: Pick<RestOptions, "tls">): Scheme {
+export function urlScheme({ tls }: Pick<RestOptions, "tls">): Scheme {
   return tls === undefined ? "http" : "https";
 }
 

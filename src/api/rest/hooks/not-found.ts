@@ -26,22 +26,22 @@ export function collectMethods(app: RestApp): Calls {
  * Rejects requests without a route before their body is read: 405 with Allow if only the method is wrong, otherwise
  * 404. Both suggest the most likely route. Call it after all routes are added.
  */
-export function refuseOtherCalls(app: RestApp, calls: Calls): void {
+export function rejectUnknownRoutes(app: RestApp, calls: Calls): void {
   const allowedAt = allowedMethods(calls);
   app.addHook("onRequest", (request, reply, done) => {
     // The CORS plugin's OPTIONS route matches every URL. Allowed origins already have their response by now.
     if (!request.is404 && request.method !== "OPTIONS") return done();
-    const path = shownPath(request);
+    const path = displayPath(request);
     const call = suggestRoute(request.method, path, calls);
     const allowed = allowedAt(request.url);
     if (allowed === undefined) {
-      const way = `call ${call ?? "GET /openapi.json for a list of all calls"}`;
-      return done(new Problem("NOT_FOUND", `there is nothing at ${request.method} ${path}; ${way}`));
+      const hint = `call ${call ?? "GET /openapi.json for a list of all calls"}`;
+      return done(new Problem("NOT_FOUND", `there is nothing at ${request.method} ${path}; ${hint}`));
     }
     const allow = [...allowed].sort().join(", ");
     reply.header("allow", allow);
-    const way = call === undefined ? "" : `; call ${call}`;
-    done(new Problem("METHOD_NOT_ALLOWED", `${request.method} is not allowed here, only ${allow}${way}`));
+    const hint = call === undefined ? "" : `; call ${call}`;
+    done(new Problem("METHOD_NOT_ALLOWED", `${request.method} is not allowed here, only ${allow}${hint}`));
   });
 }
 
@@ -62,6 +62,6 @@ function allowedMethods(calls: Calls): (url: string) => Allowed | undefined {
   };
 }
 
-function shownPath({ url }: FastifyRequest): string {
+function displayPath({ url }: FastifyRequest): string {
   return url.split("?", 1)[0]?.slice(0, SHOWN_PATH_LENGTH_MAX) ?? "";
 }

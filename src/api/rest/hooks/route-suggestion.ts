@@ -7,19 +7,19 @@ export type Calls = ReadonlyMap<string, ReadonlySet<string>>;
  * @returns undefined if no route is close
  */
 export function suggestRoute(method: string, path: string, calls: Calls): string | undefined {
-  const given = partsOf(path);
-  if (given.length === 0) return undefined;
-  const takes = (pattern: string) => calls.get(pattern)?.has(method) === true;
-  const near = [...calls.keys()].filter((pattern) => fits(partsOf(pattern), given));
-  const same = near.find(takes);
-  if (same !== undefined) return `${method} ${filled(same, given)}`;
+  const segments = pathSegments(path);
+  if (segments.length === 0) return undefined;
+  const allows = (pattern: string) => calls.get(pattern)?.has(method) === true;
+  const near = [...calls.keys()].filter((pattern) => fits(pathSegments(pattern), segments));
+  const same = near.find(allows);
+  if (same !== undefined) return `${method} ${filled(same, segments)}`;
   const inBody = near
     .map(withoutName)
-    .find((shorter) => method === "POST" && shorter !== undefined && takes(shorter.url));
+    .find((shorter) => method === "POST" && shorter !== undefined && allows(shorter.url));
   if (inBody !== undefined) return `${method} ${inBody.url} with the ${inBody.name} in its body`;
   const inPath = [...calls.keys()].find((pattern) => {
     const shorter = withoutName(pattern);
-    return shorter !== undefined && takes(pattern) && fits(partsOf(shorter.url), given);
+    return shorter !== undefined && allows(pattern) && fits(pathSegments(shorter.url), segments);
   });
   return inPath === undefined ? undefined : `${method} ${inPath}`;
 }
@@ -33,20 +33,20 @@ function withoutName(pattern: string): { readonly url: string; readonly name: st
 const VERSION = /^(api|v[0-9]+)$/i;
 
 /** The segments of a path, without a leading /api/v1. */
-function partsOf(path: string): readonly string[] {
+function pathSegments(path: string): readonly string[] {
   const parts = path.split("/").filter((part) => part !== "");
   const first = parts.findIndex((part) => !VERSION.test(part));
   return first < 0 ? [] : parts.slice(first);
 }
 
-function fits(wanted: readonly string[], given: readonly string[]): boolean {
-  const isSame = (part: string, place: number) => part.startsWith(":") || part === given[place]?.toLowerCase();
-  return wanted.length === given.length && wanted.every(isSame);
+function fits(wanted: readonly string[], segments: readonly string[]): boolean {
+  const isSame = (part: string, index: number) => part.startsWith(":") || part === segments[index]?.toLowerCase();
+  return wanted.length === segments.length && wanted.every(isSame);
 }
 
 /** Fills a pattern's parameters with the request's segments. */
-function filled(pattern: string, given: readonly string[]): string {
+function filled(pattern: string, segments: readonly string[]): string {
   const parts = pattern.split("/");
-  const before = parts.length - given.length;
-  return parts.map((part, place) => (part.startsWith(":") ? given[place - before] : part)).join("/");
+  const before = parts.length - segments.length;
+  return parts.map((part, index) => (part.startsWith(":") ? segments[index - before] : part)).join("/");
 }
