@@ -1,8 +1,12 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import t from "tap";
+import { AUDIT_KINDS } from "../../src/sequence/audit-trail.js";
+import { root } from "../docs/page.js";
 
-t.test("to load what the calls are loads neither gRPC nor the server", async (t) => {
+t.test("loading the endpoints loads neither gRPC nor the server", async (t) => {
   const { metafile } = await build({
     entryPoints: [fileURLToPath(new URL("../../src/api/endpoints.js", import.meta.url))],
     bundle: true,
@@ -16,6 +20,14 @@ t.test("to load what the calls are loads neither gRPC nor the server", async (t)
   t.ok(modules.includes("typebox"), "their schemas are loaded");
   t.same(
     modules.filter((path) => /^@?(?:grpc|fastify)|\/generated\/|\/server\.js$/.test(path)),
+    [],
+  );
+});
+
+t.test("docs/api.md names every kind of audit record", async (t) => {
+  const page = readFileSync(join(root, "docs/api.md"), "utf8");
+  t.same(
+    AUDIT_KINDS.filter((kind) => !page.includes(`\`${kind}\``)),
     [],
   );
 });

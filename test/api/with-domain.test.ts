@@ -4,7 +4,7 @@ import type { RestApp } from "../../src/api/rest/types.js";
 import { domainBackend } from "./harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "./harness/rest.js";
 
-async function domainEdge(t: Test) {
+async function domainServer(t: Test) {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   return app;
 }
@@ -14,7 +14,7 @@ function configure(app: RestApp, prefix: string, payload: object, headers: Recor
 }
 
 t.test("an unknown prefix comes to life with the defaults and is counted on", async (t) => {
-  const app = await domainEdge(t);
+  const app = await domainServer(t);
   t.equal((await call(app, { url: "/api/v1/status/SG" })).status, 404);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
   const batch = await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 3 } });
@@ -25,7 +25,7 @@ t.test("an unknown prefix comes to life with the defaults and is counted on", as
 });
 
 t.test("templates that the domain refuses are errors on format_template, and nothing changes", async (t) => {
-  const app = await domainEdge(t);
+  const app = await domainServer(t);
   const bad = [
     { format_template: "{PREFIX}-{YYYY}", reset_rule: "never" },
     { format_template: "%s%06d", reset_rule: "yearly" },
@@ -41,7 +41,7 @@ t.test("templates that the domain refuses are errors on format_template, and not
 });
 
 t.test("a definition goes round: ETag, If-Match, 412", async (t) => {
-  const app = await domainEdge(t);
+  const app = await domainServer(t);
   const made = await configure(app, "INV", {
     format_template: "%s%d-%04d",
     reset_rule: "yearly",
@@ -68,7 +68,7 @@ t.test("a definition goes round: ETag, If-Match, 412", async (t) => {
 });
 
 t.test("a draw from a switched-off sequence is a 409, one past its maximum is EXHAUSTED", async (t) => {
-  const app = await domainEdge(t);
+  const app = await domainServer(t);
   await configure(app, "OFF", { is_active: false });
   t.match((await call(app, { url: "/api/v1/next/OFF" })).body, { status: 409, code: "CONFLICT" });
   await configure(app, "TINY", { maximum: 1 });
@@ -76,8 +76,8 @@ t.test("a draw from a switched-off sequence is a 409, one past its maximum is EX
   t.match((await call(app, { url: "/api/v1/next/TINY" })).body, { status: 409, code: "EXHAUSTED" });
 });
 
-t.test("an idempotency key repeats the answer and refuses another request", async (t) => {
-  const app = await domainEdge(t);
+t.test("an idempotency key repeats the response and refuses another request", async (t) => {
+  const app = await domainServer(t);
   const headers = { "idempotency-key": "order-1" };
   const request = { method: "POST", url: "/api/v1/next", headers } as const;
   const first = await call(app, { ...request, payload: { prefix: "SG", document_ref: "A" } });
@@ -90,7 +90,7 @@ t.test("an idempotency key repeats the answer and refuses another request", asyn
 });
 
 t.test("a reset that would repeat numbers needs force", async (t) => {
-  const app = await domainEdge(t);
+  const app = await domainServer(t);
   await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 5, expand: false } });
   const reset = (payload: object) => call(app, { method: "POST", url: "/api/v1/reset/SG", headers: ADMIN, payload });
   t.match((await reset({ new_value: 2, reason: "test" })).body, { status: 409, code: "CONFLICT" });
@@ -101,7 +101,7 @@ t.test("a reset that would repeat numbers needs force", async (t) => {
 });
 
 t.test("a refusal calls a field what its caller called it, in its sentence, too", async (t) => {
-  const app = await domainEdge(t);
+  const app = await domainServer(t);
   await configure(app, "SG", { maximum: 10 });
   const reset = (payload: object) => call(app, { method: "POST", url: "/api/v1/reset/SG", headers: ADMIN, payload });
   for (const name of ["new_value", "set_to"]) {
@@ -122,7 +122,7 @@ t.test("a refusal calls a field what its caller called it, in its sentence, too"
 });
 
 t.test("counters of weeks and quarters are reset by the names of their periods", async (t) => {
-  const app = await domainEdge(t);
+  const app = await domainServer(t);
   await configure(app, "W", { format_template: "{IYYY}-{WW}-{SEQ}", reset_rule: "weekly" });
   await configure(app, "Q", { format_template: "{YYYY}Q{Q}-{SEQ}", reset_rule: "quarterly" });
   const reset = (prefix: string, period: string) => {

@@ -30,7 +30,7 @@ t.test("an explanation stands among the records of the sequence and of its docum
   });
 });
 
-t.test("until all members know explanations, nobody gives one", (t) => {
+t.test("explanations are refused until all members support them", (t) => {
   const world = new World();
   world.drawn(draw("INV"));
   const command = { kind: "explain", provenance: NOBODY, prefix: "INV", reason: "x", documentRef: "" } as const;

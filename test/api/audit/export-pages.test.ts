@@ -23,7 +23,7 @@ t.test("a node has so many exports under way, and refuses the next one at once",
   t.match(await pages().next(), { done: false });
 });
 
-t.test("a page is held by nobody while its reader stands still", async (t) => {
+t.test("a page isn't kept in memory while its reader is stalled", async (t) => {
   const collect = garbageCollector();
   const exports = new RecordExports(await domainBackend(t, invoices()));
   let held: WeakRef<object> | undefined;

@@ -121,7 +121,7 @@ t.test("calls beyond the limit are 429 with the standard headers, and the next w
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200);
 });
 
-t.test("every key has a budget of its own, and so has every address without a key", async (t) => {
+t.test("every key has its own budget, and so does every address without a key", async (t) => {
   const { limiter } = limiterOf(1);
   const { app } = await startTestServer(t, { limiter, access: new ApiKeys({ clients: ["one", "two"], admins: [] }) });
   const status = async (key: string | undefined, remoteAddress = "192.0.2.1") =>
@@ -135,7 +135,7 @@ t.test("every key has a budget of its own, and so has every address without a ke
   t.equal(await status(undefined, "192.0.2.3"), 401);
 });
 
-t.test("the limiter is shared with whoever else spends from it", async (t) => {
+t.test("the limiter is shared with its other users", async (t) => {
   const { limiter } = limiterOf(2);
   const { app } = await startTestServer(t, { limiter });
   limiter.spend("address:127.0.0.1");

@@ -27,7 +27,7 @@ t.test("callers behind a trusted proxy have budgets of their own, and the log kn
   t.same(answered, ["203.0.113.1", "203.0.113.2", "203.0.113.2", "203.0.113.4", "203.0.113.4"]);
 });
 
-t.test("nobody is believed where no proxy is trusted", async (t) => {
+t.test("X-Forwarded-For is ignored if no proxy is trusted", async (t) => {
   const { app } = await startTestServer(t, { limiter: limiterOf(1) });
   const answer = (forwardedFor: string) => call(app, { url: URL, headers: { "x-forwarded-for": forwardedFor } });
   t.equal((await answer("203.0.113.1")).status, 200);

@@ -7,7 +7,7 @@ import { call } from "../harness/rest.js";
 import { keyedEdge } from "../harness/rest-with-keys.js";
 
 t.test("each role may do what it is there for, and is told which one is missing", async (t) => {
-  const { asked, make, app } = await keyedEdge(t);
+  const { asked: request, make, app } = await keyedEdge(t);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "open, as long as nobody has a key");
   const calls = [
     ["reader", "GET", "/status/SG", undefined],
@@ -19,7 +19,7 @@ t.test("each role may do what it is there for, and is told which one is missing"
   for (const role of roles) {
     const key = await make(`the-${role}`, role);
     for (const [needed, method, url, payload] of calls) {
-      const { status, body } = await asked(method, url, payload, key);
+      const { status, body } = await request(method, url, payload, key);
       if (roles.indexOf(role) >= roles.indexOf(needed)) t.equal(status, 200, `${role}: ${url}`);
       else
         t.match(body, {
@@ -34,17 +34,17 @@ t.test("each role may do what it is there for, and is told which one is missing"
 t.test(
   "a retry draws no second number after the key was rotated and its caller renamed; no row has the key",
   async (t) => {
-    const { world, app, asked, make } = await keyedEdge(t);
+    const { world, app, asked: request, make } = await keyedEdge(t);
     const first = await make("erp", "drawer");
     const drawn = (key: string) => {
       const headers = { "x-api-key": key, "idempotency-key": "order-1" };
       return call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "SG" } });
     };
     t.match(await drawn(first), { status: 200, body: { full_number: "SG000001" } });
-    const rotated = await asked("POST", "/keys/erp/rotate", { overlap_seconds: 60 });
+    const rotated = await request("POST", "/keys/erp/rotate", { overlap_seconds: 60 });
     const second = String(rotated.body["key"]);
     t.not(second, first);
-    t.match(await asked("POST", "/keys/erp", { new_name: "erp-emea" }), {
+    t.match(await request("POST", "/keys/erp", { new_name: "erp-emea" }), {
       body: { name: "erp-emea", role: "drawer" },
     });
     for (const key of [first, second]) t.match(await drawn(key), { body: { full_number: "SG000001" } });
@@ -52,11 +52,11 @@ t.test(
     t.match(await drawn(first), { status: 401 }, "the time after which the earlier one ends");
     t.match(await drawn(second), { status: 200 });
     t.match(
-      (await asked("POST", "/keys", { name: "erp", role: "reader" })).body,
+      (await request("POST", "/keys", { name: "erp", role: "reader" })).body,
       { code: "CONFLICT" },
       "whose name it was",
     );
-    const listed = await asked("GET", "/keys");
+    const listed = await request("GET", "/keys");
     t.match(listed.body["callers"], [{ name: "erp-emea", former_names: ["erp"], role: "drawer", prefixes: [] }]);
     world.machine.flush();
     const row = Buffer.from(world.state.get("m1/callers") ?? []).toString("latin1");
@@ -66,31 +66,35 @@ t.test(
 );
 
 t.test("a change by a key that ended earlier in the log is not executed, whichever node took it", async (t) => {
-  const { world, app, asked, make } = await keyedEdge(t);
+  const { world, app, asked: request, make } = await keyedEdge(t);
   const key = await make("erp", "drawer");
   const keyId = keyIdOf(createHash("sha256").update(key).digest("hex"));
   const late = () => world.apply(draw("SG", { provenance: { ...draw("SG").provenance, principal: "erp", keyId } }));
   t.match(late(), { kind: "drawn" });
-  t.match(await asked("DELETE", "/keys/erp"), { status: 200 });
+  t.match(await request("DELETE", "/keys/erp"), { status: 200 });
   t.match(late(), { kind: "refused", code: "UNAUTHENTICATED", detail: /has ended/ });
   const { status } = await call(app, { url: "/api/v1/next/SG" });
   t.equal(status, 401, "the last key that ends opens nothing");
   const again = await make("erp", "reader");
-  t.match(await asked("GET", "/status/SG", undefined, again), { status: 200 }, "the same caller may have another one");
+  t.match(
+    await request("GET", "/status/SG", undefined, again),
+    { status: 200 },
+    "the same caller may have another one",
+  );
 });
 
 t.test(
   "calls without a key stay closed, whatever becomes of the keys that closed them, and whichever node takes them",
   async (t) => {
-    const { world, app, asked, make } = await keyedEdge(t);
+    const { world, app, asked: request, make } = await keyedEdge(t);
     const drawn = async () => (await call(app, { url: "/api/v1/next/SG" })).status;
     await make("boss", "administrator");
     t.equal(await drawn(), 200, "administrators' keys close nothing");
     t.match(world.apply(draw("SG")), { kind: "drawn" });
     await make("erp", "drawer");
-    await asked("POST", "/keys/erp", { role: "administrator" });
+    await request("POST", "/keys/erp", { role: "administrator" });
     t.equal(await drawn(), 401, "after another role");
-    await asked("DELETE", "/keys/erp");
+    await request("DELETE", "/keys/erp");
     await make("erp", "administrator");
     t.equal(await drawn(), 401, "after an end and another beginning");
     const behind = world.apply(draw("SG"));
@@ -102,7 +106,7 @@ t.test(
 );
 
 t.test("callers without a key make room for others, whoever ended first", async (t) => {
-  const { world, asked, make } = await keyedEdge(t);
+  const { world, asked: request, make } = await keyedEdge(t);
   const holders = Array.from({ length: 1000 }, (_, place): KeyHolder => {
     const digest = createHash("sha256").update(String(place)).digest("hex");
     const keys = place === 7 || place === 8 ? [] : [{ digest, madeAt: 1 }];
@@ -115,27 +119,27 @@ t.test("callers without a key make room for others, whoever ended first", async 
   t.equal(names.length, 1000);
   t.notOk(names.includes("caller-7"));
   await make("caller-8", "drawer");
-  t.match(await asked("POST", "/keys", { name: "shop", role: "drawer" }), {
+  t.match(await request("POST", "/keys", { name: "shop", role: "drawer" }), {
     status: 409,
     body: { detail: /end some/ },
   });
 });
 
-t.test("a key that is held to sequences changes no other", async (t) => {
-  const { asked, make } = await keyedEdge(t);
+t.test("a key that is restricted to sequences changes no other", async (t) => {
+  const { asked: request, make } = await keyedEdge(t);
   const key = await make("shop", "drawer", { prefixes: ["INV"] });
-  t.match(await asked("POST", "/next", { prefix: "INV" }, key), { status: 200 });
-  const refused = await asked("POST", "/next", { prefix: "INV2" }, key);
+  t.match(await request("POST", "/next", { prefix: "INV" }, key), { status: 200 });
+  const refused = await request("POST", "/next", { prefix: "INV2" }, key);
   t.match(refused, { status: 403, body: { detail: "the key of shop is restricted to INV, and may not change INV2" } });
-  await asked("POST", "/keys/shop", { prefixes: [] });
-  t.match(await asked("POST", "/next", { prefix: "INV2" }, key), { status: 200 });
+  await request("POST", "/keys/shop", { prefixes: [] });
+  t.match(await request("POST", "/next", { prefix: "INV2" }, key), { status: 200 });
 });
 
-t.test("a key that is held to sequences reads no other", async (t) => {
-  const { asked, make } = await keyedEdge(t);
-  for (const prefix of ["INV", "SG"]) await asked("POST", "/next", { prefix });
+t.test("a key that is restricted to sequences reads no other", async (t) => {
+  const { asked: request, make } = await keyedEdge(t);
+  for (const prefix of ["INV", "SG"]) await request("POST", "/next", { prefix });
   const key = await make("shop", "operator", { prefixes: ["INV"] });
-  const read = (url: string) => asked("GET", url, undefined, key);
+  const read = (url: string) => request("GET", url, undefined, key);
   for (const url of [
     "/status/",
     "/config/",
@@ -161,46 +165,49 @@ t.test("a key that is held to sequences reads no other", async (t) => {
   t.same(((await read("/sequences")).body["sequences"] as readonly object[]).length, 1);
   t.same(((await read("/sequences/activity")).body["sequences"] as readonly object[]).length, 1);
   t.match(await read("/cluster"), { status: 200 });
-  await asked("POST", "/keys/shop", { prefixes: [] });
+  await request("POST", "/keys/shop", { prefixes: [] });
   t.match(await read("/status/SG"), { status: 200 });
 });
 
-t.test("a key that is held to the sequence of the older service for sites reads it without naming it", async (t) => {
-  const { asked, make } = await keyedEdge(t);
-  const invoices = await make("sites", "drawer", { prefixes: ["INVOICE"] });
-  const shop = await make("shop", "drawer", { prefixes: ["INV"] });
-  const draw = { siteId: "A", partitionId: "1", invoiceType: "B2B" };
-  t.match(await asked("POST", "/sequence/next", draw, invoices), { status: 200 });
-  for (const what of ["stats", "health", "gaps", "validate", "audit", "audit/1"]) {
-    t.match(await asked("GET", `/sequence/${what}`, undefined, invoices), { status: 200 }, what);
-    t.match(await asked("GET", `/sequence/${what}`, undefined, shop), { status: 403 }, what);
-    t.match(await asked("GET", `/sequence/${what}?prefix=INV2`, undefined, invoices), { status: 403 }, what);
-  }
-});
+t.test(
+  "a key that is restricted to the sequence of the older service for sites reads it without naming it",
+  async (t) => {
+    const { asked: request, make } = await keyedEdge(t);
+    const invoices = await make("sites", "drawer", { prefixes: ["INVOICE"] });
+    const shop = await make("shop", "drawer", { prefixes: ["INV"] });
+    const draw = { siteId: "A", partitionId: "1", invoiceType: "B2B" };
+    t.match(await request("POST", "/sequence/next", draw, invoices), { status: 200 });
+    for (const what of ["stats", "health", "gaps", "validate", "audit", "audit/1"]) {
+      t.match(await request("GET", `/sequence/${what}`, undefined, invoices), { status: 200 }, what);
+      t.match(await request("GET", `/sequence/${what}`, undefined, shop), { status: 403 }, what);
+      t.match(await request("GET", `/sequence/${what}?prefix=INV2`, undefined, invoices), { status: 403 }, what);
+    }
+  },
+);
 
-t.test("a key that is held to sites changes no numbers of others", async (t) => {
-  const { asked, make } = await keyedEdge(t);
+t.test("a key that is restricted to sites changes no numbers of others", async (t) => {
+  const { asked: request, make } = await keyedEdge(t);
   const config = { format_template: "{SITE}-{SEQ:4}", scope: "site" };
-  t.match(await asked("POST", "/config/POS", config), { status: 200 });
+  t.match(await request("POST", "/config/POS", config), { status: 200 });
   const key = await make("shop", "drawer", { sites: ["Café"] });
-  const drawn = await asked("POST", "/next", { prefix: "POS", site: "Cafe\u0301 " }, key);
+  const drawn = await request("POST", "/next", { prefix: "POS", site: "Cafe\u0301 " }, key);
   t.match(drawn, { status: 200 }, "the one that looks equal");
   const other = { prefix: "POS", site: "HQ" };
-  t.match(await asked("POST", "/next", other, key), { status: 403, body: { errors: [{ field: "site" }] } });
-  t.match(await asked("POST", "/next", { prefix: "SG" }, key), { status: 403 }, "nor of none");
-  const reserved = await asked("POST", "/reservations", { ...other, ttl_seconds: 60 });
+  t.match(await request("POST", "/next", other, key), { status: 403, body: { errors: [{ field: "site" }] } });
+  t.match(await request("POST", "/next", { prefix: "SG" }, key), { status: 403 }, "nor of none");
+  const reserved = await request("POST", "/reservations", { ...other, ttl_seconds: 60 });
   const path = `/reservations/${reserved.body["reservation_id"]}/confirm`;
-  t.match(await asked("POST", path, {}, key), { status: 403 }, "reserved by another site");
-  t.match(await asked("POST", path, {}), { status: 200 });
-  const theirs = await asked("POST", "/next", other);
+  t.match(await request("POST", path, {}, key), { status: 403 }, "reserved by another site");
+  t.match(await request("POST", path, {}), { status: 200 });
+  const theirs = await request("POST", "/next", other);
   const voided = { prefix: "POS", full_number: theirs.body["full_number"], reason: "spoilt" };
-  t.match(await asked("POST", "/void", voided, key), { status: 403 }, "drawn by another site");
-  const own = await asked("POST", "/void", { ...voided, full_number: drawn.body["full_number"] }, key);
+  t.match(await request("POST", "/void", voided, key), { status: 403 }, "drawn by another site");
+  const own = await request("POST", "/void", { ...voided, full_number: drawn.body["full_number"] }, key);
   t.match(own, { status: 200 });
 });
 
-t.test("a restriction that nobody could enforce is refused", async (t) => {
-  const { world, asked, make } = await keyedEdge(t);
+t.test("a restriction that can't be enforced is refused", async (t) => {
+  const { world, asked: request, make } = await keyedEdge(t);
   await make("boss", "administrator", { calls_per_minute: 100 });
   await make("shop", "drawer", { prefixes: ["INV"], sites: ["HQ"] });
   for (const [url, payload, field] of [
@@ -211,21 +218,21 @@ t.test("a restriction that nobody could enforce is refused", async (t) => {
     ["/keys/shop", { role: "administrator" }, "prefixes"],
     ["/keys/shop", { role: "reader" }, "sites"],
   ] as const) {
-    const answer = await asked("POST", url, payload);
+    const answer = await request("POST", url, payload);
     t.match(answer, { status: 400, body: { errors: [{ field }] } }, JSON.stringify(payload));
   }
   const free = { role: "administrator", prefixes: [], sites: [] };
-  t.match(await asked("POST", "/keys/shop", free), { status: 200 });
+  t.match(await request("POST", "/keys/shop", free), { status: 200 });
   world.level = 3;
-  t.match(await asked("POST", "/keys/boss", { prefixes: ["INV"] }), { status: 200 }, "as it was decided before");
+  t.match(await request("POST", "/keys/boss", { prefixes: ["INV"] }), { status: 200 }, "as it was decided before");
 });
 
 t.test("a restricted administrator of an earlier version is an operator for its sequences", async (t) => {
-  const { world, asked, make } = await keyedEdge(t);
+  const { world, asked: request, make } = await keyedEdge(t);
   const key = await make("boss", "administrator");
   const digest = createHash("sha256").update(key).digest("hex");
   world.level = 3;
-  await asked("POST", "/keys/boss", { prefixes: ["INV"] });
+  await request("POST", "/keys/boss", { prefixes: ["INV"] });
   const made = { name: "more", role: "administrator" };
   for (const [method, url, payload] of [
     ["GET", "/cluster/backup", undefined],
@@ -233,82 +240,82 @@ t.test("a restricted administrator of an earlier version is an operator for its 
     ["POST", "/keys", made],
   ] as const) {
     const refused = { status: 403, body: { detail: /the key of boss is restricted to .*only has the role operator/ } };
-    t.match(await asked(method, url, payload, key), refused, url);
+    t.match(await request(method, url, payload, key), refused, url);
   }
-  t.match(await asked("POST", "/config/INV", { description: "invoices" }, key), { status: 200 });
-  t.match(await asked("POST", "/config/ZETA", { description: "others" }, key), { status: 403 });
-  // By way of a node that still runs the earlier version.
+  t.match(await request("POST", "/config/INV", { description: "invoices" }, key), { status: 200 });
+  t.match(await request("POST", "/config/ZETA", { description: "others" }, key), { status: 403 });
+  // Through a node that still runs the earlier version.
   const provenance = { ...NOBODY, principal: "boss", keyId: keyIdOf(digest) };
   const more = { digest: "1".repeat(64), overlapMs: 0 };
   const late = () => world.apply({ kind: "changeKey", action: "make", ...made, ...more, provenance });
   world.level = 4;
   t.match(late(), { kind: "refused", code: "FORBIDDEN", detail: /changes nothing of the cluster itself/ });
-  t.match(await asked("POST", "/keys/boss/rotate", {}), { status: 200 });
-  t.match(await asked("DELETE", "/keys/boss"), { status: 200 });
+  t.match(await request("POST", "/keys/boss/rotate", {}), { status: 200 });
+  t.match(await request("DELETE", "/keys/boss"), { status: 200 });
 });
 
-t.test("a key may have a budget of its own, which stays when its other limits change", async (t) => {
-  const { asked, make } = await keyedEdge(t);
+t.test("a key may have its own budget, which stays when its other limits change", async (t) => {
+  const { asked: request, make } = await keyedEdge(t);
   const key = await make("batch", "drawer", { calls_per_minute: 2 });
-  t.match(await asked("POST", "/keys/batch", { prefixes: ["SG"] }), { body: { calls_per_minute: 2 } });
-  const statuses = await Promise.all(Array.from({ length: 5 }, () => asked("POST", "/next", { prefix: "SG" }, key)));
+  t.match(await request("POST", "/keys/batch", { prefixes: ["SG"] }), { body: { calls_per_minute: 2 } });
+  const statuses = await Promise.all(Array.from({ length: 5 }, () => request("POST", "/next", { prefix: "SG" }, key)));
   t.match(
     statuses.map(({ status }) => status),
     [200, 200, 429, 429, 429],
   );
   t.match(statuses[4]?.body, { code: "RATE_LIMIT_EXCEEDED", detail: /the key of batch may make 2 calls a minute/ });
-  t.match(await asked("GET", "/status/SG"), { status: 200 }, "nobody else waits");
+  t.match(await request("GET", "/status/SG"), { status: 200 }, "nobody else waits");
 });
 
 t.test("a stream of events ends with the key that it began with", async (t) => {
-  const { asked, make, app } = await keyedEdge(t);
+  const { asked: request, make, app } = await keyedEdge(t);
   const key = await make("erp", "reader");
-  await asked("POST", "/next", { prefix: "SG" });
+  await request("POST", "/next", { prefix: "SG" });
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
   const headers = { accept: "text/event-stream", "x-api-key": key };
   const response = await fetch(`${url}/api/v1/events?prefix=SG`, { headers });
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let told = "";
   while (!told.includes('"kind":"drawn"')) told += (await reader?.read())?.value ?? "";
-  await asked("DELETE", "/keys/erp");
-  t.match(await asked("POST", "/reset/SG", { new_value: 7, reason: "not for erp" }), { status: 200 });
+  await request("DELETE", "/keys/erp");
+  t.match(await request("POST", "/reset/SG", { new_value: 7, reason: "not for erp" }), { status: 200 });
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) told += part.value;
   t.notMatch(told, "reset");
 });
 
 t.test("what is not valid is told by its field", async (t) => {
-  const { asked, make } = await keyedEdge(t);
+  const { asked: request, make } = await keyedEdge(t);
   for (const [payload, field] of [
     [{ name: "anonymous", role: "reader" }, "name"],
     [{ name: "e r p", role: "reader" }, "name"],
     [{ name: "erp", role: "king" }, "role"],
     [{ name: "erp", role: "reader", prefixes: ["a b"] }, "prefixes"],
   ] as const) {
-    const { status, body } = await asked("POST", "/keys", payload);
+    const { status, body } = await request("POST", "/keys", payload);
     t.equal(status, 400);
     t.match(body.errors?.[0]?.field, field);
   }
-  t.match(await asked("POST", "/keys/nobody/rotate", {}), { status: 404, body: { detail: /nobody called nobody/ } });
+  t.match(await request("POST", "/keys/nobody/rotate", {}), { status: 404, body: { detail: /nobody called nobody/ } });
   await make("erp", "reader");
-  t.match(await asked("POST", "/keys", { name: "erp", role: "reader" }), {
+  t.match(await request("POST", "/keys", { name: "erp", role: "reader" }), {
     status: 409,
     body: { detail: /rotate it/ },
   });
 });
 
-t.test("the audit trail has who changed keys and set the clock back, for whoever asks", async (t) => {
-  const { world, asked, make } = await keyedEdge(t);
-  await asked("GET", "/next/SG");
+t.test("the audit trail shows on request who changed keys and set the clock back", async (t) => {
+  const { world, asked: request, make } = await keyedEdge(t);
+  await request("GET", "/next/SG");
   await make("erp", "drawer", { prefixes: ["SG"], generated_by: "mia" });
-  await asked("POST", "/keys/erp/rotate", {});
+  await request("POST", "/keys/erp/rotate", {});
   world.level = 2;
   world.aheadMs = 60_000;
-  await asked("POST", "/cluster/clock", { reason: "all clocks were ahead" });
+  await request("POST", "/cluster/clock", { reason: "all clocks were ahead" });
   world.level = 3;
   for (let entry = 0; entry < 100; entry++) world.apply(draw("SG", { provenance: { ...NOBODY, principal: "erp" } }));
-  await asked("POST", "/keys/erp", { new_name: "erp-emea", role: "reader" });
-  await asked("POST", "/keys/erp-emea", { role: "no role" });
-  await asked("DELETE", "/keys/erp-emea");
+  await request("POST", "/keys/erp", { new_name: "erp-emea", role: "reader" });
+  await request("POST", "/keys/erp-emea", { role: "no role" });
+  await request("DELETE", "/keys/erp-emea");
   const told = [
     { kind: "keyChanged", action: "make", name: "erp", change: { role: "drawer", prefixes: ["SG"] }, prefix: "" },
     { kind: "keyChanged", action: "rotate", name: "erp" },
@@ -321,7 +328,7 @@ t.test("the audit trail has who changed keys and set the clock back, for whoever
     { kind: "keyChanged", action: "end", name: "erp-emea" },
   ];
   const records = async (query: string) => {
-    const { status, body } = await asked("GET", query);
+    const { status, body } = await request("GET", query);
     t.equal(status, 200, JSON.stringify(body));
     return (body["records"] ?? body["events"]) as readonly Record<string, unknown>[];
   };
@@ -349,9 +356,13 @@ t.test("the audit trail has who changed keys and set the clock back, for whoever
     "/events?kind=cluster",
     "/audit/SG?kind=cluster",
   ]) {
-    t.match(await asked("GET", url, undefined, reader), { status: 403, body: { detail: /administrator's key/ } }, url);
+    t.match(
+      await request("GET", url, undefined, reader),
+      { status: 403, body: { detail: /administrator's key/ } },
+      url,
+    );
   }
-  t.match(await asked("GET", "/audit?kind=drawn", undefined, reader), { status: 200 });
+  t.match(await request("GET", "/audit?kind=drawn", undefined, reader), { status: 200 });
   const others = await records("/audit?limit=1000");
   t.equal(others.length, 101, "who does not ask sees what sequences have");
   t.same([...new Set(others.map(({ prefix }) => prefix))], ["SG"]);

@@ -69,7 +69,7 @@ async function provider(t: Test) {
   const settings = { issuer: ISSUER, audience: AUDIENCE, keysUrl, rolesClaim: "roles" };
   const timers: (() => Promise<void>)[] = [];
   const tokens = new Tokens(settings, { now: () => state.time, repeat: (work) => timers.push(work) });
-  /** What happens by itself every few minutes. */
+  /** The periodic refresh of the keys. */
   const refresh = () => Promise.all(timers.map((work) => work()));
   return { state, settings, tokens, refresh };
 }
@@ -128,7 +128,7 @@ t.test("keys that were taken back end with the next look at the provider, howeve
   t.match(await tokens.bearer(await token()), { fault: String });
 });
 
-t.test("nobody waits while known keys are looked up again", async (t) => {
+t.test("no request waits while known keys are refreshed", async (t) => {
   const { state, tokens, refresh } = await provider(t);
   t.match(await tokens.bearer(await token()), { role: "drawer" });
   state.isSilent = true;
@@ -165,13 +165,13 @@ t.test("access tokens of older Keycloak versions count, which have a nonce", asy
   });
 });
 
-t.test("an answer without end is no set of keys", async (t) => {
+t.test("an endless response isn't accepted as a key set", async (t) => {
   const { state, tokens } = await provider(t);
   state.keys = publicKeys.map((key) => ({ ...key, x5c: ["x".repeat(1_000_000)] }));
   t.match(await tokens.bearer(await token()), { fault: /keys cannot be read/ });
 });
 
-t.test("both edges take tokens, and say what is missing", async (t) => {
+t.test("REST and gRPC accept tokens, and say what is missing", async (t) => {
   const { tokens } = await provider(t);
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, tokens);
   const { app, backend } = await startTestServer(t, { access });

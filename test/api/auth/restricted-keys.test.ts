@@ -38,27 +38,27 @@ function callsAbout(prefix: string, document: Answer["body"]): readonly InjectOp
   );
 }
 
-/** ZETA has numbers that show wherever they are told, and so does the one that the key is held to. */
-async function heldEdge(t: Test, prefixes = ["INV"]) {
+/** ZETA has numbers that show wherever they are told, and so does the one that the key is restricted to. */
+async function restrictedServer(t: Test, prefixes = ["INV"]) {
   const { backend: orders, replica } = await startServices(t);
-  const edge = await keyedEdge(t, {
+  const server = await keyedEdge(t, {
     plugins: [shopRoutes({ orders, stock: stockOf(replica) })],
     demo: { kill: () => undefined },
     keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },
   });
   for (const prefix of ["INV", "ZETA"]) {
-    await edge.asked("POST", `/config/${prefix}`, { format_template: `${prefix}-{SEQ:4}` });
-    await edge.asked("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
-    await edge.asked("POST", "/next", { prefix });
+    await server.asked("POST", `/config/${prefix}`, { format_template: `${prefix}-{SEQ:4}` });
+    await server.asked("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
+    await server.asked("POST", "/next", { prefix });
   }
-  const key = await edge.make("shop", "operator", { prefixes });
-  const { body: document } = await call(edge.app, { url: "/openapi.json" });
-  const asShop = (one: InjectOptions) => edge.app.inject({ ...one, headers: { "x-api-key": key } });
-  return { ...edge, document, asShop };
+  const key = await server.make("shop", "operator", { prefixes });
+  const { body: document } = await call(server.app, { url: "/openapi.json" });
+  const asShop = (one: InjectOptions) => server.app.inject({ ...one, headers: { "x-api-key": key } });
+  return { ...server, document, asShop };
 }
 
-t.test("a key that is held to sequences learns nothing of another one by any call that there is", async (t) => {
-  const { document, asShop } = await heldEdge(t);
+t.test("a key that is restricted to sequences learns nothing of another one from any call", async (t) => {
+  const { document, asShop } = await restrictedServer(t);
   const calls = callsAbout("ZETA", document);
   t.ok(calls.length > 60, "they were found");
   for (const one of calls) {
@@ -69,7 +69,7 @@ t.test("a key that is held to sequences learns nothing of another one by any cal
 
 t.test("nor is it refused what it may do by any of them", async (t) => {
   // Calls of the older service for sites mean INVOICE where they name none.
-  const { document, asShop } = await heldEdge(t, ["INV", "INVOICE"]);
+  const { document, asShop } = await restrictedServer(t, ["INV", "INVOICE"]);
   for (const one of callsAbout("INV", document)) {
     const { body } = await asShop(one);
     t.notMatch(body, /held to INV/, `${one.method} ${String(one.url)}`);
@@ -77,7 +77,7 @@ t.test("nor is it refused what it may do by any of them", async (t) => {
 });
 
 t.test("nor whose numbers its own would be like", async (t) => {
-  const { asShop } = await heldEdge(t);
+  const { asShop } = await restrictedServer(t);
   const definition = { format_template: "ZETA-{SEQ:4}" };
   const { statusCode, body } = await asShop({ method: "POST", url: "/api/v1/config/INV", payload: definition });
   t.equal(statusCode, 409);

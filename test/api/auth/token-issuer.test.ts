@@ -42,7 +42,7 @@ t.test("a token stands for its key, for an hour and no longer than the key count
     });
   }
   t.match(await ask(basic("", key)), { status: 200 }, "no name, no doubt");
-  // As oauth4webapi has it: all but letters and digits is encoded.
+  // Like oauth4webapi, encode everything except letters and digits.
   const encoded = key.replaceAll("_", "%5F").replaceAll("-", "%2D");
   t.match(await ask(basic("%65rp", encoded)), { status: 200 }, "both halves may be encoded as in a form");
   const inBody = new URLSearchParams({ grant_type: "client_credentials", client_id: "erp", client_secret: key });
@@ -123,11 +123,11 @@ t.test("what fails is told as clients of OAuth read it, beside what all errors h
 });
 
 t.test("beside it, tokens of an identity provider count as before", async (t) => {
-  const asked: string[] = [];
+  const request: string[] = [];
   const provider = {
     areNeeded: true,
     bearer: async (token: string) => {
-      asked.push(token);
+      request.push(token);
       return { principal: "token:ada", role: "reader" } as const;
     },
   };
@@ -136,5 +136,5 @@ t.test("beside it, tokens of an identity provider count as before", async (t) =>
   t.match(await tokens.bearer(theirs), { principal: "token:ada" });
   t.match(await tokens.bearer("nothing"), { principal: "token:ada" }, "the provider says what is wrong with it");
   t.match(await tokens.bearer((await tokens.issue("0123456789abcdef")).token), { keyId: "0123456789abcdef" });
-  t.same(asked, [theirs, "nothing"]);
+  t.same(request, [theirs, "nothing"]);
 });

@@ -8,7 +8,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const url = "/api/v1/cluster/backup";
 
-t.test("a backup is streamed as it is, and is nobody's to keep", async (t) => {
+t.test("a backup is streamed unchanged, and must not be cached", async (t) => {
   const { app } = await startTestServer(t);
   const answer = await call(app, { url, headers: ADMIN });
   t.equal(answer.status, 200);
@@ -72,7 +72,7 @@ function outside() {
   return { promise, resolve };
 }
 
-/** As many chunks as are taken, and then whether they were let go of. */
+/** An endless backup that records whether it was released. */
 function endless() {
   const seen = { taken: 0 };
   const { promise: released, resolve: letGo } = outside();

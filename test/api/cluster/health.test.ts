@@ -58,12 +58,12 @@ t.test("where there are keys for monitoring, metrics and details need one, and p
   const { app } = await startTestServer(t, { monitors });
   const beside = buildMetricsApp(createMetrics().registry, undefined, monitors);
   t.teardown(() => beside.close());
-  for (const [asked, url] of [
+  for (const [request, url] of [
     [app, "/metrics"],
     [app, "/health"],
     [beside, "/metrics"],
   ] as const) {
-    const statusWith = async (headers: Record<string, string>) => (await call(asked, { url, headers })).status;
+    const statusWith = async (headers: Record<string, string>) => (await call(request, { url, headers })).status;
     t.equal(await statusWith({}), 401);
     t.equal(await statusWith({ authorization: "Bearer other-key" }), 401);
     t.equal(await statusWith({ "x-api-key": "admin-key" }), 401, "nobody may guess the API's keys here");

@@ -89,7 +89,7 @@ t.test("an id that is no member's is a 404 that names those that are", async (t)
   }
 });
 
-t.test("a wrong field is named, and nobody is asked", async (t) => {
+t.test("a wrong field is named, and the cluster isn't asked", async (t) => {
   const { app, administration } = await startTestServer(t);
   const fieldOf = ({ status, body }: Answer) => [status, body.errors?.[0]?.field];
   const post = (payload: object) => call(app, { method: "POST", url: members, headers: ADMIN, payload });

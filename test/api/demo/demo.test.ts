@@ -26,7 +26,7 @@ t.test("demonstrations tell what was drawn", async (t) => {
   t.match(await show("failover"), { code: "UNAUTHENTICATED" });
 });
 
-t.test("the leader is not killed where nobody could follow it", async (t) => {
+t.test("the leader is not killed if no node could succeed it", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t), demo });
   const { body } = await call(app, { method: "POST", url: "/api/v1/demo/failover", headers: ADMIN });
   t.match(body, { success: false, summary: /^It takes three nodes that run/ });

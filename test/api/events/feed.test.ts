@@ -36,7 +36,7 @@ t.test("a node has so many followers, and room again when one has gone", async (
   t.match((await feed.follow(query, patient, asRead).next()).value, nothing);
 });
 
-t.test("a page is held by nobody while its reader stands still", async (t) => {
+t.test("a page isn't kept in memory while its reader is stalled", async (t) => {
   const collect = garbageCollector();
   const backend = new ScriptedBackend();
   let held: WeakRef<object> | undefined;
@@ -65,7 +65,7 @@ t.test("nothing is read ahead of a reader that takes nothing", async (t) => {
   const origin = await app.listen({ host: "127.0.0.1", port: 0 });
   const request = get(`${origin}/api/v1/events`, { headers: { accept: "text/event-stream" } });
   t.teardown(() => request.destroy());
-  // An answer of which nobody reads the body.
+  // A response whose body is never read.
   const [response] = (await once(request, "response")) as [IncomingMessage];
   t.equal(response.statusCode, 200);
   for (let other = 0; other < 300; other++) await call(app, { url: "/api/v1/status/SG" });

@@ -13,13 +13,13 @@ interface Event {
   readonly prefix: string;
 }
 
-/** Without the mark of the journal. */
+/** A cursor without the journal's checksum. */
 function messageIdOf(cursor: unknown): string {
   return String(cursor).replace(/~[0-9a-f]{8}$/, "");
 }
 
-/** An edge over one node's real domain. */
-async function eventEdge(t: Test) {
+/** A server over one node's real domain. */
+async function eventServer(t: Test) {
   const world = new World();
   const backend = await domainBackend(t, world);
   const { app } = await startTestServer(t, { backend });
@@ -36,7 +36,7 @@ async function eventEdge(t: Test) {
 }
 
 t.test("events come in pages by one offset, and there is always a place to go on from", async (t) => {
-  const { app, draw, events } = await eventEdge(t);
+  const { app, draw, events } = await eventServer(t);
   t.same(await events(""), { ids: [], next: "0-0" });
   await draw("A");
   await draw("B", { site: "HQ" });
@@ -52,8 +52,8 @@ t.test("events come in pages by one offset, and there is always a place to go on
   t.match(body["events"], [{ numbers: [{ counter: 2, full_number: "A000002" }] }]);
 });
 
-t.test("who waits is answered as soon as something happens that the filters let through", async (t) => {
-  const { draw, events } = await eventEdge(t);
+t.test("a long poll returns as soon as an event matches its filters", async (t) => {
+  const { draw, events } = await eventServer(t);
   await draw("A");
   const waiting = events("after=1-0&wait_seconds=50&prefix=B");
   await draw("A");
@@ -63,7 +63,7 @@ t.test("who waits is answered as soon as something happens that the filters let 
 });
 
 t.test("what cannot be waited for is refused by the name of its field", async (t) => {
-  const { app, draw } = await eventEdge(t);
+  const { app, draw } = await eventServer(t);
   await draw("A");
   const wrong = [
     ["after", "after=x"],
@@ -102,7 +102,7 @@ async function openStream(url: string, headers: Readonly<Record<string, string>>
 }
 
 t.test("a stream goes on behind the last event that its reader saw, and ends with the node", async (t) => {
-  const { app, draw } = await eventEdge(t);
+  const { app, draw } = await eventServer(t);
   await app.listenAt("127.0.0.1", 0);
   const url = `http://127.0.0.1:${(app.server.address() as AddressInfo).port}/api/v1/events?prefix=A`;
   await draw("A");
@@ -131,13 +131,13 @@ t.test("a stream goes on behind the last event that its reader saw, and ends wit
 });
 
 t.test("a cluster that was restored takes places from before the backup, and none that it has lost", async (t) => {
-  const lost = await eventEdge(t);
+  const lost = await eventServer(t);
   await lost.draw("A");
-  const restored = await eventEdge(t);
+  const restored = await eventServer(t);
   await restored.world.install(lost.world);
   await lost.draw("A");
-  const page = async (edge: typeof lost, query = "", headers = {}) =>
-    call(edge.app, { url: `/api/v1/events?${query}`, headers });
+  const page = async (server: typeof lost, query = "", headers = {}) =>
+    call(server.app, { url: `/api/v1/events?${query}`, headers });
   const { events, next } = (await page(lost)).body as { events: { cursor: string }[]; next: string };
   t.equal(events.at(-1)?.cursor, next);
   // The new log passes the point that the reader had come to.
@@ -172,13 +172,13 @@ t.test("a browser's page is told when to come again, where programs get the 503"
 });
 
 t.test("a page follows events with a ticket in its URL, for as long as its key counts", async (t) => {
-  const { app, asked, make } = await keyedEdge(t);
+  const { app, asked: request, make } = await keyedEdge(t);
   const key = await make("shop", "reader", { prefixes: ["A"] });
-  await asked("POST", "/next", { prefix: "A" });
+  await request("POST", "/next", { prefix: "A" });
   await app.listenAt("127.0.0.1", 0);
   const origin = `http://127.0.0.1:${(app.server.address() as AddressInfo).port}/api/v1`;
   t.match(await call(app, { method: "POST", url: "/api/v1/events/ticket" }), { status: 401 });
-  const { body } = await asked("POST", "/events/ticket", undefined, key);
+  const { body } = await request("POST", "/events/ticket", undefined, key);
   t.match(body, { ticket: String, expires_in: 60 });
   t.notMatch(String(body["ticket"]), key);
   const urlOf = (query: string, ticket = String(body["ticket"])) => `${origin}/events?${query}&ticket=${ticket}`;
@@ -188,8 +188,8 @@ t.test("a page follows events with a ticket in its URL, for as long as its key c
   t.equal((await openStream(urlOf("prefix=A", "x"))).response.status, 401);
   const elsewhere = `${origin}/status/A?ticket=${body["ticket"]}`;
   t.equal((await fetch(elsewhere)).status, 401, "it is for events only");
-  await asked("DELETE", "/keys/shop");
-  await asked("POST", "/next", { prefix: "A" });
+  await request("DELETE", "/keys/shop");
+  await request("POST", "/next", { prefix: "A" });
   t.notMatch(await stream.until(/never/), /counter":2/);
   t.equal((await openStream(urlOf("prefix=A"))).response.status, 401);
   t.equal(await new EventTickets("").open(await new EventTickets("").issue({ key })), undefined, "nobody else's");

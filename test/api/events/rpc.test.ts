@@ -66,7 +66,7 @@ t.test("a stream ends with the key that it began with", async (t) => {
   await t.rejects(next, { code: "UNAUTHENTICATED" });
 });
 
-t.test("who is held to sequences reads and follows no other", async (t) => {
+t.test("a restricted key reads and follows no other sequence", async (t) => {
   const world = new World();
   const limits = { prefixes: ["A"], sites: [], callsPerMinute: 0 };
   const holder = { name: "erp", role: "reader", formerNames: [], limits };
@@ -173,7 +173,7 @@ t.test("nothing is read ahead of a caller that takes nothing", async (t) => {
   t.teardown(() => session.destroy());
   const { path } = SequentialIDServiceService.watch;
   const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" };
-  // An empty request, and nobody reads the answer.
+  // An empty request, and the response is never read.
   session.request(headers).end(Buffer.alloc(5));
   await until(() => backend.queries.length > 0);
   for (let other = 0; other < 300; other++) await responseOf((done) => client.health({}, done));

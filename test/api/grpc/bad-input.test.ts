@@ -43,19 +43,19 @@ async function refused(
 }
 
 t.test("a prefix must keep to its rule", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const prefixes = ["", ".a", "a b", "a/b", "a\tb", "a\n", "ä", "A".repeat(51), "a\u0000", "../x", "__proto__\u0007"];
   for (const prefix of prefixes) {
-    await refused(t, edge, (done) => edge.client.getNext(GetNextRequest.fromPartial({ prefix }), done), "prefix");
+    await refused(t, server, (done) => server.client.getNext(GetNextRequest.fromPartial({ prefix }), done), "prefix");
   }
   const longest = GetNextRequest.fromPartial({ prefix: "A".repeat(50) });
-  await responseOf((done) => edge.client.getNext(longest, done));
+  await responseOf((done) => server.client.getNext(longest, done));
   const odd = GetNextRequest.fromPartial({ prefix: "__proto__" });
-  await responseOf((done) => edge.client.getNext(odd, done));
+  await responseOf((done) => server.client.getNext(odd, done));
 });
 
 t.test("every text of a draw has its limit", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const cases: readonly [keyof GetNextRequest, string, string][] = [
     ["clientId", "client_id", "x".repeat(201)],
     ["correlationId", "correlation_id", "line\nbreak"],
@@ -71,23 +71,23 @@ t.test("every text of a draw has its limit", async (t) => {
   ];
   for (const [name, field, value] of cases) {
     const request = { ...GetNextRequest.fromPartial({ prefix: "SG" }), [name]: value };
-    await refused(t, edge, (done) => edge.client.getNext(request, done), field);
+    await refused(t, server, (done) => server.client.getNext(request, done), field);
   }
 });
 
 t.test("a count lies between 1 and 1 000 000", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   for (const count of [0, -1, 1_000_001, 2 ** 31 - 1, -(2 ** 31)]) {
     const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count });
-    await refused(t, edge, (done) => edge.client.getNextBatch(request, done), "count");
+    await refused(t, server, (done) => server.client.getNextBatch(request, done), "count");
   }
 });
 
 t.test("an int64 outside 0 to 2^53-1 is named before it could lose digits", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   for (const newValue of [-1n, 2n ** 53n, 2n ** 63n - 1n, -(2n ** 63n)]) {
     const request = ResetCounterRequest.fromPartial({ prefix: "SG", newValue, reason: "r" });
-    await refused(t, edge, (done) => edge.client.resetCounter(request, admin, done), "new_value");
+    await refused(t, server, (done) => server.client.resetCounter(request, admin, done), "new_value");
   }
   const config = { prefix: "SG" };
   const cases: readonly [Partial<ConfigInfo>, string][] = [
@@ -110,13 +110,13 @@ t.test("an int64 outside 0 to 2^53-1 is named before it could lose digits", asyn
   for (const [setting, field] of cases) {
     const info = ConfigInfo.fromPartial({ ...config, ...setting });
     const request = UpdateConfigRequest.fromPartial({ config: info });
-    await refused(t, edge, (done) => edge.client.updateConfig(request, admin, done), field);
+    await refused(t, server, (done) => server.client.updateConfig(request, admin, done), field);
   }
   await refused(
     t,
-    edge,
+    server,
     (done) =>
-      edge.client.updateConfig(
+      server.client.updateConfig(
         { config: undefined, clientId: "", correlationId: "", allowOverlap: false },
         admin,
         done,
@@ -126,7 +126,7 @@ t.test("an int64 outside 0 to 2^53-1 is named before it could lose digits", asyn
 });
 
 t.test("a reset needs a reason, and its scope keeps to the rules", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const base = ResetCounterRequest.fromPartial({ prefix: "SG", newValue: 1n, reason: "r" });
   const scope = { site: "", partition: "", documentType: "", period: "" };
   const cases: readonly [ResetCounterRequest, string][] = [
@@ -137,28 +137,28 @@ t.test("a reset needs a reason, and its scope keeps to the rules", async (t) => 
     [{ ...base, scope: { ...scope, period: "November" } }, "scope.period"],
   ];
   for (const [request, field] of cases) {
-    await refused(t, edge, (done) => edge.client.resetCounter(request, admin, done), field);
+    await refused(t, server, (done) => server.client.resetCounter(request, admin, done), field);
   }
 });
 
 t.test("a status query keeps to the rules", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const request = GetStatusRequest.fromPartial({ prefix: "SG", consistency: "eventual" });
-  await refused(t, edge, (done) => edge.client.getStatus(request, done), "consistency");
-  await refused(t, edge, (done) => edge.client.getConfig({ prefix: "a b" }, done), "prefix");
-  t.equal(edge.backend.queries.length, 0);
+  await refused(t, server, (done) => server.client.getStatus(request, done), "consistency");
+  await refused(t, server, (done) => server.client.getConfig({ prefix: "a b" }, done), "prefix");
+  t.equal(server.backend.queries.length, 0);
 });
 
 t.test("a request id must be visible ASCII", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const metadata = new Metadata();
   metadata.set("x-request-id", "two words");
   const request = GetNextRequest.fromPartial({ prefix: "SG" });
-  await refused(t, edge, (done) => edge.client.getNext(request, metadata, done), "x-request-id");
+  await refused(t, server, (done) => server.client.getNext(request, metadata, done), "x-request-id");
 });
 
 t.test("bytes that are no message are the caller's error, and the server goes on", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const bad: readonly [string, readonly number[]][] = [
     ["a length beyond the end", [0x0a, 0x7f, 0x41]],
     ["a truncated tag", [0xff, 0xff, 0xff]],
@@ -171,17 +171,17 @@ t.test("bytes that are no message are the caller's error, and the server goes on
     ["an unknown wire type", [0x0f]],
   ];
   for (const [name, bytes] of bad) {
-    const error = await errorOf(sendBytes(edge.raw, GET_NEXT, Uint8Array.from(bytes)));
+    const error = await errorOf(sendBytes(server.raw, GET_NEXT, Uint8Array.from(bytes)));
     t.equal(error.code, status.INVALID_ARGUMENT, `${name}: ${error.details}`);
     t.equal(detailsOf(error).reason, "VALIDATION_ERROR");
     t.match(error.details, /^the request is not a message of the expected type: /);
   }
-  t.equal(edge.backend.commands.length, 0);
-  await responseOf((done) => edge.client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done));
+  t.equal(server.backend.commands.length, 0);
+  await responseOf((done) => server.client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done));
 });
 
 t.test("random bytes never get past the decoder unchecked nor end the server", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   // A fixed linear congruential generator: the same bytes in every run.
   let seed = 12_345;
   const byte = (): number => {
@@ -190,34 +190,34 @@ t.test("random bytes never get past the decoder unchecked nor end the server", a
   };
   for (let round = 0; round < 300; round += 1) {
     const bytes = Uint8Array.from({ length: byte() % 40 }, byte);
-    const error = await errorOf(sendBytes(edge.raw, GET_NEXT, bytes));
+    const error = await errorOf(sendBytes(server.raw, GET_NEXT, bytes));
     if (error.code !== status.INVALID_ARGUMENT) t.fail(`${Buffer.from(bytes).toString("hex")}: ${error.message}`);
   }
-  t.equal(edge.backend.commands.length, 0);
+  t.equal(server.backend.commands.length, 0);
 });
 
 t.test("unknown fields are skipped, as protobuf wants it", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const known = GetNextRequest.encode(GetNextRequest.fromPartial({ prefix: "SG" })).finish();
   // Field 1000, length-delimited, three bytes.
   const bytes = Buffer.concat([known, Buffer.from([0xc2, 0x3e, 0x03, 1, 2, 3])]);
-  await responseOf(sendBytes(edge.raw, GET_NEXT, bytes));
-  t.match(edge.backend.commands, [{ prefix: "SG" }]);
+  await responseOf(sendBytes(server.raw, GET_NEXT, bytes));
+  t.match(server.backend.commands, [{ prefix: "SG" }]);
 });
 
 t.test("an RPC that does not exist is UNIMPLEMENTED", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   for (const path of ["/sequentialid.SequentialIDService/Nothing", "/no.Such/Service", "/"]) {
-    const error = await errorOf(sendBytes(edge.raw, path, new Uint8Array()));
+    const error = await errorOf(sendBytes(server.raw, path, new Uint8Array()));
     t.equal(error.code, status.UNIMPLEMENTED, error.details);
   }
 });
 
 t.test("a request beyond 1 MiB is refused by its size", async (t) => {
-  const edge = await startTestServer(t);
-  const error = await errorOf(sendBytes(edge.raw, GET_NEXT, new Uint8Array(1024 * 1024 + 1)));
+  const server = await startTestServer(t);
+  const error = await errorOf(sendBytes(server.raw, GET_NEXT, new Uint8Array(1024 * 1024 + 1)));
   t.equal(error.code, status.RESOURCE_EXHAUSTED, error.details);
-  t.equal(edge.backend.commands.length, 0);
+  t.equal(server.backend.commands.length, 0);
 });
 
 interface RawAnswer {
@@ -226,9 +226,9 @@ interface RawAnswer {
 }
 
 /** Speaks HTTP/2 by hand, for what no gRPC client sends. */
-function rawCall(edge: Edge, headers: Record<string, string>, body: Buffer): Promise<RawAnswer> {
+function rawCall(server: Edge, headers: Record<string, string>, body: Buffer): Promise<RawAnswer> {
   return new Promise((resolve, reject) => {
-    const session = connect(`http://${edge.address}`);
+    const session = connect(`http://${server.address}`);
     session.once("error", reject);
     const stream = session.request({ ":method": "POST", ":path": GET_NEXT, te: "trailers", ...headers });
     let httpStatus: number | undefined;
@@ -250,13 +250,13 @@ function rawCall(edge: Edge, headers: Record<string, string>, body: Buffer): Pro
   });
 }
 
-t.test("what is not gRPC gets an answer and harms nobody", async (t) => {
-  const edge = await startTestServer(t);
+t.test("a request that isn't gRPC gets a response and does no harm", async (t) => {
+  const server = await startTestServer(t);
   const grpc = { "content-type": "application/grpc" };
   const message = Buffer.from([0, 0, 0, 0, 4, 0x0a, 0x02, 0x53, 0x47]);
-  t.match(await rawCall(edge, { "content-type": "application/json" }, message), { httpStatus: 415 });
+  t.match(await rawCall(server, { "content-type": "application/json" }, message), { httpStatus: 415 });
   const statusOf = async (headers: Record<string, string>, body: Buffer): Promise<string | undefined> =>
-    (await rawCall(edge, headers, body)).grpcStatus;
+    (await rawCall(server, headers, body)).grpcStatus;
   t.equal(await statusOf(grpc, Buffer.alloc(0)), String(status.UNIMPLEMENTED), "no message at all");
   t.equal(await statusOf(grpc, message.subarray(0, 7)), String(status.UNIMPLEMENTED), "half a message");
   t.equal(await statusOf(grpc, Buffer.concat([message, message])), String(status.UNIMPLEMENTED), "two messages");

@@ -104,7 +104,7 @@ t.test("a connection that says nothing for long gives its place up; one that spe
   const speaking = await silentConnection(t, port);
   const answers = setInterval(() => speaking.write("."), 10);
   t.teardown(() => clearInterval(answers));
-  // As one whose peer stands still, or keeps its own half open.
+  // Like a peer that is frozen, or keeps its half open.
   const silent = await silentConnection(t, port, { allowHalfOpen: true });
   silent.write("once");
   await until(() => taken.some(({ destroyed }) => destroyed));
@@ -140,7 +140,7 @@ t.test(
   },
 );
 
-t.test("an address of a name that nobody can listen at is left out, whatever the reason", async (t) => {
+t.test("an address of a host name that can't be bound is skipped, whatever the reason", async (t) => {
   // A link-local address without its link, one of the documentation's, and one of this machine's.
   const addresses = ["fe80::1", "192.0.2.1", "127.0.0.1"];
   const { server } = await startTestServer(t, {

@@ -26,7 +26,7 @@ function keyed(key: string): Metadata {
 }
 
 t.test("what the domain refuses has its status, code, sentence and field", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const cases: readonly [RefusalCode, status][] = [
     ["VALIDATION_ERROR", status.INVALID_ARGUMENT],
     ["NOT_FOUND", status.NOT_FOUND],
@@ -37,8 +37,8 @@ t.test("what the domain refuses has its status, code, sentence and field", async
     ["NOT_EXECUTED", status.UNAVAILABLE],
   ];
   for (const [code, expected] of cases) {
-    edge.backend.result = async () => ({ kind: "refused", code, detail: "it is so — ✓", field: "documentRef" });
-    const error = await errorOf(next(edge));
+    server.backend.result = async () => ({ kind: "refused", code, detail: "it is so — ✓", field: "documentRef" });
+    const error = await errorOf(next(server));
     t.equal(error.code, expected, code);
     t.equal(error.details, "it is so — ✓");
     const details = detailsOf(error);
@@ -51,7 +51,7 @@ t.test("what the domain refuses has its status, code, sentence and field", async
 });
 
 t.test("a refusal's field has the name that the RPC's message gives it", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const cases: readonly [string, string, string][] = [
     ["template", "config.format", "newValue"],
     ["maximum", "config.max_value", "expectedVersion"],
@@ -59,63 +59,63 @@ t.test("a refusal's field has the name that the RPC's message gives it", async (
   ];
   const resetNames = ["new_value", "expected_version", "scope.period"];
   for (const [index, [configField, expected, resetField]] of cases.entries()) {
-    edge.backend.result = async ({ kind }) => {
+    server.backend.result = async ({ kind }) => {
       const field = kind === "reset" ? resetField : configField;
       return { kind: "refused", code: "PRECONDITION_FAILED", detail: "no", field };
     };
     const request = { config: { prefix: "SG" }, clientId: "", correlationId: "", allowOverlap: false };
-    const update = await errorOf((done) => edge.client.updateConfig(request, keyed("admin-key"), done));
+    const update = await errorOf((done) => server.client.updateConfig(request, keyed("admin-key"), done));
     t.equal(update.code, status.ABORTED);
     t.equal(detailsOf(update).metadata.get("field"), expected);
     const message = ResetCounterRequest.fromPartial({ prefix: "SG", reason: "r" });
-    const reset = await errorOf((done) => edge.client.resetCounter(message, keyed("admin-key"), done));
+    const reset = await errorOf((done) => server.client.resetCounter(message, keyed("admin-key"), done));
     t.equal(detailsOf(reset).metadata.get("field"), resetNames[index]);
   }
 });
 
-t.test("what could not be executed, and what nobody knows of, are told apart", async (t) => {
-  const edge = await startTestServer(t);
-  edge.backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 2500));
-  const refused = await errorOf(next(edge));
+t.test("NOT_EXECUTED and OUTCOME_UNKNOWN have different statuses", async (t) => {
+  const server = await startTestServer(t);
+  server.backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 2500));
+  const refused = await errorOf(next(server));
   t.equal(refused.code, status.UNAVAILABLE);
   t.equal(detailsOf(refused).reason, "NOT_EXECUTED");
   t.equal(detailsOf(refused).retryAfterMs, 3000);
-  edge.backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
-  const unknown = await errorOf(next(edge));
+  server.backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
+  const unknown = await errorOf(next(server));
   t.equal(unknown.code, status.DEADLINE_EXCEEDED);
   t.equal(detailsOf(unknown).reason, "OUTCOME_UNKNOWN");
-  t.same(edge.log, [], "neither is an error of this node's");
+  t.same(server.log, [], "neither is an error of this node's");
 });
 
-t.test("an error that nobody planned is logged in full and answered without details", async (t) => {
-  const edge = await startTestServer(t);
-  edge.backend.result = () => Promise.reject(new Error("secret path /var/lib"));
-  const error = await errorOf(next(edge));
+t.test("an unexpected error is logged in full and returned without details", async (t) => {
+  const server = await startTestServer(t);
+  server.backend.result = () => Promise.reject(new Error("secret path /var/lib"));
+  const error = await errorOf(next(server));
   t.equal(error.code, status.INTERNAL);
   t.equal(detailsOf(error).reason, "INTERNAL_ERROR");
   t.notMatch(error.details, /secret/);
-  t.match(edge.log, [{ rpc: "GetNext", code: "INTERNAL_ERROR", err: { message: "secret path /var/lib" } }]);
-  t.equal(edge.log[0]?.["request_id"], detailsOf(error).metadata.get("request_id"));
-  edge.backend.result = () => {
+  t.match(server.log, [{ rpc: "GetNext", code: "INTERNAL_ERROR", err: { message: "secret path /var/lib" } }]);
+  t.equal(server.log[0]?.["request_id"], detailsOf(error).metadata.get("request_id"));
+  server.backend.result = () => {
     throw new Error("thrown, not rejected");
   };
-  t.equal((await errorOf(next(edge))).code, status.INTERNAL);
+  t.equal((await errorOf(next(server))).code, status.INTERNAL);
 });
 
 t.test("a broken invariant ends the process", async (t) => {
-  const edge = await startTestServer(t);
-  edge.backend.result = () => Promise.reject(new InvariantViolation("two leaders in one term"));
-  t.equal((await errorOf(next(edge))).code, status.INTERNAL);
-  t.match(edge.violations, [{ message: "two leaders in one term" }]);
+  const server = await startTestServer(t);
+  server.backend.result = () => Promise.reject(new InvariantViolation("two leaders in one term"));
+  t.equal((await errorOf(next(server))).code, status.INTERNAL);
+  t.match(server.violations, [{ message: "two leaders in one term" }]);
 });
 
-t.test("a sentence that quotes half a surrogate pair is still answered", async (t) => {
-  const edge = await startTestServer(t);
-  edge.backend.result = async () => ({ kind: "refused", code: "CONFLICT", detail: "bad \ud800 text", field: "" });
-  const error = await errorOf(next(edge));
+t.test("an error that quotes a lone surrogate is still sent", async (t) => {
+  const server = await startTestServer(t);
+  server.backend.result = async () => ({ kind: "refused", code: "CONFLICT", detail: "bad \ud800 text", field: "" });
+  const error = await errorOf(next(server));
   t.equal(error.details, "bad \ufffd text");
-  edge.backend.result = async () => ({ kind: "refused", code: "CONFLICT", detail: "x".repeat(100_000), field: "" });
-  t.equal((await errorOf(next(edge))).details.length, 1000);
+  server.backend.result = async () => ({ kind: "refused", code: "CONFLICT", detail: "x".repeat(100_000), field: "" });
+  t.equal((await errorOf(next(server))).details.length, 1000);
 });
 
 t.test("a prefix that was never used has no status", async (t) => {
@@ -128,76 +128,76 @@ t.test("a prefix that was never used has no status", async (t) => {
 });
 
 t.test("a refusal's sentence calls the field what the RPC's message calls it", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const cases = [
     ["start", "config.initial_value"],
     ["maximum", "config.max_value"],
   ] as const;
   for (const [field, name] of cases) {
     const detail = `${field} does not fit: numbers start at 9 and end at 5`;
-    edge.backend.result = async () => ({ kind: "refused", code: "VALIDATION_ERROR", detail, field });
+    server.backend.result = async () => ({ kind: "refused", code: "VALIDATION_ERROR", detail, field });
     const request = { config: { prefix: "SG" }, clientId: "", correlationId: "", allowOverlap: false };
-    const error = await errorOf((done) => edge.client.updateConfig(request, keyed("admin-key"), done));
+    const error = await errorOf((done) => server.client.updateConfig(request, keyed("admin-key"), done));
     t.equal(error.details, `${name} does not fit: numbers start at 9 and end at 5`);
     t.equal(detailsOf(error).metadata.get("field"), name);
   }
   const detail = "newValue must be an integer from 0 to 10";
-  edge.backend.result = async () => ({ kind: "refused", code: "VALIDATION_ERROR", detail, field: "newValue" });
+  server.backend.result = async () => ({ kind: "refused", code: "VALIDATION_ERROR", detail, field: "newValue" });
   const message = ResetCounterRequest.fromPartial({ prefix: "SG", reason: "r" });
-  const reset = await errorOf((done) => edge.client.resetCounter(message, keyed("admin-key"), done));
+  const reset = await errorOf((done) => server.client.resetCounter(message, keyed("admin-key"), done));
   t.equal(reset.details, "new_value must be an integer from 0 to 10");
 });
 
 t.test("with client keys, calls need one, but health does not", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
-  const edge = await startTestServer(t, { access });
-  const missing = await errorOf(next(edge));
+  const server = await startTestServer(t, { access });
+  const missing = await errorOf(next(server));
   t.equal(missing.code, status.UNAUTHENTICATED);
   t.equal(detailsOf(missing).reason, "UNAUTHENTICATED");
-  t.equal((await errorOf(next(edge, keyed("wrong")))).code, status.UNAUTHENTICATED);
-  t.equal(edge.backend.commands.length, 0);
-  await responseOf((done) => edge.client.getNext(draw, keyed("client-key"), done));
-  await responseOf((done) => edge.client.getNext(draw, keyed("admin-key"), done));
-  const principals = edge.backend.commands.map((command) => command.provenance.principal);
+  t.equal((await errorOf(next(server, keyed("wrong")))).code, status.UNAUTHENTICATED);
+  t.equal(server.backend.commands.length, 0);
+  await responseOf((done) => server.client.getNext(draw, keyed("client-key"), done));
+  await responseOf((done) => server.client.getNext(draw, keyed("admin-key"), done));
+  const principals = server.backend.commands.map((command) => command.provenance.principal);
   t.match(principals, [/^key:/, /^key:/]);
   t.not(principals[0], principals[1]);
-  await responseOf((done) => edge.client.health({}, done));
+  await responseOf((done) => server.client.health({}, done));
 });
 
 t.test("administrators' calls need an administrator's key", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
-  const edge = await startTestServer(t, { access });
+  const server = await startTestServer(t, { access });
   const update = { config: { prefix: "SG" }, clientId: "", correlationId: "", allowOverlap: false };
   const reset = ResetCounterRequest.fromPartial({ prefix: "SG", reason: "r" });
   for (const [key, code] of [
     ["client-key", status.PERMISSION_DENIED],
     ["wrong", status.UNAUTHENTICATED],
   ] as const) {
-    t.equal((await errorOf((done) => edge.client.updateConfig(update, keyed(key), done))).code, code);
-    t.equal((await errorOf((done) => edge.client.resetCounter(reset, keyed(key), done))).code, code);
+    t.equal((await errorOf((done) => server.client.updateConfig(update, keyed(key), done))).code, code);
+    t.equal((await errorOf((done) => server.client.resetCounter(reset, keyed(key), done))).code, code);
   }
-  t.equal(edge.backend.commands.length, 0);
+  t.equal(server.backend.commands.length, 0);
 });
 
 t.test("without administrators' keys their calls are refused to all", async (t) => {
-  const edge = await startTestServer(t, { access: new ApiKeys({ clients: [], admins: [] }) });
+  const server = await startTestServer(t, { access: new ApiKeys({ clients: [], admins: [] }) });
   const reset = ResetCounterRequest.fromPartial({ prefix: "SG", reason: "r" });
-  const error = await errorOf((done) => edge.client.resetCounter(reset, keyed("anything"), done));
+  const error = await errorOf((done) => server.client.resetCounter(reset, keyed("anything"), done));
   t.equal(error.code, status.PERMISSION_DENIED);
   t.equal(detailsOf(error).reason, "FORBIDDEN");
 });
 
-t.test("a budget that is used up is answered with when to come back; health spends none", async (t) => {
+t.test("a rate-limited call learns when to retry; health checks aren't limited", async (t) => {
   const limiter = new FixedWindowLimiter({ limit: 2, windowMs: 60_000, now: () => 5000 });
-  const edge = await startTestServer(t, { limiter });
-  for (let count = 0; count < 5; count += 1) await responseOf((done) => edge.client.health({}, done));
-  await responseOf((done) => edge.client.getNext(draw, done));
-  await responseOf((done) => edge.client.getNext(draw, done));
-  const error = await errorOf(next(edge));
+  const server = await startTestServer(t, { limiter });
+  for (let count = 0; count < 5; count += 1) await responseOf((done) => server.client.health({}, done));
+  await responseOf((done) => server.client.getNext(draw, done));
+  await responseOf((done) => server.client.getNext(draw, done));
+  const error = await errorOf(next(server));
   t.equal(error.code, status.RESOURCE_EXHAUSTED);
   t.equal(detailsOf(error).reason, "RATE_LIMIT_EXCEEDED");
   t.equal(detailsOf(error).retryAfterMs, 55_000);
-  t.equal(edge.backend.commands.length, 2);
+  t.equal(server.backend.commands.length, 2);
 });
 
 async function deadlineOf(t: Test, remainingMs: number): Promise<number | undefined> {
@@ -215,28 +215,28 @@ t.test("the client's deadline shortens the proposal's, with time for the way bac
 });
 
 t.test("a client that went away leaves no error in the log", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const { promise, resolve } = gate();
-  const asked = gate();
-  edge.backend.result = async () => {
-    asked.resolve();
+  const request = gate();
+  server.backend.result = async () => {
+    request.resolve();
     await promise;
     throw new Error("too late to matter");
   };
   let cancel = (): void => {};
   const failed = errorOf((done) => {
-    const call = edge.client.getNext(draw, done);
+    const call = server.client.getNext(draw, done);
     cancel = () => call.cancel();
   });
-  await asked.promise;
+  await request.promise;
   cancel();
   t.match(await failed, { code: status.CANCELLED });
   // The server knows of the cancellation once a later call on the same connection is answered.
-  edge.backend.view = { ...edge.backend.view };
-  await responseOf((done) => edge.client.health({}, done));
+  server.backend.view = { ...server.backend.view };
+  await responseOf((done) => server.client.health({}, done));
   resolve();
-  await responseOf((done) => edge.client.health({}, done));
-  t.same(edge.log, []);
+  await responseOf((done) => server.client.health({}, done));
+  t.same(server.log, []);
 });
 
 function gate(): { readonly promise: Promise<void>; readonly resolve: () => void } {

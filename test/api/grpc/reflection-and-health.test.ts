@@ -99,7 +99,7 @@ t.test("the standard health service follows the node's readiness, for both of it
 t.test("draining lets calls under way finish, takes no new ones, and is not held up by watchers", async (t) => {
   const { client, raw, backend, server } = await startTestServer(t, { drainMs: 60_000 });
   let finish = (): void => {};
-  const asked = new Promise<void>((resolve) => {
+  const request = new Promise<void>((resolve) => {
     backend.result = () => {
       resolve();
       return new Promise((done) => {
@@ -115,7 +115,7 @@ t.test("draining lets calls under way finish, takes no new ones, and is not held
   const underWay = responseOf<{ counter: bigint }>((done) =>
     client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done),
   );
-  await asked;
+  await request;
   const draining = server.drain();
   await watchEnded;
   t.same(told, [SERVING, NOT_SERVING]);
@@ -130,14 +130,14 @@ t.test("draining lets calls under way finish, takes no new ones, and is not held
 
 t.test("draining ends at its limit where a call does not", async (t) => {
   const { client, backend, server } = await startTestServer(t, { drainMs: 1 });
-  const asked = new Promise<void>((resolve) => {
+  const request = new Promise<void>((resolve) => {
     backend.result = () => {
       resolve();
       return new Promise(() => {});
     };
   });
   const hanging = errorOf((done) => client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done));
-  await asked;
+  await request;
   await server.drain();
   server.close();
   const { code } = await hanging;

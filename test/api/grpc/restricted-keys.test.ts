@@ -76,7 +76,7 @@ async function heldCaller(t: Test) {
   return { methods, answerTo };
 }
 
-t.test("a key that is held to sequences learns nothing of another one by any RPC that there is", async (t) => {
+t.test("a key that is restricted to sequences learns nothing of another one from any RPC", async (t) => {
   const { methods, answerTo } = await heldCaller(t);
   t.ok(methods.length > 30, "they were found");
   for (const method of methods) {

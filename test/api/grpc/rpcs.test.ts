@@ -100,7 +100,7 @@ t.test("a batch of several ranges starts at the first and ends at the last", asy
   t.equal(response.ranges.length, 2);
 });
 
-t.test("above 10 000 numbers the answer holds ranges only", async (t) => {
+t.test("above 10 000 numbers the response has ranges only", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, count: 1_000_000, ranges: [{ first: 1, last: 1_000_000 }] });
   const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count: 1_000_000 });

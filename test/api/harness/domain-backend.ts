@@ -5,7 +5,7 @@ import { ScriptedBackend } from "./rest.js";
 
 const NOW = Date.UTC(2026, 10, 20, 8, 30);
 
-/** One node without a cluster: every command is an entry of its own, applied and journalled at once. */
+/** One node without a cluster: every command is its own entry, applied and journalled at once. */
 export async function domainBackend(t: Test, world = new World()): Promise<Backend> {
   world.time = NOW;
   t.teardown(() => world.state.close());

@@ -16,14 +16,14 @@ export async function keyedEdge(t: Test, options: Partial<RestOptions> = {}) {
   );
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, held);
   const { app } = await startTestServer(t, { backend, access, ...options });
-  const asked = async (method: "GET" | "POST" | "DELETE", url: string, payload?: object, key?: string) => {
+  const request = async (method: "GET" | "POST" | "DELETE", url: string, payload?: object, key?: string) => {
     const headers = key === undefined ? ADMIN : { "x-api-key": key };
     return call(app, { method, url: `/api/v1${url}`, headers, ...(payload === undefined ? {} : { payload }) });
   };
   const make = async (name: string, role: string, more: object = {}) => {
-    const { status, body } = await asked("POST", "/keys", { name, role, ...more });
+    const { status, body } = await request("POST", "/keys", { name, role, ...more });
     t.equal(status, 201, JSON.stringify(body));
     return String(body["key"]);
   };
-  return { world, backend, access, app, asked, make };
+  return { world, backend, access, app, asked: request, make };
 }

@@ -4,108 +4,46 @@ import { pino } from "pino";
 import { Registry } from "prom-client";
 import type { Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
 import type { RestApp, RestOptions } from "../../../src/api/rest/types.js";
 import { buildRestApp } from "../../../src/api/rest-app.js";
 import type { FieldError } from "../../../src/api/schema/problem.js";
 import type { InvariantViolation } from "../../../src/lib/assert.js";
 import type { Command } from "../../../src/sequence/command.js";
-import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import type { Query, QueryAnswer } from "../../../src/sequence/query.js";
+import type { Definition } from "../../../src/sequence/definition/definition.js";
 import type { CommandResult, Drawn } from "../../../src/sequence/result.js";
 import { ScriptedAdministration } from "./scripted-administration.js";
+import * as scripted from "./scripted-backend.js";
 import { ownSigner } from "./signer.js";
 
 export const ADMIN = { "x-api-key": "admin-key" } as const;
 
 export const definition: Definition = {
-  ...defaultDefinition("SG", Date.UTC(2026, 0, 1)),
-  template: "%s%06d",
+  ...scripted.definition,
   version: 7,
-  explicit: true,
-  hasChosenZone: true,
+  createdAt: Date.UTC(2026, 0, 1),
   updatedAt: Date.UTC(2026, 1, 1),
 };
 
-export const drawn: Drawn = {
-  kind: "drawn",
-  prefix: "SG",
-  definition,
-  period: "",
-  epoch: 0,
-  date: { year: 2026, month: 11, day: 20 },
-  scope: { site: "", partition: "", documentType: "" },
-  ranges: [{ first: 1, last: 1 }],
-  count: 1,
-  time: Date.UTC(2026, 10, 20, 8, 30),
-  messageId: "17-0",
-  replayed: false,
-  created: false,
-};
+export const drawn: Drawn = { ...scripted.drawn, definition };
 
-/** Remembers what it was asked and says what the test wants; draws count from 1 unless told otherwise. */
-export class ScriptedBackend implements Backend {
-  readonly commands: Command[] = [];
-  /** Of each of them, as its edge asked; undefined: the default. */
-  readonly deadlinesMs: (number | undefined)[] = [];
-  readonly queries: { readonly query: Query; readonly consistency: Consistency }[] = [];
+/** A scripted backend whose draws count from 1, unless the test sets `result`. */
+export class ScriptedBackend extends scripted.ScriptedBackend {
   #counter = 0;
-  result: (command: Command) => Promise<CommandResult> = async (command) => this.#draw(command);
-  answer: (query: Query) => Promise<QueryAnswer> = async () => ({ kind: "absent" });
-  view: ClusterView = {
-    clusterId: "cluster-1",
-    nodeId: 2,
-    leaderId: 3,
-    term: 4,
-    level: 2,
-    commitIndex: 50,
-    appliedIndex: 49,
-    logEntries: 30,
-    logBytes: 3000,
-    nodes: [],
-    healthy: true,
-    ready: true,
-    reason: "",
-    timeAheadMs: 0,
-    warning: "",
-    timeZone: "",
-    lastBackup: undefined,
+  override result = async (command: Command): Promise<CommandResult> => {
+    if (command.kind !== "draw") throw new Error(`no script for ${command.kind}`);
+    const { prefix, count } = command;
+    const ranges = [{ first: this.#counter + 1, last: this.#counter + count }];
+    this.#counter += count;
+    return { ...drawn, prefix, definition: { ...definition, prefix }, ranges, count };
   };
 
-  propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
-    this.commands.push(command);
-    this.deadlinesMs.push(options?.deadlineMs);
-    return this.result(command);
-  }
-
-  async query(query: Query, consistency: Consistency): Promise<QueryResult> {
-    this.queries.push({ query, consistency });
-    // A definition is held against the others beside what a test is about.
-    const answer: QueryAnswer =
-      query.kind === "sharedNumbers" ? { kind: query.kind, shared: [] } : await this.answer(query);
-    return { answer, servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 1, clusterHealthy: true };
-  }
-
-  cluster(): ClusterView {
-    return this.view;
-  }
-
-  #draw(command: Command): Drawn {
-    if (command.kind !== "draw") throw new Error(`no script for ${command.kind}`);
-    const first = this.#counter + 1;
-    this.#counter += command.count;
-    const ranges = [{ first, last: this.#counter }];
-    return {
-      ...drawn,
-      prefix: command.prefix,
-      definition: { ...definition, prefix: command.prefix },
-      ranges,
-      count: command.count,
-    };
+  /** The deadline of each proposal; undefined: the default. */
+  get deadlinesMs(): (number | undefined)[] {
+    return this.proposeOptions.map((options) => options?.deadlineMs);
   }
 }
 
-export interface RestEdge {
+export interface TestServer {
   readonly app: RestApp;
   readonly backend: ScriptedBackend;
   readonly administration: ScriptedAdministration;
@@ -115,7 +53,7 @@ export interface RestEdge {
 }
 
 /** The real app over a scripted backend; closed with the test. */
-export async function startTestServer(t: Test, options: Partial<RestOptions> = {}): Promise<RestEdge> {
+export async function startTestServer(t: Test, options: Partial<RestOptions> = {}): Promise<TestServer> {
   const backend = new ScriptedBackend();
   const administration = new ScriptedAdministration();
   const log: Record<string, unknown>[] = [];

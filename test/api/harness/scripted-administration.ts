@@ -1,6 +1,6 @@
 import type { Administration, MembershipChange, MembershipOutcome } from "../../../src/api/backend.js";
 
-/** Remembers what it was asked and says what the test wants. */
+/** Records its calls, and returns what the test has scripted. */
 export class ScriptedAdministration implements Administration {
   readonly changes: MembershipChange[] = [];
   readonly deadlinesMs: (number | undefined)[] = [];

@@ -51,7 +51,7 @@ export const statusAnswer: StatusAnswer = {
   reserved: 0,
 };
 
-/** A backend that remembers what it was asked and says what the test wants. */
+/** A backend that records its calls, and returns what the test has scripted. */
 export class ScriptedBackend implements Backend {
   readonly commands: Command[] = [];
   readonly proposeOptions: (ProposeOptions | undefined)[] = [];
@@ -86,7 +86,7 @@ export class ScriptedBackend implements Backend {
 
   async query(query: Query, consistency: Consistency): Promise<QueryResult> {
     this.queries.push({ query, consistency });
-    // A definition is held against the others beside what a test is about.
+    // The overlap check runs for every definition, whatever the test scripts.
     const answer: QueryAnswer =
       query.kind === "sharedNumbers" ? { kind: query.kind, shared: [] } : await this.answer(query);
     return { answer, servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 1, clusterHealthy: true };

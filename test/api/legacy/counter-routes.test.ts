@@ -5,8 +5,8 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 /** What programs written for the counter service before Folio send, and what they read. */
 
-/** An edge over the real domain, and the commands that reached it: what the trail keeps of a call. */
-async function journallingEdge(t: Test) {
+/** A server over the real domain, and the commands that reached it: what the trail keeps of a call. */
+async function journallingServer(t: Test) {
   const backend = await domainBackend(t);
   const commands: Command[] = [];
   const propose: typeof backend.propose = (command) => {
@@ -18,7 +18,7 @@ async function journallingEdge(t: Test) {
 }
 
 t.test("a definition is made and changed in the name of admin_user", async (t) => {
-  const { app, commands } = await journallingEdge(t);
+  const { app, commands } = await journallingServer(t);
   const configure = (payload: object) =>
     call(app, { method: "POST", url: "/api/v1/config/SG", headers: ADMIN, payload: { admin_user: "ada", ...payload } });
   const missing = await configure({ padding_length: 4, create_if_not_exists: false });
@@ -33,7 +33,7 @@ t.test("a definition is made and changed in the name of admin_user", async (t) =
 });
 
 t.test("a reset is journalled in the name of admin_user", async (t) => {
-  const { app, commands } = await journallingEdge(t);
+  const { app, commands } = await journallingServer(t);
   await call(app, { url: "/api/v1/next/SG?client_id=erp&generated_by=bob" });
   const reset = (payload: object) =>
     call(app, {
@@ -59,7 +59,7 @@ t.test("a status tells the health of what the older service was made of", async 
 });
 
 t.test("/sequences/:prefix defines, reads and deletes what /config/:prefix shows", async (t) => {
-  const { app } = await journallingEdge(t);
+  const { app } = await journallingServer(t);
   const url = "/api/v1/sequences/SG";
   const define = (headers: object) =>
     call(app, { method: "POST", url, headers: { ...ADMIN, ...headers }, payload: { step: 5 } });
@@ -76,7 +76,7 @@ t.test("/sequences/:prefix defines, reads and deletes what /config/:prefix shows
 });
 
 t.test("OpenAPI marks older paths and fields as deprecated, and not those that replace them", async (t) => {
-  const { app } = await journallingEdge(t);
+  const { app } = await journallingServer(t);
   const marked = new Set<string>();
   JSON.parse((await call(app, { url: "/openapi.json" })).text, (name, value) => {
     if (value?.deprecated === true) marked.add(value.operationId ?? name);

@@ -6,7 +6,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { type Callback, errorOf, responseOf, startTestServer } from "../harness/grpc.js";
 
 /** Callers of sequential_id.SequentialIDService, over the real domain. */
-async function olderEdge(t: Test) {
+async function olderServer(t: Test) {
   const backend = await domainBackend(t);
   const commands: Command[] = [];
   const propose: typeof backend.propose = (command) => {
@@ -24,7 +24,7 @@ admin.set("x-api-key", "admin-key");
 const DRAWN_AT = BigInt(Date.UTC(2026, 10, 20, 8, 30) / 1000);
 
 t.test("numbers are drawn, singly and as a list", async (t) => {
-  const { client, commands } = await olderEdge(t);
+  const { client, commands } = await olderServer(t);
   const request = wire.GetNextRequest.fromPartial({ prefix: "SG", clientId: "erp", generatedBy: "ada" });
   const next = await responseOf<wire.GetNextResponse>((done) => client.getNext(request, done));
   t.same(next, { fullNumber: "SG000001", counter: 1n, prefix: "SG", messageId: "1-0", generatedAt: DRAWN_AT });
@@ -49,7 +49,7 @@ t.test("numbers are drawn, singly and as a list", async (t) => {
 });
 
 t.test("a counter is moved in the name of admin_user", async (t) => {
-  const { client, commands } = await olderEdge(t);
+  const { client, commands } = await olderServer(t);
   await responseOf((done) => client.getNext(wire.GetNextRequest.fromPartial({ prefix: "SG" }), done));
   const request = { prefix: "SG", setTo: 50n, reason: "audit", adminUser: "ada", force: false };
   const reset = await responseOf<wire.ResetCounterResponse>((done) => client.resetCounter(request, admin, done));
@@ -62,7 +62,7 @@ t.test("a counter is moved in the name of admin_user", async (t) => {
 });
 
 t.test("a definition is made where that is wanted, and changed by what is given", async (t) => {
-  const { client, commands } = await olderEdge(t);
+  const { client, commands } = await olderServer(t);
   const update = (change: Partial<wire.UpdateConfigRequest>) => (done: Callback<wire.UpdateConfigResponse>) =>
     client.updateConfig(
       wire.UpdateConfigRequest.fromPartial({ prefix: "PO", adminUser: "ada", ...change }),
@@ -85,7 +85,7 @@ t.test("a definition is made where that is wanted, and changed by what is given"
 });
 
 t.test("what is wrong is named as its callers write it, and needs the same keys as ever", async (t) => {
-  const { client, commands } = await olderEdge(t);
+  const { client, commands } = await olderServer(t);
   const config = (change: object) => wire.UpdateConfigRequest.fromPartial({ prefix: "SG", ...change });
   const many = (count: number) => wire.GetNextBatchRequest.fromPartial({ prefix: "SG", count });
   const reset = { prefix: "SG", setTo: 1n, reason: "audit", adminUser: "", force: false };
@@ -105,7 +105,7 @@ t.test("what is wrong is named as its callers write it, and needs the same keys 
 });
 
 t.test("health is that of the node", async (t) => {
-  const { client } = await olderEdge(t);
+  const { client } = await olderServer(t);
   const { SERVING, SERVICE_UNKNOWN } = wire.HealthCheckResponse_ServingStatus;
   const check = (service: string) =>
     responseOf<wire.HealthCheckResponse>((done) => client.healthCheck({ service }, done));

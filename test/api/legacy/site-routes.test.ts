@@ -5,7 +5,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const A = "siteId=site-1&partitionId=partition-a&invoiceType=on-cycle";
 
-async function edgeOf(t: Test, options: Parameters<typeof startTestServer>[1] = {}) {
+async function startServer(t: Test, options: Parameters<typeof startTestServer>[1] = {}) {
   const world = new World();
   const backend = await domainBackend(t, world);
   const { app, log } = await startTestServer(t, { backend, ...options });
@@ -16,8 +16,8 @@ async function edgeOf(t: Test, options: Parameters<typeof startTestServer>[1] = 
 }
 
 t.test("the dashboard script of the older service finds what it reads", async (t) => {
-  const { get, post } = await edgeOf(t, { demo: { kill: () => undefined } });
-  // As it begins: nobody has drawn yet.
+  const { get, post } = await startServer(t, { demo: { kill: () => undefined } });
+  // A server on which nothing has been drawn yet.
   t.match((await get("/stats")).body, { currentCounter: 0, totalGenerated: 0, availableGaps: 0, averageLatencyMs: 0 });
   t.match((await get("/health")).body, { healthy: true, status: "UP", currentCounter: 0 });
   const next = await get(`/next?${A}`);
@@ -50,9 +50,9 @@ t.test("the dashboard script of the older service finds what it reads", async (t
 });
 
 t.test("a released number is drawn first, as its README has it", async (t) => {
-  const { get, post } = await edgeOf(t);
-  const asked = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle", metadata: { any: 1 } };
-  t.match((await post("/next", { ...asked, count: 3, requestId: "r-1" })).body, {
+  const { get, post } = await startServer(t);
+  const request = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle", metadata: { any: 1 } };
+  t.match((await post("/next", { ...request, count: 3, requestId: "r-1" })).body, {
     sequenceNumbers: [1, 2, 3],
     requestId: "r-1",
   });
@@ -60,7 +60,7 @@ t.test("a released number is drawn first, as its README has it", async (t) => {
   t.match((await post("/release", release)).body, { success: true, sequenceNumber: 2, message: /./, timestamp: /./ });
   t.match((await get("/gaps")).body, { gaps: [2], count: 1, nextGap: 2 });
   t.match((await get("/validate")).body, { valid: false, gaps: [2], duplicates: [] });
-  t.match((await post("/next", asked)).body, { sequenceNumbers: [2], gapFilled: true, globalCounter: 3 });
+  t.match((await post("/next", request)).body, { sequenceNumbers: [2], gapFilled: true, globalCounter: 3 });
   const released = { operationType: "RELEASE", siteId: "site-1", partitionId: "partition-a" };
   t.match((await get("/audit?limit=2")).body, [{ operationType: "RECOVER" }, released]);
   t.match((await get("/audit/2")).body, [
@@ -72,7 +72,7 @@ t.test("a released number is drawn first, as its README has it", async (t) => {
 });
 
 t.test("a release frees a number only for the site that holds it now, and a repeat changes nothing", async (t) => {
-  const { world, get, post } = await edgeOf(t);
+  const { world, get, post } = await startServer(t);
   const at = (siteId: string) => ({ siteId, partitionId: "partition-a", invoiceType: "on-cycle" });
   const drawFor = async (siteId: string) => (await post("/next", at(siteId))).body["sequenceNumbers"];
   const release = (siteId: string, sequenceNumber = 2) =>
@@ -106,7 +106,7 @@ t.test("a release frees a number only for the site that holds it now, and a repe
 t.test(
   "a key makes a draw and a release safe to repeat, also where the site has drawn the same number again",
   async (t) => {
-    const { post } = await edgeOf(t);
+    const { post } = await startServer(t);
     const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
     const release = { ...at, sequenceNumber: 1, reason: "suppressed-bill" };
     const under = (key: string) => ({ "idempotency-key": key });
@@ -132,7 +132,7 @@ t.test(
 const SUPPRESSED = "siteId=site-2&partitionId=partition-b&invoiceType=suppressed";
 
 t.test("a suppressed number releases itself after half an hour, or when its sequence says", async (t) => {
-  const { world, get } = await edgeOf(t);
+  const { world, get } = await startServer(t);
   t.match((await get(`/next?${SUPPRESSED}`)).body, { success: true, sequenceNumbers: [1] });
   t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [2] });
   world.time += 30 * 60_000;
@@ -150,7 +150,7 @@ t.test("a suppressed number releases itself after half an hour, or when its sequ
 });
 
 t.test("a sequence may count by site, by partition or by type, and each call finds its counter", async (t) => {
-  const { world, get, post } = await edgeOf(t);
+  const { world, get, post } = await startServer(t);
   const places = {
     site: ["{SITE}", "siteId", "site-1", "site-2"],
     partition: ["{PARTITION}", "partitionId", "a", "b"],
@@ -159,10 +159,10 @@ t.test("a sequence may count by site, by partition or by type, and each call fin
   for (const [scope, [token, field, one, other]] of Object.entries(places)) {
     const prefix = `BY.${scope}`;
     world.configured(prefix, { template: `${token}-{SEQ:4}`, scope, gapPolicy: "reuse" });
-    const asked = { prefix, siteId: "s", partitionId: "p", invoiceType: "t", reason: "suppressed-bill" };
-    t.match((await post("/next", { ...asked, [field]: one, count: 3 })).body, { sequenceNumbers: [1, 2, 3] });
-    t.match((await post("/next", { ...asked, [field]: other, count: 2 })).body, { sequenceNumbers: [1, 2] });
-    const released = await post("/release", { ...asked, [field]: other, sequenceNumber: 2 });
+    const request = { prefix, siteId: "s", partitionId: "p", invoiceType: "t", reason: "suppressed-bill" };
+    t.match((await post("/next", { ...request, [field]: one, count: 3 })).body, { sequenceNumbers: [1, 2, 3] });
+    t.match((await post("/next", { ...request, [field]: other, count: 2 })).body, { sequenceNumbers: [1, 2] });
+    const released = await post("/release", { ...request, [field]: other, sequenceNumber: 2 });
     t.match(released.body, { success: true }, scope);
     const inOther = `?prefix=${prefix}&${field}=${other}`;
     const inOne = `?prefix=${prefix}&${field}=${one}`;
@@ -177,12 +177,12 @@ t.test("a sequence may count by site, by partition or by type, and each call fin
     t.same(await operations(inOther), ["RELEASE", "GENERATE"]);
     t.equal((await operations(`?prefix=${prefix}`)).length, 3, "of each counter");
     t.match((await post(`/reset?prefix=${prefix}`, undefined, ADMIN)).body, { success: true });
-    t.match((await post("/next", { ...asked, [field]: other })).body, { sequenceNumbers: [1] });
+    t.match((await post("/next", { ...request, [field]: other })).body, { sequenceNumbers: [1] });
   }
 });
 
 t.test("a field that was meant otherwise is refused with its name, any other passes and is logged once", async (t) => {
-  const { log, get, post } = await edgeOf(t);
+  const { log, get, post } = await startServer(t);
   const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
   const refused = (message: RegExp) => ({ status: 400, body: { status: 400, message } });
   t.match(await get(`/next?${A}&site=HQ`), refused(/did you mean siteId/));
@@ -206,14 +206,14 @@ t.test("a field that was meant otherwise is refused with its name, any other pas
 });
 
 t.test("a request's id is no key: callers that always send the same one get numbers of their own", async (t) => {
-  const { post } = await edgeOf(t);
+  const { post } = await startServer(t);
   const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle", requestId: "till" };
   t.match((await post("/next", at)).body, { sequenceNumbers: [1], replayed: false, requestId: "till" });
   t.match((await post("/next", at)).body, { sequenceNumbers: [2], replayed: false });
 });
 
 t.test("the statistics have real figures", async (t) => {
-  const { world, get, post } = await edgeOf(t);
+  const { world, get, post } = await startServer(t);
   world.time = Date.now() - 90_000;
   const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
   const release = (sequenceNumber: number) => post("/release", { ...at, sequenceNumber, reason: "suppressed-bill" });
@@ -232,7 +232,7 @@ t.test("the statistics have real figures", async (t) => {
 });
 
 t.test("without an operator's key only the sequence of the demonstrations begins anew", async (t) => {
-  const { get, post } = await edgeOf(t, { demo: { kill: () => undefined } });
+  const { get, post } = await startServer(t, { demo: { kill: () => undefined } });
   for (let draws = 0; draws < 3; draws++) await get(`/next?${A}&prefix=INV`);
   for (const query of ["?prefix=INV", "?prefix=INV&prefix=INVOICE", "?prefix=invoice"]) {
     t.match(await post(`/reset${query}`), { status: 401 }, query);
@@ -242,8 +242,8 @@ t.test("without an operator's key only the sequence of the demonstrations begins
   t.match(await post("/reset?prefix=INV", undefined, ADMIN), { status: 200, body: { success: true } });
 });
 
-t.test("no draw founds a sequence where all have to be defined", async (t) => {
-  const { world, get } = await edgeOf(t);
+t.test("no draw creates a sequence if sequences must be defined first", async (t) => {
+  const { world, get } = await startServer(t);
   world.apply(seed({ autoCreate: false }));
   const refused = { status: 400, body: { success: false, error: /there is no sequence INVOICE/ } };
   t.match(await get(`/next?${A}`), refused);
@@ -253,7 +253,7 @@ t.test("no draw founds a sequence where all have to be defined", async (t) => {
 });
 
 t.test("what is wrong is told in the shape of the older service", async (t) => {
-  const { get, post } = await edgeOf(t);
+  const { get, post } = await startServer(t);
   const missing = await get("/next?siteId=site-1");
   t.match(missing, { status: 400, body: { status: 400, error: "Bad Request", path: "/api/v1/sequence/next" } });
   t.match(await get(`/next?${A}&count=101`), { status: 400, body: { message: /^count must be/ } });

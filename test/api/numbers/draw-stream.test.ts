@@ -22,7 +22,7 @@ function send(stream: Stream, ...draws: ReturnType<typeof drawOf>[]): void {
   stream.write(StreamNextRequest.fromPartial({ draws }));
 }
 
-/** What comes up to the end, and how it ends. */
+/** Collects a stream's responses and its final status. */
 function outcomeOf(stream: Stream) {
   const answers: StreamedAnswer[] = [];
   stream.on("data", (message: StreamNextResponse) => answers.push(...message.answers));
@@ -43,9 +43,9 @@ async function answersOf({ client }: Edge, draws: ReturnType<typeof drawOf>[]) {
 }
 
 /** A backend whose draws wait until the test answers them. */
-function held(edge: Edge) {
+function held(server: Edge) {
   const answer: (() => void)[] = [];
-  edge.backend.result = () => new Promise<CommandResult>((resolve) => answer.push(() => resolve(drawn)));
+  server.backend.result = () => new Promise<CommandResult>((resolve) => answer.push(() => resolve(drawn)));
   return answer;
 }
 
@@ -53,28 +53,28 @@ const until = async (holds: () => boolean): Promise<void> => {
   while (!holds()) await new Promise((resolve) => setImmediate(resolve));
 };
 
-t.test("each draw is answered as a GetNext, under the name that its caller gave it", async (t) => {
-  const edge = await startTestServer(t);
-  const { answers, code } = await answersOf(edge, [drawOf("a"), drawOf("b", "SG", { timeoutMs: 5000n })]);
+t.test("each draw gets a GetNext response under its request id", async (t) => {
+  const server = await startTestServer(t);
+  const { answers, code } = await answersOf(server, [drawOf("a"), drawOf("b", "SG", { timeoutMs: 5000n })]);
   t.equal(code, status.OK);
   t.match(answers, [
     { requestId: "a", number: { fullNumber: "SG000001", counter: 1n, messageId: "17-0" }, failure: undefined },
     { requestId: "b", number: { fullNumber: "SG000001" } },
   ]);
-  t.match(edge.backend.commands, [{ provenance: { requestId: "a" } }, { provenance: { requestId: "b" } }]);
-  const [unlimited, limited] = edge.backend.proposeOptions;
+  t.match(server.backend.commands, [{ provenance: { requestId: "a" } }, { provenance: { requestId: "b" } }]);
+  const [unlimited, limited] = server.backend.proposeOptions;
   t.equal(unlimited, undefined);
   t.ok((limited?.deadlineMs ?? 0) > 3000 && (limited?.deadlineMs ?? 0) < 5000, "time for the way back is kept");
 });
 
 t.test("a draw that waits holds up no other", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   let answerSlow: (result: CommandResult) => void = () => undefined;
   const slow = new Promise<CommandResult>((resolve) => {
     answerSlow = resolve;
   });
-  edge.backend.result = (command: Command) => ("prefix" in command && command.prefix === "SLOW" ? slow : drawnNow());
-  const stream = edge.client.streamNext();
+  server.backend.result = (command: Command) => ("prefix" in command && command.prefix === "SLOW" ? slow : drawnNow());
+  const stream = server.client.streamNext();
   send(stream, drawOf("slow", "SLOW"), drawOf("fast"));
   const [first] = (await once(stream, "data")) as [StreamNextResponse];
   t.match(first.answers, [{ requestId: "fast" }]);
@@ -89,12 +89,12 @@ async function drawnNow(): Promise<CommandResult> {
 }
 
 t.test("what is wrong with one draw is told to its caller only", async (t) => {
-  const edge = await startTestServer(t);
-  edge.backend.result = async (command) => {
+  const server = await startTestServer(t);
+  server.backend.result = async (command) => {
     if ("prefix" in command && command.prefix === "LATE") throw new OperatingFailure("NOT_EXECUTED", "no leader", 2000);
     return drawn;
   };
-  const { answers, code } = await answersOf(edge, [
+  const { answers, code } = await answersOf(server, [
     drawOf("good"),
     drawOf("prefix", "."),
     drawOf("two words"),
@@ -114,39 +114,42 @@ t.test("what is wrong with one draw is told to its caller only", async (t) => {
   t.match(told.get("late"), { status: status.UNAVAILABLE, code: "NOT_EXECUTED", retryAfterSeconds: 2 });
 });
 
-t.test("a node that shuts down answers what it took, and takes no more", async (t) => {
-  const edge = await startTestServer(t);
-  const waiting = held(edge);
-  const stream = edge.client.streamNext();
+t.test("a node that shuts down finishes the draws that it has read, and reads no more", async (t) => {
+  const server = await startTestServer(t);
+  const waiting = held(server);
+  const stream = server.client.streamNext();
   const outcome = outcomeOf(stream);
   send(stream, drawOf("taken"));
   await until(() => waiting.length === 1);
-  const drained = edge.server.drain();
+  const drained = server.server.drain();
   send(stream, drawOf("late"));
   waiting[0]?.();
   t.match(await outcome, { code: status.UNAVAILABLE, reason: "NOT_EXECUTED", answers: [{ requestId: "taken" }] });
   await drained;
-  t.equal(edge.backend.commands.length, 1);
+  t.equal(server.backend.commands.length, 1);
 });
 
-t.test("a node that sends its callers away answers what it took, and ends the stream in good order", async (t) => {
-  const edge = await startTestServer(t);
-  const waiting = held(edge);
-  const stream = edge.client.streamNext();
-  const outcome = outcomeOf(stream);
-  send(stream, drawOf("taken"));
-  await until(() => waiting.length === 1);
-  edge.server.sendAway();
-  send(stream, drawOf("late"));
-  waiting[0]?.();
-  t.match(await outcome, { code: status.OK, answers: [{ requestId: "taken" }] });
-  t.equal(edge.backend.commands.length, 1);
-});
+t.test(
+  "a node that sends its clients away finishes the draws that it has read, and ends the stream cleanly",
+  async (t) => {
+    const server = await startTestServer(t);
+    const waiting = held(server);
+    const stream = server.client.streamNext();
+    const outcome = outcomeOf(stream);
+    send(stream, drawOf("taken"));
+    await until(() => waiting.length === 1);
+    server.server.sendAway();
+    send(stream, drawOf("late"));
+    waiting[0]?.();
+    t.match(await outcome, { code: status.OK, answers: [{ requestId: "taken" }] });
+    t.equal(server.backend.commands.length, 1);
+  },
+);
 
 t.test("only so many draws are under way on a stream", async (t) => {
-  const edge = await startTestServer(t);
-  const waiting = held(edge);
-  const stream = edge.client.streamNext();
+  const server = await startTestServer(t);
+  const waiting = held(server);
+  const stream = server.client.streamNext();
   const outcome = outcomeOf(stream);
   for (let message = 0; message < 30; message++) {
     send(stream, ...Array.from({ length: 1000 }, (_, place) => drawOf(`${message}-${place}`)));
@@ -155,7 +158,7 @@ t.test("only so many draws are under way on a stream", async (t) => {
   await until(() => waiting.length >= 4096);
   await new Promise((resolve) => setTimeout(resolve, 50));
   t.equal(waiting.length, 5000, "the message that reached the limit was the last one");
-  edge.backend.result = drawnNow;
+  server.backend.result = drawnNow;
   for (const answer of waiting) answer();
   const { answers, code } = await outcome;
   t.equal(code, status.OK);
@@ -165,11 +168,11 @@ t.test("only so many draws are under way on a stream", async (t) => {
 t.test("a key is needed where a GetNext needs one, and each draw spends from its budget", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: [] });
   const limiter = new FixedWindowLimiter({ limit: 2, windowMs: 60_000, now: () => 0 });
-  const edge = await startTestServer(t, { access, limiter });
-  t.match(await answersOf(edge, [drawOf("a")]), { code: status.UNAUTHENTICATED, answers: [] });
+  const server = await startTestServer(t, { access, limiter });
+  t.match(await answersOf(server, [drawOf("a")]), { code: status.UNAUTHENTICATED, answers: [] });
   const metadata = new Metadata();
   metadata.set("x-api-key", "client-key");
-  const stream = edge.client.streamNext(metadata);
+  const stream = server.client.streamNext(metadata);
   const outcome = outcomeOf(stream);
   send(stream, drawOf("a"), drawOf("b"), drawOf("c"));
   stream.end();
@@ -179,16 +182,16 @@ t.test("a key is needed where a GetNext needs one, and each draw spends from its
 });
 
 t.test("a message that is none, or holds too much, ends the stream", async (t) => {
-  const edge = await startTestServer(t);
+  const server = await startTestServer(t);
   const many = Array.from({ length: 1001 }, (_, place) => drawOf(String(place)));
-  t.match(await answersOf(edge, many), { code: status.INVALID_ARGUMENT, answers: [] });
+  t.match(await answersOf(server, many), { code: status.INVALID_ARGUMENT, answers: [] });
   // A draw of five bytes whose request has a zero tag before another request's prefix.
   const hidden = Buffer.from([0x0a, 0x07, 0x12, 0x05, 0x00, 0x0a, 0x02, 0x53, 0x47]);
   const same = (bytes: Buffer): Buffer => bytes;
-  const stream = edge.raw.makeBidiStreamRequest("/sequentialid.SequentialIDService/StreamNext", same, same);
+  const stream = server.raw.makeBidiStreamRequest("/sequentialid.SequentialIDService/StreamNext", same, same);
   stream.resume();
   stream.write(hidden);
   const code = await new Promise((resolve) => stream.once("error", (error: ServiceError) => resolve(error.code)));
   t.equal(code, status.INVALID_ARGUMENT);
-  t.equal(edge.backend.commands.length, 0);
+  t.equal(server.backend.commands.length, 0);
 });

@@ -2,7 +2,7 @@ import t from "tap";
 import type { Draw } from "../../../src/sequence/command.js";
 import { call, definition, drawn, startTestServer } from "../harness/rest.js";
 
-t.test("POST /next draws one number and answers all that the contract says", async (t) => {
+t.test("POST /next draws one number and returns every documented field", async (t) => {
   const { app, backend } = await startTestServer(t);
   const answer = await call(app, {
     method: "POST",
@@ -100,7 +100,7 @@ t.test("POST /batch and /batch/:prefix draw many numbers as one command", async 
   ]);
 });
 
-t.test("a batch expands up to 10 000 numbers and answers ranges above that", async (t) => {
+t.test("a batch expands up to 10 000 numbers and returns ranges above that", async (t) => {
   const { app } = await startTestServer(t);
   const full = await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 10_000 } });
   t.equal(full.status, 200);

@@ -28,8 +28,8 @@ interface Outcome {
 
 interface Surface {
   /** The same text for the same request. */
-  readonly what: (asked: Asked) => string;
-  readonly ask: (asked: Asked, key: string) => Promise<Outcome>;
+  readonly what: (request: Asked) => string;
+  readonly ask: (request: Asked, key: string) => Promise<Outcome>;
 }
 
 const single = ({ prefix, site }: Asked) => JSON.stringify(["one", prefix, site]);
@@ -54,17 +54,17 @@ async function surfaces(t: Test): Promise<Readonly<Record<string, Surface>>> {
   return {
     next: {
       what: single,
-      ask: (asked, key) => rest(asked, key, "POST", "/next", { prefix: asked.prefix, site: asked.site }),
+      ask: (request, key) => rest(request, key, "POST", "/next", { prefix: request.prefix, site: request.site }),
     },
     nextByGet: {
       what: single,
-      ask: (asked, key) => rest(asked, key, "GET", `/next/${asked.prefix}?site=${asked.site}`),
+      ask: (request, key) => rest(request, key, "GET", `/next/${request.prefix}?site=${request.site}`),
     },
     batch: {
       what: many,
-      ask: (asked, key) => {
-        const { prefix, site, count } = asked;
-        return rest(asked, key, "POST", "/batch", { prefix, site, count });
+      ask: (request, key) => {
+        const { prefix, site, count } = request;
+        return rest(request, key, "POST", "/batch", { prefix, site, count });
       },
     },
     getNext: {
@@ -110,17 +110,17 @@ async function surfaces(t: Test): Promise<Readonly<Record<string, Surface>>> {
         }),
     },
     sites: {
-      what: ({ site, ...asked }) => `${many({ ...asked, site: site || "s0" })} on-cycle`,
-      ask: (asked, key) => {
-        const { prefix, count, site } = asked;
-        return rest(asked, key, "POST", "/sequence/next", { prefix, count, ...place(site, "on-cycle") });
+      what: ({ site, ...request }) => `${many({ ...request, site: site || "s0" })} on-cycle`,
+      ask: (request, key) => {
+        const { prefix, count, site } = request;
+        return rest(request, key, "POST", "/sequence/next", { prefix, count, ...place(site, "on-cycle") });
       },
     },
     suppressed: {
-      what: ({ site, ...asked }) => `${many({ ...asked, site: site || "s0" })} suppressed`,
-      ask: (asked, key) => {
-        const { prefix, count, site } = asked;
-        return rest(asked, key, "POST", "/sequence/next", { prefix, count, ...place(site, "suppressed") });
+      what: ({ site, ...request }) => `${many({ ...request, site: site || "s0" })} suppressed`,
+      ask: (request, key) => {
+        const { prefix, count, site } = request;
+        return rest(request, key, "POST", "/sequence/next", { prefix, count, ...place(site, "suppressed") });
       },
     },
   };
@@ -156,7 +156,7 @@ t.test(
   "two draws of one caller from a sequence with one key are the same request, or the second is refused",
   async (t) => {
     const ways = await surfaces(t);
-    const asked = fc.record({
+    const request = fc.record({
       way: fc.constantFrom(...Object.keys(ways)),
       prefix: fc.constantFrom("P", "Q"),
       count: fc.constantFrom(1, 2),
@@ -167,7 +167,7 @@ t.test(
     let run = 0;
     const given = new Set<string>();
     const seen = new Set<string>();
-    const property = fc.asyncProperty(fc.array(asked, { minLength: 2, maxLength: 8 }), async (draws) => {
+    const property = fc.asyncProperty(fc.array(request, { minLength: 2, maxLength: 8 }), async (draws) => {
       const key = `key-${run++}`;
       const firsts = new Map<string, { readonly what: string; readonly counters: readonly number[] }>();
       for (const { way, ...one } of draws) {

@@ -12,7 +12,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("whoever draws, the audit trail, the log and a metric tell that a range ends", async (t) => {
+t.test("the response, the audit trail, the log and a metric show that a range is running out", async (t) => {
   const world = new World();
   const lines: string[] = [];
   const logger = pino({}, { write: (line: string) => lines.push(line) });

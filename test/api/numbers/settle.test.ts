@@ -6,7 +6,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
-async function edgeOf(t: Test) {
+async function startServer(t: Test) {
   const world = new World();
   const backend = await domainBackend(t, world);
   const { app } = await startTestServer(t, { backend });
@@ -17,7 +17,7 @@ async function edgeOf(t: Test) {
 }
 
 t.test("a number is released with a reason, and the lowest one is drawn again under `reuse`", async (t) => {
-  const { get, post } = await edgeOf(t);
+  const { get, post } = await startServer(t);
   t.match(await post("/config/INV", { gap_policy: "reuse" }), { status: 200, body: { gap_policy: "reuse" } });
   for (let counter = 1; counter <= 3; counter++) await post("/next", { prefix: "INV" });
   const released = await post("/release", { prefix: "INV", full_number: "INV000002", reason: "cancelled" });
@@ -32,7 +32,7 @@ t.test("a number is released with a reason, and the lowest one is drawn again un
 });
 
 t.test("a reservation is confirmed for a document, released, or runs out", async (t) => {
-  const { world, get, post } = await edgeOf(t);
+  const { world, get, post } = await startServer(t);
   const { status, body } = await post("/reservations", { prefix: "INV", ttl_seconds: 60 });
   t.equal(status, 201);
   t.match(body, { full_number: "INV000001", counter: 1, binding: "early", expires_at: /^20.*Z$/ });
@@ -54,8 +54,8 @@ t.test("a reservation is confirmed for a document, released, or runs out", async
   t.match(tooLate, { status: 409, body: { errors: [{ field: "reservation_id" }] } });
 });
 
-t.test("who names the draw never touches a number that went on to somebody else", async (t) => {
-  const { post } = await edgeOf(t);
+t.test("a request that names the draw never touches a number that was drawn again", async (t) => {
+  const { post } = await startServer(t);
   await post("/config/INV", { gap_policy: "reuse" });
   const { body } = await post("/next", { prefix: "INV" });
   const mine = { prefix: "INV", counter: 1, message_id: body["message_id"], reason: "cancelled" };
@@ -68,7 +68,7 @@ t.test("who names the draw never touches a number that went on to somebody else"
 t.test(
   "a release that looks like the last one asks whose number is meant, and a site that is named counts",
   async (t) => {
-    const { post } = await edgeOf(t);
+    const { post } = await startServer(t);
     await post("/config/INV", { gap_policy: "reuse" });
     const draw = async (site: string) => (await post("/next", { prefix: "INV", site })).body;
     const release = { prefix: "INV", full_number: "INV000001", reason: "cancelled" };
@@ -77,8 +77,8 @@ t.test(
     t.match(await post("/release", release), { status: 200, body: { replayed: false } });
     t.match(await post("/release", release), { status: 200, body: { replayed: true } });
     const { message_id } = await draw("s2");
-    const asked = { status: 409, body: { errors: [{ field: "message_id", expected: message_id }] } };
-    t.match(await post("/release", release), asked, "its first answer may have been lost");
+    const request = { status: 409, body: { errors: [{ field: "message_id", expected: message_id }] } };
+    t.match(await post("/release", release), request, "its first answer may have been lost");
     t.match(await draw("s3"), { full_number: "INV000002" }, "the first is still s2's");
     for (const call of ["/void", "/confirm"]) {
       const { reason, ...number } = { ...release, site: "s1" };
@@ -92,7 +92,7 @@ t.test(
 );
 
 t.test("every gap tells who made it, when, why, and whose number it had been", async (t) => {
-  const { world, get, post } = await edgeOf(t);
+  const { world, get, post } = await startServer(t);
   for (let order = 1; order <= 4; order++) await post("/next", { prefix: "INV", document_ref: `order-${order}` });
   await post("/release", { prefix: "INV", counter: 2, reason: "cancelled", generated_by: "maria" });
   await post("/void", { prefix: "INV", counter: 3, reason: "spoilt" });
@@ -134,7 +134,7 @@ t.test("every gap tells who made it, when, why, and whose number it had been", a
 });
 
 t.test("a number that was issued twice without a release in between is reported, however it came about", async (t) => {
-  const { world, app, get, post } = await edgeOf(t);
+  const { world, app, get, post } = await startServer(t);
   await post("/config/INV", { gap_policy: "reuse" });
   const draw = async (prefix: string, count = 1) => await post("/batch", { prefix, count });
   await draw("INV", 5);
@@ -162,7 +162,7 @@ t.test("a number that was issued twice without a release in between is reported,
 });
 
 t.test("the command line says that a number is not new", async (t) => {
-  const { app } = await edgeOf(t);
+  const { app } = await startServer(t);
   const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const first = await folio(`next INV --document-ref invoice-1 ${server}`);
   t.notMatch(JSON.parse(first.stdout), { replayed: true });
@@ -177,7 +177,7 @@ t.test("the command line says that a number is not new", async (t) => {
 });
 
 t.test("a number tells all of its lives", async (t) => {
-  const { get, post } = await edgeOf(t);
+  const { get, post } = await startServer(t);
   await post("/config/INV", { gap_policy: "reuse" });
   await post("/next", { prefix: "INV", document_ref: "order-1" });
   await post("/release", { prefix: "INV", counter: 1, reason: "cancelled" });
@@ -190,7 +190,7 @@ t.test("a number tells all of its lives", async (t) => {
 });
 
 t.test("what is wrong with a call is said by the field", async (t) => {
-  const { post } = await edgeOf(t);
+  const { post } = await startServer(t);
   await post("/next", { prefix: "INV" });
   const wrong = [
     ["/release", { prefix: "INV", counter: 1 }, 400, "reason"],
@@ -211,7 +211,7 @@ t.test("what is wrong with a call is said by the field", async (t) => {
 });
 
 t.test("gRPC, its client and the command line do as REST does", async (t) => {
-  const { backend, app } = await edgeOf(t);
+  const { backend, app } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
   t.teardown(() => client.close());
@@ -250,7 +250,7 @@ t.test("gRPC, its client and the command line do as REST does", async (t) => {
 });
 
 t.test("Brazil's list of unused numbers says until when they are declared", async (t) => {
-  const { get, post } = await edgeOf(t);
+  const { get, post } = await startServer(t);
   await post("/config/NFE", { profile: "brazil", format_template: "1/{SEQ}" });
   await post("/batch", { prefix: "NFE", count: 3 });
   await post("/release", { prefix: "NFE", counter: 2, reason: "the order was cancelled" });

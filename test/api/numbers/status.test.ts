@@ -6,7 +6,7 @@ import { until } from "../../cluster/harness/wait.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
 
-t.test("status is linearizable unless asked otherwise, and says who answered", async (t) => {
+t.test("status is linearizable unless asked otherwise, and names the node that served it", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({
     kind: "status",
@@ -291,8 +291,8 @@ t.test("whatever reads much of the journal hears that its caller has left", asyn
   let leave = () => {};
   let ended = Promise.resolve();
   (backend as Backend).query = async (query, _consistency, options) => {
-    const asked = { servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 0, clusterHealthy: true };
-    if (query.kind === "definition") return { ...asked, answer: { kind: "definition", definition } };
+    const request = { servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 0, clusterHealthy: true };
+    if (query.kind === "definition") return { ...request, answer: { kind: "definition", definition } };
     leave();
     ended = until(() => options?.isAborted?.() === true);
     await ended;

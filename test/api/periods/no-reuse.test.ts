@@ -6,9 +6,9 @@ import { keyedEdge } from "../harness/rest-with-keys.js";
 const OCTOBER = { documentDate: "2026-10-30" };
 
 t.test("numbers of a closed month are not reused", async (t) => {
-  const { world, asked } = await keyedEdge(t);
+  const { world, asked: request } = await keyedEdge(t);
   const giveBack = async (prefix: string, counter: number) =>
-    (await asked("POST", "/release", { prefix, counter, reason: "cancelled" })).body;
+    (await request("POST", "/release", { prefix, counter, reason: "cancelled" })).body;
   const next = (prefix: string, count = 1) => counters(world.drawn(batch(prefix, count, { contiguous: false })));
   /** 1, 2 and 4 are October's, 3 is November's. */
   const begin = (prefix: string) => {
@@ -21,7 +21,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
     begin("OLD");
     world.apply(closePeriod("OLD", "2026-10", "hard"));
     t.equal((await giveBack("OLD", 1))["note"], undefined);
-    t.match((await asked("GET", "/status/OLD")).body, { released: 1 });
+    t.match((await request("GET", "/status/OLD")).body, { released: 1 });
     t.same(next("OLD"), [1], "level 5 decides as it did");
     await giveBack("OLD", 2);
     world.level = 6;
@@ -36,10 +36,10 @@ t.test("numbers of a closed month are not reused", async (t) => {
     t.match(await giveBack("INV", 4), { state: "released", note: /closed period.*not reused/ });
     t.equal((await giveBack("INV", 3))["note"], undefined);
     await world.restart();
-    t.same((await asked("GET", "/preview/INV?count=2")).body["full_numbers"], ["INV000003", "INV000005"]);
+    t.same((await request("GET", "/preview/INV?count=2")).body["full_numbers"], ["INV000003", "INV000005"]);
     t.same(next("INV", 2), [3, 5], "November's number between them still is");
-    t.has((await asked("GET", "/summary/INV?period=2026-10")).body, { months: [{ total: 3, cancelled: 2 }] });
-    t.has((await asked("GET", "/gaps/INV")).body, { gaps: [{ first_counter: 1 }, { first_counter: 4 }] });
+    t.has((await request("GET", "/summary/INV?period=2026-10")).body, { months: [{ total: 3, cancelled: 2 }] });
+    t.has((await request("GET", "/gaps/INV")).body, { gaps: [{ first_counter: 1 }, { first_counter: 4 }] });
   });
 
   await t.test("nor are its reservations, until it is reopened", async (t) => {
@@ -47,7 +47,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
     world.entry([reserve("RES", 1000, OCTOBER), reserve("RES", 1000, OCTOBER), reserve("RES", 1000)]);
     const first = `RES~${world.index}-0`;
     world.apply(closePeriod("RES", "2026-10", "soft"));
-    t.match((await asked("POST", `/reservations/${first}/release`, {})).body, { note: /closed period/ });
+    t.match((await request("POST", `/reservations/${first}/release`, {})).body, { note: /closed period/ });
     world.time += 1000;
     t.same([next("RES"), next("RES")], [[3], [4]]);
     world.apply(closePeriod("RES", "2026-10", "open"));
@@ -63,7 +63,12 @@ t.test("numbers of a closed month are not reused", async (t) => {
       closePeriod("INVOICE", "2026-10", "hard"),
     ]);
     for (const sequenceNumber of [1, 2]) {
-      await asked("POST", "/sequence/release", { sequenceNumber, siteId: "a", partitionId: "p", reason: "cancelled" });
+      await request("POST", "/sequence/release", {
+        sequenceNumber,
+        siteId: "a",
+        partitionId: "p",
+        reason: "cancelled",
+      });
     }
     t.same(next("INVOICE", 2), [2, 3]);
   });

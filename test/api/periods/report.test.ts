@@ -21,9 +21,9 @@ t.test("the report of a period", async (t) => {
   const world = new World();
   const domain = await domainBackend(t, world);
   let beforeExport = (): unknown => undefined;
-  const query: Backend["query"] = (asked, consistency) => {
-    if (asked.kind === "periodReport") beforeExport();
-    return domain.query(asked, consistency);
+  const query: Backend["query"] = (request, consistency) => {
+    if (request.kind === "periodReport") beforeExport();
+    return domain.query(request, consistency);
   };
   const { app } = await startTestServer(t, { backend: { ...domain, query } });
   const ask = (prefix: string, period: string) =>

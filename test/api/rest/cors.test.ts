@@ -65,7 +65,7 @@ t.test("a link of another site may lead to what only reads", async (t) => {
     t.equal((await call(app, { url, headers })).status, 200);
 });
 
-t.test("a refused page uses up nobody's budget", async (t) => {
+t.test("a refused page doesn't count against a rate limit", async (t) => {
   const limiter = new FixedWindowLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
   const { app } = await startTestServer(t, { limiter });
   const foreign = { "sec-fetch-site": "cross-site" };
@@ -75,9 +75,9 @@ t.test("a refused page uses up nobody's budget", async (t) => {
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200);
 });
 
-t.test("pages of allowed origins draw, and may read every answer", async (t) => {
+t.test("pages of allowed origins draw, and may read every response", async (t) => {
   const { app } = await startTestServer(t, { allowedOrigins: [ALLOWED] });
-  const asked = await call(app, {
+  const request = await call(app, {
     method: "OPTIONS",
     url: "/api/v1/next",
     headers: {
@@ -86,8 +86,8 @@ t.test("pages of allowed origins draw, and may read every answer", async (t) => 
       "access-control-request-headers": "content-type,idempotency-key,x-api-key",
     },
   });
-  t.equal(asked.status, 204);
-  t.match(asked.headers, {
+  t.equal(request.status, 204);
+  t.match(request.headers, {
     "access-control-allow-origin": ALLOWED,
     "access-control-allow-methods": /POST/,
     "access-control-allow-headers": "content-type,idempotency-key,x-api-key",
@@ -114,8 +114,8 @@ t.test("origins beside the allowed ones stay shut out, and what has no route sta
     t.equal(drawn.status, 403, origin);
     t.notOk("access-control-allow-origin" in drawn.headers);
     const preflight = { origin, "access-control-request-method": "POST" };
-    const asked = await call(app, { method: "OPTIONS", url: "/api/v1/next", headers: preflight });
-    t.notOk("access-control-allow-origin" in asked.headers);
+    const request = await call(app, { method: "OPTIONS", url: "/api/v1/next", headers: preflight });
+    t.notOk("access-control-allow-origin" in request.headers);
   }
   t.same(backend.commands, []);
   for (const method of ["GET", "POST", "OPTIONS"] as const) {

@@ -46,7 +46,7 @@ t.test("NOT_EXECUTED is a 503 with Retry-After, OUTCOME_UNKNOWN a 504 without", 
   t.match(unknown.body, { code: "OUTCOME_UNKNOWN" });
 });
 
-t.test("what nobody planned is a 500 that tells the caller nothing and the log everything", async (t) => {
+t.test("an unexpected error is a 500 that tells the caller nothing and the log everything", async (t) => {
   const { app, backend, log, violations } = await startTestServer(t);
   backend.result = () => Promise.reject(new Error("secret detail"));
   const { status, body, text, headers } = await call(app, NEXT);
@@ -84,7 +84,7 @@ t.test("an unknown route is a 404 problem", async (t) => {
   }
 });
 
-t.test("what is not HTTP is answered by a problem, too, and the connection closed", async (t) => {
+t.test("input that isn't HTTP also gets a problem, and the connection is closed", async (t) => {
   const { app } = await startTestServer(t);
   await app.listen({ host: "127.0.0.1", port: 0 });
   const socket = connect({ host: "127.0.0.1", port: portOf(app) });

@@ -20,7 +20,7 @@ interface Operation {
   };
 }
 
-/** Of calls that cannot do without more than what they require. */
+/** Extra fields for calls whose required fields aren't enough. */
 const LEAST: Readonly<Record<string, object>> = {
   "/api/v1/reset": { prefix: "SG", new_value: 5, reason: "audit" },
   "/api/v1/reset/{prefix}": { new_value: 5, reason: "audit" },

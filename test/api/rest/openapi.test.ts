@@ -42,7 +42,7 @@ t.test("the OpenAPI document is one that generators of clients take", async (t) 
   t.match(await faultsOf(seeded), [/^operation-operationId /], "a fault is found");
 });
 
-t.test("every answer can be written, though its schema is compiled at the first one only", async (t) => {
+t.test("every response can be serialized, though its schema is compiled only on first use", async (t) => {
   const { paths } = await documentAt(t, "folio.internal:8080");
   let written = 0;
   for (const [path, methods] of Object.entries(paths)) {
@@ -126,7 +126,7 @@ t.test("limits of the contract stand in the document", async (t) => {
   t.match(text, /Idempotency-Key|idempotency-key/);
 });
 
-t.test("whoever opens the node in a browser is led to the documentation, below a proxy's path, too", async (t) => {
+t.test("a browser is redirected to the documentation, also under a proxy's path prefix", async (t) => {
   const { app } = await startTestServer(t);
   const { status, headers } = await call(app, { url: "/" });
   t.equal(status, 302);

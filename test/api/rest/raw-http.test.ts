@@ -9,12 +9,12 @@ interface RawAnswer {
 }
 
 async function listening(t: Test) {
-  const edge = await startTestServer(t);
-  await edge.app.listen({ host: "127.0.0.1", port: 0 });
-  const address = edge.app.server.address();
+  const server = await startTestServer(t);
+  await server.app.listen({ host: "127.0.0.1", port: 0 });
+  const address = server.app.server.address();
   if (address === null || typeof address === "string") throw new Error("the app listens on a port");
   const { port } = address;
-  return { ...edge, send: (text: string) => send(port, text) };
+  return { ...server, send: (text: string) => send(port, text) };
 }
 
 /** Writes it to a socket and reads until the other side closes. */

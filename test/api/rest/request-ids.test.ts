@@ -33,7 +33,7 @@ t.test("a bad X-Request-ID is refused before anything happens", async (t) => {
   t.same(backend.commands, []);
 });
 
-t.test("answers of errors and of unknown routes carry an id", async (t) => {
+t.test("errors and unknown routes return a request id", async (t) => {
   const { app } = await startTestServer(t);
   const { headers } = await call(app, { url: "/nothing", headers: { "x-request-id": "mine" } });
   t.equal(headers["x-request-id"], "mine");

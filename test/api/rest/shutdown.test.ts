@@ -36,7 +36,7 @@ t.test(
   },
 );
 
-t.test("what comes behind the answer that ends its connection is not carried out", { timeout: 20_000 }, async (t) => {
+t.test("a request pipelined behind a closing response isn't executed", { timeout: 20_000 }, async (t) => {
   const { app, backend } = await startTestServer(t);
   let release = () => {};
   backend.result = () =>
@@ -62,7 +62,7 @@ t.test("what comes behind the answer that ends its connection is not carried out
   t.equal(backend.commands.length, 1);
 });
 
-t.test("who is in the middle of calls is waited for, and told by the next answer", { timeout: 20_000 }, async (t) => {
+t.test("closing waits for a busy client, and tells it in the next response", { timeout: 20_000 }, async (t) => {
   const { app } = await startTestServer(t);
   const socket = await connected(t, app);
   socket.write(WHOLE);

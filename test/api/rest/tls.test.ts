@@ -20,8 +20,8 @@ async function secured(t: Test, isPlainTaken: boolean) {
 }
 
 async function listening(t: Test, isPlainTaken = false) {
-  const edge = await startTestServer(t, { tls: await secured(t, isPlainTaken) });
-  return { ...edge, port: await edge.app.listenAt("127.0.0.1", 0) };
+  const server = await startTestServer(t, { tls: await secured(t, isPlainTaken) });
+  return { ...server, port: await server.app.listenAt("127.0.0.1", 0) };
 }
 
 function draw(server: string, trusted?: string): Promise<unknown> {
@@ -53,11 +53,11 @@ t.test("callers who trust the authority draw over TLS; without TLS they are told
   t.match(await answer.text(), /https:\/\//);
 });
 
-t.test("probes pass, which trust nobody: those of Kubernetes, and the image's own with TLS and without", async (t) => {
+t.test("probes that verify no certificate pass: Kubernetes', and the image's own with TLS and without", async (t) => {
   const { port } = await listening(t);
   for (const path of ["/livez", "/ready"]) {
-    const asked = get({ port, path, rejectUnauthorized: false, agent: false });
-    const [answer] = (await once(asked, "response")) as [{ readonly statusCode: number; resume(): void }];
+    const request = get({ port, path, rejectUnauthorized: false, agent: false });
+    const [answer] = (await once(request, "response")) as [{ readonly statusCode: number; resume(): void }];
     answer.resume();
     t.equal(answer.statusCode, 200, path);
   }
@@ -116,11 +116,11 @@ t.test(
 );
 
 t.test("gRPC is spoken over TLS with those who agree on HTTP/2", async (t) => {
-  const edge = await startGrpcTestServer(t, { tls: await secured(t, false) });
-  const client = new SequentialIDServiceClient(edge.address, credentials.createSsl(Buffer.from(ca)));
+  const server = await startGrpcTestServer(t, { tls: await secured(t, false) });
+  const client = new SequentialIDServiceClient(server.address, credentials.createSsl(Buffer.from(ca)));
   t.teardown(() => client.close());
   const request = GetNextRequest.fromPartial({ prefix: "SG" });
   t.match(await responseOf((done) => client.getNext(request, done)), { fullNumber: "SG000001" });
-  const socket = connectTls({ host: "127.0.0.1", port: edge.port, ca, ALPNProtocols: ["http/1.1"] });
+  const socket = connectTls({ host: "127.0.0.1", port: server.port, ca, ALPNProtocols: ["http/1.1"] });
   await closed(socket);
 });

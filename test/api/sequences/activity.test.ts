@@ -22,8 +22,8 @@ t.test("what was drawn before the first question and after it is counted once", 
     const answer = await call(app, { method: "POST", url: "/api/v1/batch", payload: { prefix, count } });
     t.equal(answer.status, 200);
   };
-  const activity = async (edge = app, query = "") =>
-    (await call(edge, { url: `/api/v1/sequences/activity${query}` })).body as unknown as Activity;
+  const activity = async (server = app, query = "") =>
+    (await call(server, { url: `/api/v1/sequences/activity${query}` })).body as unknown as Activity;
 
   t.same(sums(await activity()), {});
   await draw("A", 3);

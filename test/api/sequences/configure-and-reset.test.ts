@@ -58,7 +58,7 @@ t.test("only draws take a key: a change under one would happen twice where its c
   t.equal((await call(app, draw)).status, 200);
 });
 
-t.test("a definition is answered by the contract's names, with its version as ETag", async (t) => {
+t.test("a definition is returned with the documented field names, with its version as ETag", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "definition", definition });
   const { status, body, headers } = await call(app, { url: "/api/v1/config/SG" });
@@ -139,7 +139,7 @@ t.test("If-Match becomes the expected version, and a mismatch is a 412", async (
   t.match(backend.commands, [{ expectedVersion: 7 }, { expectedVersion: 7 }]);
 });
 
-t.test("what the domain refuses is named by the names of this edge", async (t) => {
+t.test("a refusal by the domain uses the protocol's field names", async (t) => {
   const { app, backend } = await startTestServer(t);
   const names = {
     template: "format_template",

@@ -12,7 +12,7 @@ function deletion(prefix: string, more: Partial<Delete> = {}): Delete {
   return { kind: "delete", provenance: NOBODY, prefix, reason: "a typing error", force: false, ...more };
 }
 
-async function edgeOf(t: Test) {
+async function startServer(t: Test) {
   const backend = await domainBackend(t);
   const { app } = await startTestServer(t, { backend });
   const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
@@ -20,8 +20,8 @@ async function edgeOf(t: Test) {
   return { backend, app, get, remove };
 }
 
-t.test("a sequence that a slip founded goes, and what it did stays readable", async (t) => {
-  const { get, remove } = await edgeOf(t);
+t.test("a sequence created by mistake is deleted, and its records stay readable", async (t) => {
+  const { get, remove } = await startServer(t);
   await get("/next/INVV?document_ref=order-1");
   const careful = await remove("/sequences/INVV?reason=slip");
   t.equal(careful.status, 409, "a number of it is out");
@@ -43,7 +43,7 @@ t.test("a sequence that a slip founded goes, and what it did stays readable", as
 });
 
 t.test("gRPC, its client and the command line delete as REST does", async (t) => {
-  const { backend, app } = await edgeOf(t);
+  const { backend, app } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
   t.teardown(() => client.close());
@@ -72,7 +72,7 @@ t.test("a later sequence of that name begins anew, with the next version and in 
   await world.restart();
   t.match(world.drawn(draw("INV", { documentRef: "order-1" })), { messageId: first.messageId, replayed: true });
 
-  // Nothing holds it to the template of the one that was a mistake.
+  // The new sequence isn't bound to the deleted one's template.
   const again = world.apply(configure("INV", { ...yearly, template: "{PREFIX}{YYYY}{SEQ:4}", start: 1 }));
   t.match(again, { kind: "configured", created: true, definition: { version: 2 } });
   const later = world.drawn(draw("INV"));

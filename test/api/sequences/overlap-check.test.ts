@@ -6,7 +6,7 @@ import { call, startTestServer } from "../harness/rest.js";
 
 const ADMIN = { "x-api-key": "admin-key" };
 
-async function edgeOf(t: Test) {
+async function startServer(t: Test) {
   const backend = await domainBackend(t);
   const { app } = await startTestServer(t, { backend });
   const define = async (prefix: string, payload: object) =>
@@ -18,7 +18,7 @@ async function edgeOf(t: Test) {
 t.test(
   "a definition that could write another sequence's numbers is refused with one of them, unless it is meant",
   async (t) => {
-    const { define, draw } = await edgeOf(t);
+    const { define, draw } = await startServer(t);
     t.equal((await define("C1", { format_template: "1{SEQ:8}" })).status, 200);
     t.equal(await draw("C1"), "100000001");
     const second = await define("C10", { format_template: "10{SEQ:7}" });
@@ -37,7 +37,7 @@ t.test(
 );
 
 t.test("only counters within their written width count, and a draw is never refused for it", async (t) => {
-  const { define, draw } = await edgeOf(t);
+  const { define, draw } = await startServer(t);
   t.equal((await define("INV", {})).status, 200);
   t.equal((await define("INV2", {})).status, 200, "INV writes INV2000001 only after two million numbers");
   t.equal((await define("A", { format_template: "A{SEQ}" })).status, 200);
@@ -46,8 +46,8 @@ t.test("only counters within their written width count, and a draw is never refu
   t.equal(await draw("SG"), "SG000001");
 });
 
-t.test("gRPC asks, too", async (t) => {
-  const { backend, define } = await edgeOf(t);
+t.test("gRPC checks for overlaps too", async (t) => {
+  const { backend, define } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
   t.teardown(() => client.close());

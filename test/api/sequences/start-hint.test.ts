@@ -6,7 +6,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
-t.test("whoever sets the start of a sequence in use hears what comes next, and how to begin there now", async (t) => {
+t.test("setting the start of a sequence in use says what comes next, and how to start there now", async (t) => {
   const backend = await domainBackend(t, new World());
   const { app } = await startTestServer(t, { backend });
   const { client } = await startGrpcTestServer(t, { backend });

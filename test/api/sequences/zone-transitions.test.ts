@@ -6,7 +6,7 @@ function offsetAt(transitions: readonly ZoneTransition[], time: number): number 
   return transitions.findLast((transition) => transition.from <= time)?.offsetSeconds ?? 0;
 }
 
-/** What Intl says by another way than the one under test. */
+/** The offset from Intl, computed independently of the code under test. */
 function platformOffset(timeZone: string, time: number): number {
   const shown = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" }).format(time);
   const [, sign = "+", hours = "0", minutes = "0", seconds = "0"] =
