@@ -32,7 +32,7 @@ function register(app: RestApp, options: OrdersAtRest & Reporting): void {
     // Apply checks whether a restricted key may draw the invoice number, but a held order draws none yet.
     const isJudged = method === "POST" && routeOptions.url?.endsWith("/orders") === true && holdSeconds === undefined;
     if (!isRestricted || method === "GET" || isJudged) return;
-    const why = `the key of ${principal} is held to sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;
+    const why = `the key of ${principal} is restricted to some sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;
     throw new Problem("FORBIDDEN", why);
   });
   // Keys say who may call here, so there is no login.

@@ -85,7 +85,7 @@ t.test("only access tokens of the provider for Folio count, and they end", async
     [{ claims: { nonce: "n", typ: "ID" } }, /ID token/],
     [{ claims: { typ: "ID" } }, /ID token/],
     [{ claims: { nonce: "n", typ: "Bearer", at_hash: "h" } }, /ID token/],
-    [{ header: { alg: "ES256", kid: "k0", typ: "logout+jwt" } }, /no access token/],
+    [{ header: { alg: "ES256", kid: "k0", typ: "logout+jwt" } }, /not an access token/],
     [{ key: stranger.privateKey }, /signature/],
     [{ key: new Uint8Array(32), header: { alg: "HS256", kid: "k0" } }, /alg/i],
     [{ claims: { roles: ["king"] } }, /roles has none of reader, drawer/],

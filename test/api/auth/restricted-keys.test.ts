@@ -72,7 +72,7 @@ t.test("nor is it refused what it may do by any of them", async (t) => {
   const { document, asShop } = await restrictedServer(t, ["INV", "INVOICE"]);
   for (const one of callsAbout("INV", document)) {
     const { body } = await asShop(one);
-    t.notMatch(body, /held to INV/, `${one.method} ${String(one.url)}`);
+    t.notMatch(body, /restricted to INV/, `${one.method} ${String(one.url)}`);
   }
 });
 

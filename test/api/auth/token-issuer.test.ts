@@ -38,7 +38,7 @@ t.test("a token stands for its key, for an hour and no longer than the key count
   for (const name of ["shop", "anonymous"]) {
     t.match(await ask(basic(name, key)), {
       status: 401,
-      body: { detail: /client_id .* name that the key was made for/ },
+      body: { detail: /client_id must be the name of the key's owner/ },
     });
   }
   t.match(await ask(basic("", key)), { status: 200 }, "no name, no doubt");
@@ -65,7 +65,7 @@ t.test("a token stands for its key, for an hour and no longer than the key count
   t.match(await draw("INV"), { status: 403 }, "it is held to what its key is held to");
   t.match(
     await ask(`Bearer ${token}`),
-    { status: 401, body: { detail: /for a key, not a token/ } },
+    { status: 401, body: { detail: /for a key, not for another token/ } },
     "it renews itself never",
   );
   const [head, body, signature = ""] = token.split(".");
@@ -90,7 +90,7 @@ t.test("a token stands for its key, for an hour and no longer than the key count
   t.match(await call(app, renaming), { status: 200 });
   for (const name of ["erp", "erp-emea"]) t.match(await ask(basic(name, key)), { status: 200 }, "after another name");
   await call(app, { method: "DELETE", url: "/api/v1/keys/erp-emea", headers: ADMIN });
-  t.match(await draw("SG", later), { status: 401, body: { detail: /has ended/ } });
+  t.match(await draw("SG", later), { status: 401, body: { detail: /expired or was revoked/ } });
 });
 
 t.test("what fails is told as clients of OAuth read it, beside what all errors have", async (t) => {

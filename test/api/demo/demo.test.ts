@@ -29,7 +29,7 @@ t.test("demonstrations tell what was drawn", async (t) => {
 t.test("the leader is not killed if no node could succeed it", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t), demo });
   const { body } = await call(app, { method: "POST", url: "/api/v1/demo/failover", headers: ADMIN });
-  t.match(body, { success: false, summary: /^It takes three nodes that run/ });
+  t.match(body, { success: false, summary: /^This needs three running nodes/ });
 });
 
 t.test("without DEMO_ENABLED there is nothing", async (t) => {

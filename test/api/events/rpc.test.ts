@@ -81,7 +81,7 @@ t.test("a restricted key reads and follows no other sequence", async (t) => {
   for (const prefix of ["A", "B"]) world.number(prefix);
   t.match((await folio.events({ prefix: "A" }).next()).value, { messageId: "1-0" });
   t.match(await folio.status("A"), { totalGenerated: 1 });
-  const refused = { code: "FORBIDDEN", message: /held to A/ };
+  const refused = { code: "FORBIDDEN", message: /restricted to A/ };
   await t.rejects(folio.events().next(), refused);
   await t.rejects(folio.events({ prefix: "B" }).next(), refused);
   await t.rejects(folio.status("B"), refused);

@@ -81,12 +81,12 @@ t.test("a key that is restricted to sequences learns nothing of another one from
   t.ok(methods.length > 30, "they were found");
   for (const method of methods) {
     const answer = await answerTo(method, "ZETA");
-    const isRefused = /held to (INV|sequences)/.test(answer);
+    const isRefused = /restricted to (INV|some sequences)/.test(answer);
     if (!isRefused) t.notMatch(answer, /ZETA|424\d/, method.path);
   }
 });
 
 t.test("nor is it refused what it may do by any of them", async (t) => {
   const { methods, answerTo } = await heldCaller(t);
-  for (const method of methods) t.notMatch(await answerTo(method, "INV"), /held to INV/, method.path);
+  for (const method of methods) t.notMatch(await answerTo(method, "INV"), /restricted to INV/, method.path);
 });

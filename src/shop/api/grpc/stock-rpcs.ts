@@ -36,7 +36,7 @@ const operators = { access: "operator", allowsRestrictedKeys: true } as const;
 /** @throws Problem FORBIDDEN for a key that is restricted to some sequences, since stock is none of them */
 function requireFree({ principal, isRestricted }: CallContext["caller"]): void {
   if (isRestricted !== true) return;
-  const why = `the key of ${principal} is held to sequences or sites: it changes stock together with a number of theirs only`;
+  const why = `the key of ${principal} is restricted to some sequences or sites: it changes stock together with a number of theirs only`;
   throw new Problem("FORBIDDEN", why);
 }
 

@@ -71,7 +71,7 @@ t.test("a key that is held to sequences changes stock together with a number onl
     await errorOf((done) => client.changeStockBatch({ changes: [one.change], storeId: "" }, key, done)),
     await errorOf((done) => client.deleteProducts({ productIds: ["A"] }, key, done)),
   ]) {
-    t.match(refused, { code: status.PERMISSION_DENIED, details: /held to sequences or sites/ });
+    t.match(refused, { code: status.PERMISSION_DENIED, details: /restricted to some sequences or sites/ });
   }
   const numbered = { ...one, numberSequence: "DN" };
   const judged = await errorOf((done) => client.changeStock(numbered, key, done));

@@ -169,7 +169,7 @@ t.test("a key that is held to sequences changes neither users nor stock, nor ord
   ] as const;
   for (const [method, path, payload] of changes) {
     const { status, body } = await held(method, path, payload);
-    t.match({ status, body }, { status: 403, body: { error: { code: "FORBIDDEN", message: /held to/ } } }, path);
+    t.match({ status, body }, { status: 403, body: { error: { code: "FORBIDDEN", message: /restricted to/ } } }, path);
   }
   t.match(await held("GET", "orders/1"), { status: 200 });
   t.equal(replica.orders.tables.order(1)?.status, "pending");
