@@ -37,9 +37,9 @@ export const CORRECT_DATE = defineEndpoint({
     changed: Type.Boolean({ description: "False if the document had that date already" }),
   }),
   example: {
-    request: { full_number: "INV2026-0042", document_date: "2026-11-30", reason: "the invoice is dated 30 November" },
+    request: { full_number: "INV2026-0001", document_date: "2026-11-30", reason: "the invoice is dated 30 November" },
     response: {
-      full_number: "INV2026-0042",
+      full_number: "INV2026-0001",
       old_document_date: "2026-12-02",
       document_date: "2026-11-30",
       changed: true,

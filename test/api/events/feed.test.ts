@@ -31,7 +31,10 @@ t.test("a node has so many followers, and room again when one has gone", async (
   const feed = new EventFeed(backend);
   const followers = Array.from({ length: 250 }, () => feed.follow(query, patient, asRead));
   for (const follower of followers) await follower.next();
-  await t.rejects(feed.follow(query, patient, asRead).next(), { code: "NOT_EXECUTED", message: /^250 clients are already following/ });
+  await t.rejects(feed.follow(query, patient, asRead).next(), {
+    code: "NOT_EXECUTED",
+    message: /^250 clients are already following/,
+  });
   await followers[0]?.return();
   t.match((await feed.follow(query, patient, asRead).next()).value, nothing);
 });

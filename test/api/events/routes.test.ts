@@ -143,7 +143,10 @@ t.test("a cluster that was restored takes places from before the backup, and non
   // The new log passes the point that the reader had come to.
   for (let count = 0; count < 3; count++) await restored.draw("A");
   const refused = await page(restored, `after=${next}`);
-  t.match(refused, { status: 400, body: { errors: [{ field: "after", message: /lost in a restore.*folio restore/ }] } });
+  t.match(refused, {
+    status: 400,
+    body: { errors: [{ field: "after", message: /lost in a restore.*folio restore/ }] },
+  });
   const accept = "text/event-stream";
   t.match(await page(restored, "", { accept, "last-event-id": next }), { status: 400 });
   t.match((await page(restored, `after=${events[0]?.cursor}`)).body["events"], [

@@ -137,8 +137,9 @@ t.test("codes and statuses of both protocols are those of the contract", async (
     NOT_EXECUTED: [503, "UNAVAILABLE"],
     OUTCOME_UNKNOWN: [504, "DEADLINE_EXCEEDED"],
   });
-  t.equal(problemOf(new OperatingFailure("INTERNAL_ERROR", "secret")).code, "INTERNAL_ERROR");
-  t.notMatch(problemOf(new OperatingFailure("INTERNAL_ERROR", "secret")).message, /secret/);
+  const failedCommand = { code: "INTERNAL_ERROR", message: "see the audit trail" } as const;
+  t.match(problemOf(new OperatingFailure(failedCommand.code, failedCommand.message)), failedCommand);
+  t.notMatch(problemOf(new Error("secret")).message, /secret/);
 });
 
 function portOf(app: { readonly server: { address(): string | { readonly port: number } | null } }): number {

@@ -61,7 +61,10 @@ t.test("tokens and keys of the cluster count at the port for stock, with their r
   t.match(await asked("POST", UPDATES, bearer("forged"), one(1)), { status: 401, body: { message: /none of ours/ } });
   t.match(await asked("POST", UPDATES, bearer("drawer"), one(1)), { status: 200, body: { newQuantity: 4 } });
   t.match(await asked("POST", UPDATES, { "x-api-key": "erp" }, one(2)), { status: 200, body: { newQuantity: 3 } });
-  t.match(await asked("POST", UPDATES, { "x-api-key": "held" }, one(3)), { status: 403, body: { message: /restricted to/ } });
+  t.match(await asked("POST", UPDATES, { "x-api-key": "held" }, one(3)), {
+    status: 403,
+    body: { message: /restricted to/ },
+  });
   t.match(await asked("GET", "/v1/inventory", { "x-api-key": "held" }), { status: 200 });
   t.match(await asked("GET", "/v1/inventory", { "x-api-key": "slow" }), { status: 200 });
   const spent = await asked("GET", "/v1/inventory", { "x-api-key": "slow" });
