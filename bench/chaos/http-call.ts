@@ -1,11 +1,11 @@
 import { type Agent, request } from "node:http";
 
-/** What became of one HTTP call. */
+/** The outcome of one HTTP call. */
 export type CallOutcome =
   | { readonly kind: "answered"; readonly status: number; readonly body: unknown }
   /** The connection was refused: nothing was sent. */
   | { readonly kind: "notSent" }
-  /** It was sent, or may have been, and no answer came. */
+  /** The request may have been sent, and no response came. */
   | { readonly kind: "lost"; readonly why: string };
 
 export interface HttpCall {
@@ -17,7 +17,7 @@ export interface HttpCall {
   readonly timeoutMs: number;
 }
 
-/** One call, never repeated; resolves whatever happens. */
+/** Makes one call without retries. It never rejects. */
 export function httpCall({ url, agent, body, headers = {}, timeoutMs }: HttpCall): Promise<CallOutcome> {
   return new Promise((resolve) => {
     const method = body === undefined ? "GET" : "POST";

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { loadavg, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LaunchError } from "../../cluster/launch-error.js";
 import { isInstalled } from "../child.js";
@@ -94,7 +94,6 @@ async function runDraws(folder: string, options: ChaosOptions): Promise<boolean>
     at: new Date().toISOString(),
     version: folioVersion(),
     machine: machine(),
-    load: loadavg()[0] ?? 0,
   };
   const report: ChaosReport = {
     ...context,

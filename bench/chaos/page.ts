@@ -14,8 +14,6 @@ export interface ChaosReport {
   /** Folio's version, with the commit if this is a git checkout. */
   readonly version: string;
   readonly machine: ReturnType<typeof machine>;
-  /** The machine's load average over the run's last minute. */
-  readonly load: number;
   readonly clients: number;
   readonly rate: number;
   readonly planted: Plant | undefined;
@@ -158,7 +156,7 @@ ${systems.filter(({ verdict }, position) => position === 0 || verdict === "wrong
 ${timelineSection(systems)}
 <h2>What each fault cost</h2>
 <p>A pause is the longest time in which no caller got a new number, from a fault's start until the next fault.
-A failed call was not executed, and an unknown one may have been. Callers without retries keep calling a node that is down.</p>
+A failed call was not executed, and an unknown one may have been. Callers without retries keep calling a node that is down, so their errors grow with its restart time.</p>
 ${faultTable(systems)}
 <ul>${kinds.map((kind) => html`<li><b>${kind}</b>: ${FAULTS[kind]}</li>`)}</ul>
 <h2>What was checked</h2>
@@ -172,8 +170,8 @@ ${systems
 <p>${report.clients} callers started ${whole(report.rate)} calls a second without waiting for each other: draws with a document, batches, reservations, resent documents and reads at followers.
 They waited ${ATTEMPT_MS / 1000} s for a node, and those with retries tried other nodes for up to ${DEADLINE_MS / 1000} s.
 Each band lasts until Folio's nodes served again, and the grey strips above the leaders show each system's own times. A latency is plotted at the time when its call started.</p>
-<ul>${systems.map(({ system, description }) => html`<li><b>${system}</b>: ${description}</li>`)}</ul>
-<p>Folio ${report.version}, ${report.at.slice(0, 16).replace("T", " ")} UTC, Node.js ${machine.node}, ${machine.processors} × ${machine.model}, load average ${report.load.toFixed(1)}.
+<ul>${systems.map(({ system, description, load }) => html`<li><b>${system}</b>: ${description} Load average: ${load.toFixed(1)}.</li>`)}</ul>
+<p>Folio ${report.version}, ${report.at.slice(0, 16).replace("T", " ")} UTC, Node.js ${machine.node}, ${machine.processors} × ${machine.model}.
 The systems ran one after the other, each sharing this machine with its callers.</p>`;
   return htmlPage("Folio under faults", body, STYLE);
 }

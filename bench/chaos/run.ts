@@ -1,3 +1,4 @@
+import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { foundersOf } from "../../cluster/founding.js";
 import { Callers } from "./callers.js";
@@ -24,6 +25,8 @@ export interface Run {
   readonly system: string;
   readonly description: string;
   readonly durationMs: number;
+  /** The machine's load average over the run's last minute. */
+  readonly load: number;
   readonly calls: readonly Call[];
   readonly faults: readonly InjectedFault[];
   readonly leaders: readonly Leadership[];
@@ -106,5 +109,14 @@ export async function runSchedule(system: System, options: RunOptions): Promise<
   }
   for (const crash of await system.crashes()) fail(crash);
   const { name, description } = system;
-  return { system: name, description, durationMs, calls: callers.calls, faults, leaders: leaders.terms, violations };
+  return {
+    system: name,
+    description,
+    durationMs,
+    load: loadavg()[0] ?? 0,
+    calls: callers.calls,
+    faults,
+    leaders: leaders.terms,
+    violations,
+  };
 }

@@ -40,11 +40,11 @@ const CORRECT = Array.from({ length: 20 }, (_, at) => [
 ]).flat();
 
 function runWith(calls: readonly Call[], faults: Run["faults"] = []): Run {
-  return { system: "Folio", description: "", durationMs: 1000, calls, faults, leaders: [], violations: [] };
+  return { system: "Folio", description: "", durationMs: 1000, load: 0, calls, faults, leaders: [], violations: [] };
 }
 
 function pageWith(calls: readonly Call[]): string {
-  const context = { at: "", command: "", version: "", machine: machine(), load: 0, clients: 1, rate: 1 };
+  const context = { at: "", command: "", version: "", machine: machine(), clients: 1, rate: 1 };
   return chaosPage({
     ...context,
     planted: undefined,

@@ -1,16 +1,18 @@
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
+import { globalAgent } from "node:http";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { foundersOf } from "../../../cluster/founding.js";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { LaunchError } from "../../../cluster/launch-error.js";
 import { host } from "../../../cluster/node-environment.js";
 import type { NodePorts } from "../../../cluster/ports.js";
-import { poll, serves } from "../../../cluster/readiness.js";
 import { runProgram } from "../../child.js";
-import { forAll, onEachNode, type System } from "../system.js";
+import { httpCall } from "../http-call.js";
+import { ATTEMPT_MS, forAll, onEachNode, type System } from "../system.js";
 import { API_KEY, connectToFolio, folioLeadingTerm } from "./folio-connection.js";
 
 export const COMPOSE_FAULTS = ["kill", "pause", "term", "kill-all", "partition"] as const;
@@ -18,6 +20,7 @@ export const COMPOSE_FAULTS = ["kill", "pause", "term", "kill-all", "partition"]
 const COMPOSE_FILE = fileURLToPath(new URL("../../../../docker-compose.yml", import.meta.url));
 const COMMAND_MS = 30 * 60_000;
 const READY_MS = 180_000;
+const POLL_MS = 100;
 
 /** A Compose project with its own name, ports, volumes and image tag. Every command names this project or its containers. */
 class Project {
@@ -30,6 +33,7 @@ class Project {
   constructor(folder: string, nodes: readonly number[], ports: (node: number) => NodePorts, image: string | undefined) {
     const services = nodes.map(
       (node) => `  folio-${node}:
+    env_file: !reset []
     image: ${JSON.stringify(image ?? this.name)}
     ports: !override ["${host}:${ports(node).rest}:8080", "${host}:${ports(node).grpc}:9090"]
 `,
@@ -75,6 +79,17 @@ class Project {
   };
 }
 
+/** Doesn't use `fetch`, which can hang when Docker's proxy accepts a connection and closes it immediately. */
+async function waitUntilReady(origin: string, container: string): Promise<void> {
+  const deadline = performance.now() + READY_MS;
+  for (;;) {
+    const call = await httpCall({ url: new URL(`${origin}/ready`), agent: globalAgent, timeoutMs: ATTEMPT_MS });
+    if (call.kind === "answered" && call.status === 200) return;
+    if (performance.now() > deadline) throw new LaunchError(`${container} does not serve: ${JSON.stringify(call)}`);
+    await sleep(POLL_MS);
+  }
+}
+
 /** Folio as the containers of docker-compose.yml. */
 export async function composeFolio(folder: string, nodeCount: number, image: string | undefined): Promise<System> {
   const nodes = foundersOf(nodeCount);
@@ -88,11 +103,7 @@ export async function composeFolio(folder: string, nodeCount: number, image: str
     (...command: string[]) =>
     (node: number) =>
       project.docker(...command, project.container(node));
-  const ready = async (node: number) => {
-    const limits = { endsAt: performance.now() + READY_MS, gaveUp: new AbortController().signal };
-    const reason = await poll(serves(addresses.rest(node)), limits);
-    if (reason !== undefined) throw new LaunchError(`${project.container(node)} does not serve: ${reason}`);
-  };
+  const ready = (node: number) => waitUntilReady(addresses.rest(node), project.container(node));
   const crashes: string[] = [];
   /** Docker restarts a node that exits by itself, and counts that until the container is started by hand. */
   const noteCrashes = async (node: number) => {
