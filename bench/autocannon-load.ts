@@ -7,14 +7,14 @@ import {
   type LoadOutcome,
   type LoadPlan,
   latencyHistogram,
-  percentilesOf,
+  toPercentiles,
 } from "./load.js";
 
 function withKey(request: autocannon.Request): autocannon.Request {
   return { ...request, headers: { ...request.headers, "idempotency-key": randomUUID() } };
 }
 
-/** REST by autocannon: needs nothing installed, but its client takes about as much processor as the server. */
+/** REST load from autocannon. It needs nothing installed, but uses about as much CPU as the server. */
 export const autocannonLoad: LoadGenerator = {
   name: "autocannon",
   protocol: "rest",
@@ -50,7 +50,7 @@ export const autocannonLoad: LoadGenerator = {
       failed,
       unknownMax: failed + inFlight,
       seconds: result.duration,
-      latencyMs: percentilesOf(histogram),
+      latencyMs: toPercentiles(histogram),
     };
   },
 };

@@ -3,12 +3,12 @@ import { text } from "node:stream/consumers";
 
 const versionTimeoutMs = 5000;
 
-/** Whether a program is installed; it must answer one of `-v` and `--version` by any output at all. */
+/** Whether a program can be started with `--version`. */
 export function isInstalled(program: string): boolean {
   return spawnSync(program, ["--version"], { timeout: versionTimeoutMs }).error === undefined;
 }
 
-/** Runs a program to its end. @returns what it wrote on stdout; @throws Error with what it wrote on stderr */
+/** Runs a program until it exits. @returns its stdout; @throws Error with its stderr */
 export async function runProgram(
   program: string,
   parameters: readonly string[],

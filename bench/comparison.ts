@@ -11,13 +11,13 @@ export interface Compared {
   readonly guarantee: string;
   readonly inFlight: number;
   readonly outcome: LoadOutcome;
-  /** Of the servers, all nodes together; NaN where it cannot be known. */
+  /** The servers' CPU time per number, summed over all nodes; NaN if unknown. */
   readonly processorUsPerNumber: number;
   /** How the counter disagrees with what was acknowledged; "" when it agrees. */
   readonly disagreement: string;
 }
 
-/** @returns what the load did, and the processor time that these processes took for each number */
+/** Runs a load, and measures the CPU time per number of these processes. */
 export async function withProcessorTime(
   pids: () => readonly number[],
   load: () => Promise<LoadOutcome>,
@@ -33,7 +33,7 @@ export interface Contender extends Pick<Compared, "system" | "guarantee">, Pick<
   pids(): readonly number[];
 }
 
-/** Measures after a short run to warm up. @param counter one that was not used before */
+/** Warms a system up and measures it. @param counter a counter that hasn't been used yet */
 export async function compare(
   { system, guarantee, pids, draw, count }: Contender,
   counter: string,
@@ -64,7 +64,7 @@ export class Others {
     }
   }
 
-  /** Each under the load generator that suits it. */
+  /** The running systems, each with its load generator. */
   get contenders(): (Contender & Pick<RunningSystem, "goClient">)[] {
     return this.#running.map(({ system: { name, guarantee }, running }) => ({
       system: name,
@@ -76,7 +76,7 @@ export class Others {
     }));
   }
 
-  /** Those that a single call over gRPC draws from. */
+  /** The systems that draw a number with one unary gRPC call. */
   get overGrpc() {
     return this.#running.flatMap(({ system, running: { grpc } }) =>
       grpc === undefined ? [] : { system: system.name, ...grpc },

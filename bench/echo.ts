@@ -10,8 +10,8 @@ import {
 } from "../src/generated/sequentialid/sequential_id.js";
 
 /**
- * What the frameworks cost by themselves: the same request, an answer of the same shape, no sequence behind it.
- * `node dist/bench/echo.js rest|grpc|stream` listens on loopback and prints its port.
+ * Measures the frameworks alone: the same request and response shape, with no sequence behind them. `node
+ * dist/bench/echo.js rest|grpc|stream` listens on loopback and prints its port.
  */
 const host = "127.0.0.1";
 

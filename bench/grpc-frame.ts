@@ -4,7 +4,7 @@ import { clientId, type GrpcCall, type Guard } from "./load.js";
 
 const frameHeaderBytes = 5;
 
-/** A message as it stands in an HTTP/2 body: not compressed, its length, the message. */
+/** Frames a gRPC message for an HTTP/2 body: a compression flag of 0, the length, and the message. */
 export function frameOf(message: Uint8Array): Buffer {
   const frame = Buffer.alloc(frameHeaderBytes + message.length);
   frame.writeUInt32BE(message.length, 1);
@@ -13,7 +13,7 @@ export function frameOf(message: Uint8Array): Buffer {
 }
 
 /** Stands in an encoded request where each draw's document goes. It is as long as a UUID. */
-export const DOCUMENT_PLACEHOLDER = "#".repeat(36);
+const DOCUMENT_PLACEHOLDER = "#".repeat(36);
 
 /** Copies an encoded request and fills in a new document, which costs the generator less than encoding it again. */
 export function withNewDocument(template: Buffer): Buffer {
@@ -37,7 +37,7 @@ export function getNext(prefix: string, guard?: Guard): GrpcCall {
   return { path: "/sequentialid.SequentialIDService/GetNext", frame: frameOf(message) };
 }
 
-/** How requests under way are spread: few connections with many streams, as gRPC clients have them. */
+/** Spreads the requests in flight over a few connections with many streams each, as gRPC clients do. */
 export function spread(inFlight: number): { readonly connections: number; readonly streams: number } {
   const connections = Math.min(4, inFlight);
   return { connections, streams: Math.ceil(inFlight / connections) };

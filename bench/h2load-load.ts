@@ -3,13 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runProgram } from "./child.js";
 import { getNext, spread } from "./grpc-frame.js";
-import { type LoadGenerator, type LoadOutcome, type LoadPlan, latencyHistogram, percentilesOf } from "./load.js";
+import { type LoadGenerator, type LoadOutcome, type LoadPlan, latencyHistogram, toPercentiles } from "./load.js";
 
 const graceMs = 20_000;
 
 /**
- * What h2load's log says: a line per request with its start (µs since the epoch), HTTP status and duration (µs).
- * gRPC tells errors in trailers that h2load does not read: whether the draws were real, the sequence's status shows.
+ * Parses h2load's log, which has a line per request: its start (µs since the epoch), HTTP status and duration (µs).
+ * h2load ignores gRPC's trailers, so only the sequence's status shows whether the draws succeeded.
  */
 export function parseH2load(log: string, seconds: number, inFlight: number): LoadOutcome {
   const histogram = latencyHistogram();
@@ -25,7 +25,7 @@ export function parseH2load(log: string, seconds: number, inFlight: number): Loa
     failed,
     unknownMax: failed + inFlight,
     seconds,
-    latencyMs: percentilesOf(histogram),
+    latencyMs: toPercentiles(histogram),
   };
 }
 

@@ -7,7 +7,7 @@ import {
   type LoadOutcome,
   type LoadPlan,
   latencyHistogram,
-  percentilesOf,
+  toPercentiles,
 } from "./load.js";
 
 /** @returns gRPC's status; undefined if the stream ended without one */
@@ -35,7 +35,7 @@ function grpcStatus(stream: ClientHttp2Stream): Promise<string | undefined> {
       const value = headers["grpc-status"];
       if (typeof value === "string") status = value;
     };
-    // An error at once comes in the headers, everything else in the trailers.
+    // An immediate error has its status in the headers, and any other response in the trailers.
     stream.on("response", read).on("trailers", read);
     stream.on("error", () => resolve(undefined)).on("close", () => resolve(status));
     stream.resume();
@@ -53,7 +53,7 @@ class Http2Load {
     this.#nextCall = nextCall;
   }
 
-  /** Requests in a row, until the time is over: each one of `inFlight`. */
+  /** One caller: sends a request after each response until the time is up. */
   async #drawOn(session: ClientHttp2Session): Promise<void> {
     while (!this.#over && !session.destroyed) {
       const started = performance.now();
@@ -79,13 +79,13 @@ class Http2Load {
       failed: this.#failed,
       unknownMax: this.#failed,
       seconds: elapsed,
-      latencyMs: percentilesOf(this.#histogramUs),
+      latencyMs: toPercentiles(this.#histogramUs),
     };
   }
 }
 
-/** @param nextCall what is sent next, where it is not always the same */
-export function http2LoadOf(plan: LoadPlan, nextCall: () => GrpcCall): Promise<LoadOutcome> {
+/** @param nextCall returns each call to send */
+export function runHttp2Load(plan: LoadPlan, nextCall: () => GrpcCall): Promise<LoadOutcome> {
   return new Http2Load(nextCall).run(plan);
 }
 
@@ -95,6 +95,6 @@ export const http2Load: LoadGenerator = {
   protocol: "grpc",
   run(plan) {
     const { call = getNext(plan.prefix, plan.guard) } = plan;
-    return http2LoadOf(plan, () => call);
+    return runHttp2Load(plan, () => call);
   },
 };

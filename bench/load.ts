@@ -7,8 +7,8 @@ export interface GrpcCall {
 }
 
 /**
- * So many at least while a server warms up, whatever is measured then: V8 optimises code that has run often, one caller alone
- * would take minutes to get there, and until then a draw takes three times as long.
+ * The least concurrency during a warm-up. V8 only optimises code that has run often, which would take one caller
+ * minutes, and until then a draw takes three times as long.
  */
 const WARM_UP_IN_FLIGHT_MIN = 64;
 
@@ -18,7 +18,7 @@ export function warmUpInFlight(inFlight: number): number {
 
 export type Guard = "document" | "key" | "none";
 
-/** What a load generator is asked to do: closed loop, so many requests under way at any time. */
+/** A closed-loop load with a fixed number of requests in flight. */
 export interface LoadPlan {
   readonly host: string;
   readonly port: number;
@@ -32,7 +32,7 @@ export interface LoadPlan {
   readonly isSecure?: boolean;
   /** REST only. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Sent in place of a draw from `prefix`, to whatever listens there. gRPC only. */
+  /** A call to send instead of a draw from `prefix`. gRPC only. */
   readonly call?: GrpcCall;
 }
 
@@ -44,11 +44,11 @@ export interface Percentiles {
 }
 
 export interface LoadOutcome {
-  /** Answered with success. */
+  /** Requests that succeeded. */
   readonly acknowledged: number;
-  /** Answered with an error, or not at all; what was under way at the end is not among them. */
+  /** Requests that got an error or no response, not counting those in flight at the end. */
   readonly failed: number;
-  /** Of how many nobody knows whether they were executed: under way at the end, or failed. */
+  /** The most requests whose outcome is unknown: those that failed or were in flight at the end. */
   readonly unknownMax: number;
   readonly seconds: number;
   readonly latencyMs: Percentiles;
@@ -58,7 +58,7 @@ export interface LoadOutcome {
 export const PROTOCOLS = ["rest", "grpc", "stream"] as const;
 export type Protocol = (typeof PROTOCOLS)[number];
 
-/** Something that draws numbers as fast as it gets answers. */
+/** Draws numbers as fast as the server responds. */
 export interface LoadGenerator {
   readonly name: string;
   readonly protocol: Protocol;
@@ -83,17 +83,17 @@ export function medianRun<Run extends { readonly outcome: LoadOutcome; readonly 
   return runs.find((run) => run.disagreement !== "") ?? (sorted[(runs.length - 1) >> 1] as Run);
 }
 
-/** Microseconds up to a minute, to three digits. */
+/** A histogram of microseconds up to a minute, with three significant digits. */
 export function latencyHistogram(): Histogram {
   return build({ lowestDiscernibleValue: 1, highestTrackableValue: 60_000_000, numberOfSignificantValueDigits: 3 });
 }
 
-export function percentilesOf(histogramUs: Histogram): Percentiles {
+export function toPercentiles(histogramUs: Histogram): Percentiles {
   const at = (percentile: number): number => histogramUs.getValueAtPercentile(percentile) / 1000;
   return { p50: at(50), p95: at(95), p99: at(99), max: histogramUs.maxValue / 1000 };
 }
 
-/** A sequence's own count of what it handed out must lie between what was acknowledged and what may have happened. */
+/** Checks a sequence's count against the acknowledged and unknown draws. @returns "" if it fits */
 export function disagreement(
   generated: number,
   { acknowledged, unknownMax }: Pick<LoadOutcome, "acknowledged" | "unknownMax">,

@@ -21,12 +21,12 @@ import { pageOf } from "./page.js";
 import {
   asCompared,
   asJson,
+  formatTables,
   GUARANTEE,
   type Results,
   type Row,
   type Steady,
   type StockChanges,
-  tablesOf,
   withGoClient,
 } from "./report.js";
 import { measureServer } from "./running-cluster.js";
@@ -51,10 +51,10 @@ function say(text: string): void {
   process.stderr.write(`${text}\n`);
 }
 
-/** Each system's code has hardly run before its first load. */
+/** The first warm-up is longer, because no system's code has been optimised yet. */
 const FIRST_WARM_UP_SECONDS = 5;
 
-/** Those that were asked for, as far as their programs are here. */
+/** The requested systems that are installed. */
 function installedSystems(options: BenchOptions): OtherSystem[] {
   const systems: Record<SystemName, OtherSystem> = { etcd: etcd(generatorFor("grpc", options)), redis, postgresql };
   return options.against.flatMap((name) => {
@@ -73,7 +73,7 @@ function folioGoLoad(cluster: LocalCluster, guard: Guard) {
   );
 }
 
-/** Those whose Go client can be built here. */
+/** The systems whose Go client can be built here. */
 async function goContenders(cluster: LocalCluster, others: Others, guard: Guard): Promise<Contender[]> {
   const built: Contender[] = [];
   try {
@@ -164,7 +164,7 @@ async function measureAll(cluster: LocalCluster, others: Others, options: BenchO
 }
 
 function show(results: Results, { json, page, ...run }: BenchOptions): void {
-  process.stdout.write(`${tablesOf(results).join("\n")}\n`);
+  process.stdout.write(`${formatTables(results).join("\n")}\n`);
   writeFileSync(page, pageOf(results));
   say(`with plots: ${page}`);
   if (json !== undefined) writeFileSync(json, asJson(results, run));

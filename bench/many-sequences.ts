@@ -1,22 +1,22 @@
 import type { LocalCluster } from "../cluster/launcher.js";
 import { withProcessorTime } from "./comparison.js";
 import { getNext, spread } from "./grpc-frame.js";
-import { callOn, http2LoadOf, sessionsTo } from "./http2-load.js";
+import { callOn, runHttp2Load, sessionsTo } from "./http2-load.js";
 import type { GrpcCall, LoadOutcome } from "./load.js";
 import { leaderOf, pidsOf } from "./measured-cluster.js";
 import type { BenchOptions } from "./options.js";
 
 const IN_FLIGHT = 64;
 
-/** Draws at random from so many sequences. */
+/** The result of drawing at random from this many sequences. */
 export interface Spread {
   readonly sequences: number;
   readonly outcome: LoadOutcome;
   readonly processorUsPerNumber: number;
 }
 
-/** One number from each, so that none is founded while it is measured. */
-async function foundAll(at: { host: string; port: number }, calls: readonly GrpcCall[]): Promise<void> {
+/** Draws once from each sequence, so that none is created during the measurement. */
+async function createAll(at: { host: string; port: number }, calls: readonly GrpcCall[]): Promise<void> {
   const { connections, streams } = spread(IN_FLIGHT);
   const sessions = await sessionsTo(at.host, at.port, connections);
   let next = 0;
@@ -38,13 +38,13 @@ export async function drawFromMany(
   const [host = "", port] = cluster.grpc(await leaderOf(cluster)).split(":");
   const at = { host, port: Number(port) };
   const calls = Array.from({ length: sequences }, (_, index) => getNext(`OF${sequences}-${index}`, guard));
-  await foundAll(at, calls);
+  await createAll(at, calls);
   const anyCall = (): GrpcCall => calls[Math.floor(Math.random() * sequences)] as GrpcCall;
   const plan = { ...at, prefix: "", inFlight: IN_FLIGHT };
-  await http2LoadOf({ ...plan, seconds: warmUpSeconds }, anyCall);
+  await runHttp2Load({ ...plan, seconds: warmUpSeconds }, anyCall);
   const measured = await withProcessorTime(
     () => pidsOf(cluster),
-    () => http2LoadOf({ ...plan, seconds }, anyCall),
+    () => runHttp2Load({ ...plan, seconds }, anyCall),
   );
   return { sequences, ...measured };
 }

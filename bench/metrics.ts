@@ -29,19 +29,19 @@ export interface Sharing {
   readonly entriesPerSync: number | undefined;
 }
 
-/** Where a draw's time goes at the leader, in milliseconds, on average. */
+/** The average time of each stage of a draw at the leader, in milliseconds. */
 export interface TimeLine {
-  /** Until its entry is packed: commands that come while another one is written wait for the next. */
+  /** Waiting to be packed into an entry, while the previous entry is written. */
   readonly waits: number;
-  /** The entry is written to the leader's disk, synced. */
+  /** The synced write to the leader's disk. */
   readonly written: number;
-  /** From then on: until another node has it on disk, too, and it is applied. */
+  /** Replicating to another node's disk, and applying. */
   readonly applied: number;
-  /** What the edge takes to read the request and to answer. */
+  /** Parsing the request and sending the response. */
   readonly atEdge: number;
 }
 
-/** @param edge of the calls that were made meanwhile */
+/** @param edge the protocol of the measured calls */
 export function timeLine(before: MetricSums, after: MetricSums, edge: "http" | "grpc"): TimeLine {
   const meanMs = (histogram: string): number =>
     (growth(before, after, `${histogram}_sum`) / growth(before, after, `${histogram}_count`)) * 1000;

@@ -10,7 +10,7 @@ export interface BenchOptions {
   /** A node of a running cluster; undefined: the benchmark starts its own. */
   readonly server: URL | undefined;
   readonly protocols: readonly Protocol[];
-  /** Also Folio and etcd with their own Go clients. */
+  /** Whether to also measure Folio and etcd with their Go clients. */
   readonly goClients: boolean;
   /** How often the leader is killed under the Go client's load. */
   readonly kills: number;
@@ -28,11 +28,11 @@ export interface BenchOptions {
   readonly sequences: readonly number[];
   /** "document" sends a new `document_ref` with each draw. */
   readonly guard: "document" | "none";
-  /** Also changes of stock. */
+  /** Whether to also measure changes of stock. */
   readonly stock: boolean;
   /** Where to write the results as JSON. */
   readonly json: string | undefined;
-  /** Where to write them as a page with plots. */
+  /** Where to write the page with plots. */
   readonly page: string;
 }
 

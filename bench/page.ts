@@ -1,6 +1,6 @@
 import { html, htmlPage, type Plot, plotElement } from "./html.js";
 import { rate } from "./load.js";
-import { machine, type Results, tablesOf } from "./report.js";
+import { formatTables, machine, type Results } from "./report.js";
 
 type TitledPlot = Plot & { readonly title: string };
 
@@ -23,7 +23,7 @@ function plot(words: Pick<TitledPlot, "title" | "x" | "y">, points: readonly Poi
 }
 
 /** The plots that have data. */
-export function plotsOf({ compared, steady, spread }: Results): TitledPlot[] {
+export function buildPlots({ compared, steady, spread }: Results): TitledPlot[] {
   const load = compared.map((row) => ({ label: row.system, x: row.inFlight, row }));
   const latency = steady.flatMap(({ system, ratePerSecond: x, latencyMs }) =>
     (["p50", "p99", "p999"] as const).map((name) => ({ label: `${system} ${name}`, x, y: latencyMs[name] })),
@@ -49,7 +49,7 @@ export function pageOf(results: Results): string {
   const { node, processors, model } = machine();
   const time = new Date().toISOString().slice(0, 16).replace("T", " ");
   const body = html`<p>${time} UTC, Node.js ${node}, ${processors} × ${model}. The load and every server that the benchmark started share this machine.</p>
-${tablesOf(results).map((text) => html`<pre>${text}</pre>`)}
-${plotsOf(results).map(({ title, ...lines }) => html`<h2>${title}</h2>${plotElement(lines)}`)}`;
+${formatTables(results).map((text) => html`<pre>${text}</pre>`)}
+${buildPlots(results).map(({ title, ...lines }) => html`<h2>${title}</h2>${plotElement(lines)}`)}`;
   return htmlPage("Folio measured", body);
 }

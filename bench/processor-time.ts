@@ -13,7 +13,7 @@ function readProc(path: string): string | undefined {
   }
 }
 
-/** What the process took, those of its children included that have ended; undefined where it cannot be known. */
+/** The CPU time of a process and of its ended children; undefined if unknown. */
 function secondsOf(pid: number): number | undefined {
   const fields = readProc(`${pid}/stat`)
     ?.replace(/^.*\) /s, "")

@@ -14,7 +14,7 @@ export interface Row extends Sharing {
   readonly inFlight: number;
   readonly cluster: LoadOutcome;
   readonly echo: LoadOutcome;
-  /** Of all nodes together; NaN where it cannot be known. */
+  /** CPU time per number, summed over all nodes; NaN if unknown. */
   readonly processorUsPerNumber: number;
   /** undefined: the load went to a follower. */
   readonly timeLine: TimeLine | undefined;
@@ -27,7 +27,7 @@ export interface Steady extends SteadyOutcome {
   readonly system: string;
 }
 
-/** Changes of quantities, each of another product than those beside it. */
+/** Concurrent changes of stock, each to a different product. */
 export interface StockChanges {
   readonly outcome: LoadOutcome;
   readonly processorUsPerNumber: number;
@@ -38,7 +38,7 @@ export interface StockChanges {
 /** All that one run measured. */
 export interface Results {
   readonly rows: readonly Row[];
-  /** Folio's own rows among them. */
+  /** All systems' results, including Folio's. */
   readonly compared: readonly Compared[];
   readonly steady: readonly Steady[];
   readonly spread: readonly Spread[];
@@ -55,7 +55,7 @@ const SYSTEMS: Readonly<Record<Protocol, string>> = {
   stream: "Folio gRPC, one stream",
 };
 
-/** Folio's measurements in the form of the others'. */
+/** Converts one of Folio's rows to the form used for comparisons. */
 export function asCompared({
   protocol,
   inFlight,
@@ -81,7 +81,7 @@ export function plainTable(head: readonly string[], rows: readonly (readonly (st
   return output.toString();
 }
 
-/** Folio beside other systems, and what a number is worth there. */
+/** The table of all systems, with each one's guarantee. */
 export function comparisonTable(compared: readonly Compared[]): string {
   const rows = compared.map(({ system, inFlight, outcome, processorUsPerNumber, disagreement }) => [
     system,
@@ -158,7 +158,7 @@ export function table(rows: readonly Row[]): string {
   return output.toString();
 }
 
-/** Of those whose load went to the leader. */
+/** The stages of a draw, for the loads that went to the leader. */
 export function timeLineTable(rows: readonly Row[]): string {
   const lines = rows.flatMap(({ protocol, inFlight, timeLine }) => {
     if (timeLine === undefined) return [];
@@ -169,7 +169,7 @@ export function timeLineTable(rows: readonly Row[]): string {
   return plainTable(head, lines);
 }
 
-/** What the rows of a system's own Go client are called. */
+/** The name of the rows measured with a system's Go client. */
 export function withGoClient(system: "Folio" | "etcd"): string {
   return `${system}, Go client`;
 }
@@ -194,7 +194,7 @@ function killTable(kills: readonly Kill[]): string {
 }
 
 /** The tables of what was measured. */
-export function tablesOf({ rows, compared, steady, spread, stock, kills }: Results): string[] {
+export function formatTables({ rows, compared, steady, spread, stock, kills }: Results): string[] {
   const shown = <One>(list: readonly One[], write: (list: readonly One[]) => string) =>
     list.length > 0 ? [write(list)] : [];
   return [
@@ -209,13 +209,13 @@ export function tablesOf({ rows, compared, steady, spread, stock, kills }: Resul
   ].flat();
 }
 
-/** What one must know to compare a run with another. */
+/** Describes this machine, so that runs can be compared. */
 export function machine() {
   const processors = cpus();
   return { node: process.version, processors: processors.length, model: processors[0]?.model ?? "unknown" };
 }
 
-/** Everything as data, with what one must know to compare it with another run. */
+/** All results as JSON, with the machine and the options. */
 export function asJson({ rows, ...more }: Results, run: Readonly<Record<string, unknown>>): string {
   const measured = rows.map((row) => ({ ...row, drawsPerSecond: rate(row.cluster), barePerSecond: rate(row.echo) }));
   return `${JSON.stringify({ at: new Date().toISOString(), machine: machine(), run, rows: measured, ...more }, undefined, 2)}\n`;

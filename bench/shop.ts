@@ -191,7 +191,7 @@ async function voidNumbers(url: string): Promise<number> {
 }
 
 /** What the history of stock adds up to. */
-async function piecesTold(url: string): Promise<number> {
+async function sumStockHistory(url: string): Promise<number> {
   interface HistoryPage {
     readonly data: readonly { readonly pieces: number }[];
     readonly meta: { readonly next_cursor?: string };
@@ -245,7 +245,7 @@ export async function judgeOrders(
   const { available } = (await response.json()) as { readonly available: number };
   const came = DELIVERED + delivered;
   if (sold + available !== came) faults.push(`${sold} sold and ${available} left are not ${came}`);
-  const told = await piecesTold(`${shop.cluster.rest(1)}/api/v1/stock/changes?page_size=${PAGE_SIZE}`);
+  const told = await sumStockHistory(`${shop.cluster.rest(1)}/api/v1/stock/changes?page_size=${PAGE_SIZE}`);
   if (told !== available) faults.push(`the history of stock comes to ${told} pieces, and ${available} are left`);
   return { count: orders.length, cancelled: cancelled.length, faults };
 }

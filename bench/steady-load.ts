@@ -4,9 +4,9 @@ import { spread } from "./grpc-frame.js";
 import { callOn, sessionsTo } from "./http2-load.js";
 import { type GrpcCall, latencyHistogram } from "./load.js";
 
-/** Streams are shared by as many connections as many callers would have. */
+/** The load uses as many connections as this many callers would. */
 const CONNECTIONS_FOR = 64;
-/** Whoever is this far behind has lost: waiting requests would only eat memory. */
+/** The load gives up with this many calls pending, since more would only use up memory. */
 const UNANSWERED_MAX = 20_000;
 
 export interface SteadyOutcome {

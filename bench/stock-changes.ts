@@ -9,13 +9,16 @@ import {
 } from "../src/generated/stock/stock.js";
 import { withProcessorTime } from "./comparison.js";
 import { frameOf } from "./grpc-frame.js";
-import { http2LoadOf } from "./http2-load.js";
+import { runHttp2Load } from "./http2-load.js";
 import { disagreement, type GrpcCall } from "./load.js";
 import { leaderOf, pidsOf } from "./measured-cluster.js";
 import type { StockChanges } from "./report.js";
 
 const IN_FLIGHT = 64;
-/** Far more than are under way: each product's last change has been answered before its next one, which names the version, is sent. */
+/**
+ * Far more products than calls in flight, so a product's previous change has finished before the next one names its
+ * version.
+ */
 const PRODUCTS = 4000;
 const PRODUCTS_PER_PAGE = 200;
 export const STOCK_KEY = "bench-admin";
@@ -78,11 +81,11 @@ export async function changeStock(
     let made = 0;
     const plan = { host, port: Number(port), prefix: "", inFlight: IN_FLIGHT };
     const next = () => changeAfter(made++);
-    await http2LoadOf({ ...plan, seconds: warmUpSeconds }, next);
+    await runHttp2Load({ ...plan, seconds: warmUpSeconds }, next);
     const before = await changesOf(client);
     const measured = await withProcessorTime(
       () => pidsOf(cluster),
-      () => http2LoadOf({ ...plan, seconds }, next),
+      () => runHttp2Load({ ...plan, seconds }, next),
     );
     return { ...measured, disagreement: disagreement((await changesOf(client)) - before, measured.outcome) };
   } finally {

@@ -4,19 +4,19 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { StreamNextRequest } from "../src/generated/sequentialid/sequential_id.js";
 import { drawRequest, frameOf, withNewDocument } from "./grpc-frame.js";
 import { sessionsTo } from "./http2-load.js";
-import { type LoadGenerator, type LoadOutcome, type LoadPlan, latencyHistogram, percentilesOf } from "./load.js";
+import { type LoadGenerator, type LoadOutcome, type LoadPlan, latencyHistogram, toPercentiles } from "./load.js";
 
 const FRAME_HEADER_BYTES = 5;
-/** More would be refused. */
+/** The server's limit. */
 const DRAWS_PER_MESSAGE = 1000;
 const ANSWERS = 1;
 const REQUEST_ID = 1;
 const NUMBER = 2;
 
-/** Draws that are under way on one StreamNext: each place sends its next one as soon as it is answered. */
+/** Draws on one StreamNext call. Each slot sends its next draw as soon as it gets a response. */
 class DrawStreamLoad {
   readonly #stream: ClientHttp2Stream;
-  /** Each with its place as the request's id, as they stand in a message. */
+  /** Each slot's encoded draw, with the slot's index as its request id. */
   readonly #draws: readonly Buffer[];
   readonly #startedAt: number[];
   readonly #histogramUs = latencyHistogram();
@@ -53,7 +53,7 @@ class DrawStreamLoad {
       failed,
       unknownMax: failed,
       seconds: (performance.now() - started) / 1000,
-      latencyMs: percentilesOf(this.#histogramUs),
+      latencyMs: toPercentiles(this.#histogramUs),
     };
   }
 
@@ -83,7 +83,7 @@ class DrawStreamLoad {
     else if (this.#isOver && this.#underWay === 0) this.#stream.end();
   }
 
-  /** Only what is needed: to read all of an answer would cost about as much as to give it. */
+  /** Reads only the fields needed, because decoding a whole response costs about as much as producing it. */
   #readAnswers(message: Uint8Array, answered: number[]): void {
     const now = performance.now();
     const reader = new BinaryReader(message);

@@ -48,7 +48,7 @@ interface WrkResult {
   readonly p95: number;
   readonly p99: number;
   readonly max: number;
-  /** Answers that are no success. */
+  /** Responses with an error status. */
   readonly status: number;
   readonly lost: number;
 }

@@ -5,7 +5,7 @@ import { ADMIN_KEY } from "./workshop.js";
 const POLL_MS = 20;
 const ASK_MS = 120_000;
 
-/** @throws Error if the answer is no success */
+/** @throws Error unless the response is a success */
 export async function getJson<Body>(url: string): Promise<Body> {
   const response = await fetch(url, { signal: AbortSignal.timeout(ASK_MS) });
   const text = await response.text();
@@ -13,7 +13,7 @@ export async function getJson<Body>(url: string): Promise<Body> {
   return JSON.parse(text) as Body;
 }
 
-/** As an administrator, unless another key is given. @throws Error if the answer is no success */
+/** Sends a request as an administrator, unless another key is given. @throws Error unless the response is a success */
 export async function change<Body>(
   method: "POST" | "DELETE",
   url: string,
@@ -31,7 +31,7 @@ export async function change<Body>(
   return (text === "" ? undefined : JSON.parse(text)) as Body;
 }
 
-/** @throws Error naming what did not come about in time */
+/** Waits for a condition. @throws Error that names it after a timeout */
 export async function until(what: string, holds: () => boolean | Promise<boolean>, seconds = 120): Promise<void> {
   const endsAt = performance.now() + seconds * 1000;
   while (!(await holds())) {
@@ -50,7 +50,7 @@ export function clusterOf(cluster: LocalCluster, id: number): Promise<ClusterBod
   return getJson<ClusterBody>(`${cluster.rest(id)}/api/v1/cluster`);
 }
 
-/** Whom all these nodes take for the leader; waits until they agree. */
+/** Waits until these nodes agree on a leader, and returns it. */
 export async function agreedLeader(cluster: LocalCluster, among: readonly number[] = cluster.ids): Promise<number> {
   let agreed: number | undefined;
   await until("the nodes agree on a leader", async () => {
@@ -71,7 +71,7 @@ export interface StatusBody {
   readonly applied_index: number;
 }
 
-/** Linearizable, from the given node. */
+/** Reads a sequence's status linearizably at one node. */
 export function statusOf(cluster: LocalCluster, id: number, prefix: string): Promise<StatusBody> {
   return getJson<StatusBody>(`${cluster.rest(id)}/api/v1/status/${prefix}`);
 }

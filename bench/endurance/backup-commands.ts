@@ -11,7 +11,7 @@ async function folio(...parameters: readonly string[]): Promise<unknown> {
 }
 
 export interface BackupReport {
-  /** The last entry that is in it. */
+  /** The last entry in the backup. */
   readonly index: number;
   readonly rows: number;
   readonly bytes: number;

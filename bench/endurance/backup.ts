@@ -35,7 +35,7 @@ interface Continued {
   readonly members: number;
 }
 
-/** A new cluster from the backup: one node, drawing, then two that join. */
+/** Restores the backup as a one-node cluster, draws from it, and adds two nodes. */
 async function continueElsewhere(workshop: Workshop, backup: Backup, safetyDistance: number): Promise<Continued> {
   const dataDir = join(workshop.folder, `restored-${safetyDistance}`);
   mkdirSync(dataDir);
@@ -56,7 +56,7 @@ async function continueElsewhere(workshop: Workshop, backup: Backup, safetyDista
   return { draws: callers.draws, faults, members };
 }
 
-/** The last number that lies in the backup. */
+/** The last number in the backup. */
 function endOf(draws: readonly Draw[], index: number): number {
   return draws.reduce((last, { counter = 0, entry = 0 }) => (entry <= index ? Math.max(last, counter) : last), 0);
 }

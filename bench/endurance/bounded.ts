@@ -3,34 +3,36 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { agreedLeader, clusterOf, until } from "./asking.js";
 import { compareTally, drawFor, NOTHING, type Tally } from "./fill.js";
-import { type Footprint, footprintOf } from "./footprint.js";
+import { type Footprint, measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Parameters, Scenario } from "./scenario.js";
 
 const MEBIBYTE = 1_048_576;
 const LOG_LIMIT_BYTES = 4 * MEBIBYTE;
-/** Beside its limit a log holds what arrives until the next checkpoint has been written: on a busy machine, seconds. */
+/**
+ * A log exceeds its limit by the entries that arrive until the next checkpoint, which takes seconds on a busy machine.
+ */
 const ENTRIES_BESIDE_MAX = 2000;
 /**
  * LevelDB keeps what was deleted until it compacts: at most twelve tables of 4 MiB in level 0 (then it stops writers),
  * 10 MiB in level 1, two write buffers, and what a compaction under way writes anew.
  */
 const LOG_BYTES_MAX = LOG_LIMIT_BYTES + 80 * MEBIBYTE;
-/** Of the last third of the run, against the middle third: the first one warms up. */
+/** Compares the last third of the run with the middle third. The first third is the warm-up. */
 const MEMORY_GROWTH_MAX = 1.25;
 const MEMORY_SLACK_BYTES = 48 * MEBIBYTE;
 const PREFIX = "SG";
 const SLICE_SECONDS = 10;
-/** So many times its limit goes through a log before anything can be said of it, however long that takes. */
+/** The run lasts until each log has received this many times its limit. */
 const FILLINGS = 3;
-/** Of a machine that hardly moves; then the run says that it was too short. */
+/** The most that a slow machine may extend the run. After that, the run is reported as too short. */
 const EXTRA_SECONDS = 60;
 
-/** Of all nodes at one moment. */
+/** The footprints of all nodes at one moment. */
 type Sample = readonly Footprint[];
 
-/** Looks at all nodes again and again while the work goes on, at least once. */
+/** Samples all nodes repeatedly until the work is done, at least once. */
 async function sampledDuring(work: Promise<unknown>, sample: () => Promise<Sample>, everyMs: number) {
   let isOver = false;
   const over = () => {
@@ -45,7 +47,7 @@ async function sampledDuring(work: Promise<unknown>, sample: () => Promise<Sampl
   return samples;
 }
 
-/** Draws for so long, and on until every log would have been filled a few times. */
+/** Draws for the given time, and then until every log would have been filled a few times. */
 async function drawEnough(
   cluster: LocalCluster,
   { seconds, count: limit }: Pick<Parameters, "seconds" | "count">,
@@ -66,11 +68,11 @@ async function drawEnough(
   return tally;
 }
 
-/** When nobody draws any more, every log is cut to its limit: what it held beyond it only waited for a checkpoint. */
-async function faultsAtRest(cluster: LocalCluster, dataDir: string, limit: number): Promise<string[]> {
+/** Checks that every log shrinks to its limit once the draws stop and a checkpoint is written. */
+async function checkLogsAtRest(cluster: LocalCluster, dataDir: string, limit: number): Promise<string[]> {
   let entries: readonly number[] = [];
   const isCut = async () => {
-    const footprints = await Promise.all(cluster.ids.map((id) => footprintOf(cluster, id, dataDir)));
+    const footprints = await Promise.all(cluster.ids.map((id) => measureFootprint(cluster, id, dataDir)));
     entries = footprints.map((node) => node.entries);
     return entries.every((count) => count <= limit);
   };
@@ -123,10 +125,10 @@ export const bounded: Scenario = {
     };
     const cluster = await startCluster({ nodes: 3, dataDir, env });
     const drawing = drawEnough(cluster, parameters, say);
-    const sample = () => Promise.all(cluster.ids.map((id) => footprintOf(cluster, id, dataDir)));
+    const sample = () => Promise.all(cluster.ids.map((id) => measureFootprint(cluster, id, dataDir)));
     const samples = await sampledDuring(drawing, sample, Math.min(1000, parameters.seconds * 20));
     const tally = await drawing;
-    const uncut = await faultsAtRest(cluster, dataDir, limit);
+    const uncut = await checkLogsAtRest(cluster, dataDir, limit);
     const { total, faults } = await compareTally(cluster, PREFIX, tally);
     const states = await compareStates(cluster);
     const figure = (name: string, value: (node: Footprint) => number, text: (value: number) => string) => [

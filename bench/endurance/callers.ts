@@ -28,15 +28,15 @@ export interface Callers {
   readonly drawn: number;
   /** Resolves after some more draws for each caller. */
   moreDraws(): Promise<void>;
-  /** `count` more callers, who begin at the first of these gRPC addresses and go elsewhere when a node fails. */
+  /** Adds `count` callers, which start at the first of these gRPC addresses and fail over to the others. */
   join(addresses: readonly string[], count: number): void;
-  /** Ends after the calls under way. */
+  /** Waits for the calls in flight. */
   stop(): Promise<void>;
 }
 
 /**
- * Callers as they should be: FolioClients that know all nodes, each drawing one number after the other. Every draw has an
- * idempotency key, which is what makes it repeatable.
+ * Starts callers that each draw one number after another through a FolioClient that knows all nodes. Every draw has an
+ * idempotency key, so it is safe to retry.
  */
 export function startCallers(
   prefix: string,
@@ -98,7 +98,7 @@ async function draw(client: FolioClient, prefix: string): Promise<Pick<Draw, "co
   }
 }
 
-/** @returns what is wrong with these draws from one series whose first number is `first`, in sentences */
+/** Checks the draws of one series whose first number is `first`. @returns a sentence for each violation */
 export function faultsOf(draws: readonly Draw[], first: number): string[] {
   const faults: string[] = [];
   const failures = draws.flatMap(({ failure }) => (failure === undefined ? [] : [failure]));

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { certifyNodes } from "../../src/lib/tls/issue-certificates.js";
 import { runAgain } from "./again.js";
 
-/** Names the folder of the certificates to the process that runs the scenarios. */
+/** The environment variable that passes the certificates' folder to the scenarios' process. */
 const FOLDER = "FOLIO_ENDURANCE_CERTS";
-/** As many as the largest of their clusters comes to have. */
+/** The most nodes that any scenario's cluster has. */
 const NODES = 10;
 
 export interface Certified {
@@ -14,7 +14,7 @@ export interface Certified {
   readonly folder: string;
   /** In PEM. */
   readonly ca: string;
-  /** What node `id` is told. */
+  /** The TLS settings of node `id`. */
   readonly env: (id: number) => NodeJS.ProcessEnv;
 }
 
@@ -30,7 +30,7 @@ export function certified(): Certified | undefined {
 }
 
 /**
- * Runs this very program once more, trusting an authority that is made for it: Node reads whom it trusts at its start only.
+ * Runs this program again, trusting a new certificate authority. Node only reads its trusted authorities at startup.
  * @returns the exit code
  */
 export async function runCertified(): Promise<number> {
@@ -41,7 +41,7 @@ export async function runCertified(): Promise<number> {
   return runAgain({ [FOLDER]: folder, NODE_EXTRA_CA_CERTS: ca, GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: ca });
 }
 
-/** By the authority in the folder; the first time it is made. */
+/** Issues the nodes' certificates from the folder's authority, creating it the first time. */
 export async function certify(folder: string): Promise<void> {
   const nodes = Array.from({ length: NODES }, (_, place) => ({ id: place + 1, hosts: ["127.0.0.1"] }));
   await certifyNodes(folder, { nodes, days: 2, now: Date.now() });

@@ -8,7 +8,7 @@ import { until } from "./asking.js";
 import type { Findings, Scenario, Workshop } from "./scenario.js";
 import { ADMIN_KEY } from "./workshop.js";
 
-/** One line to the cluster, and one on which customers come. */
+/** The store has one link to the cluster and another for its customers. */
 const CLUSTER = { name: "folio-c", here: "10.99.1.1", there: "10.99.1.2" } as const;
 const CUSTOMERS = { name: "folio-s", here: "10.99.2.1", there: "10.99.2.2" } as const;
 const PRODUCT = "SKU-001";
@@ -21,8 +21,8 @@ function ip(...parameters: string[]): void {
   execFileSync("ip", parameters, { stdio: ["ignore", "ignore", "pipe"] });
 }
 
-/** A network of its own for the store, with two lines to it. @returns who holds it */
-async function layLines(): Promise<ChildProcess> {
+/** Creates the store's network namespace and its two links. @returns the process that holds the namespace */
+async function createLinks(): Promise<ChildProcess> {
   ip("link", "set", "lo", "up");
   const holder = spawn("unshare", ["--net", "sleep", "infinity"], { stdio: "ignore" });
   await once(holder, "spawn");
@@ -60,7 +60,7 @@ interface Place {
 }
 
 async function found({ cluster, ports: ask, folder }: Workshop): Promise<Place> {
-  const holder = await layLines();
+  const holder = await createLinks();
   const ports = await ask(FOUNDERS + 2);
   const { rest: stockPort } = ports(FOUNDERS + 1);
   const { rest, grpc, peer } = ports(FOUNDERS + 2);
@@ -92,7 +92,7 @@ async function found({ cluster, ports: ask, folder }: Workshop): Promise<Place> 
     stop: async () => {
       store.kill("SIGTERM");
       if (store.exitCode === null) await once(store, "exit");
-      // The lines go with the network that they lead to.
+      // The links disappear with their namespace.
       holder.kill("SIGKILL");
       await once(holder, "exit");
     },

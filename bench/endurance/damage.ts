@@ -5,15 +5,15 @@ export type Harm = "flip" | "blank" | "truncate" | "remove";
 
 export interface Damage {
   readonly harm: Harm;
-  /** Below the data folder. */
+  /** The path within the data folder. */
   readonly file: string;
-  /** The byte that it begins at. */
+  /** The offset at which the damage begins. */
   readonly at: number;
-  /** Of flip: which bit. */
+  /** The bit to flip. */
   readonly bit: number;
 }
 
-/** What a disk may lose at once. */
+/** The size of a disk sector. */
 const BLANK_BYTES = 512;
 
 /** Stores' files below a data folder, with their sizes. */
@@ -24,12 +24,12 @@ export function filesOf(dataDir: string): { readonly file: string; readonly size
     .map((file) => ({ file, size: statSync(join(dataDir, file)).size }));
 }
 
-/** LevelDB's notes for people, and its lock: nothing of what it holds is in them. */
+/** LevelDB's text logs and its lock hold no data. */
 const NOTES: ReadonlySet<string> = new Set(["LOG", "LOG.old", "LOCK"]);
 const NOTES_SHARE = 0.05;
 
-/** One damage, every file as likely as the other; most are flips of one bit. */
-export function drawDamage(dataDir: string, random: () => number): Damage {
+/** Chooses a random damage in a random file. Most are single bit flips. */
+export function randomDamage(dataDir: string, random: () => number): Damage {
   const pick = (below: number) => Math.floor(random() * below);
   const lot = pick(10);
   const harm = lot < 6 ? "flip" : lot < 7 ? "blank" : lot < 9 ? "truncate" : "remove";
@@ -43,7 +43,7 @@ export function drawDamage(dataDir: string, random: () => number): Damage {
   return { harm, file, at: pick(size), bit: pick(8) };
 }
 
-/** @param dataDir a copy: nothing of it can be used for anything else afterwards */
+/** @param dataDir a disposable copy */
 export function inflictDamage(dataDir: string, { harm, file, at, bit }: Damage): void {
   const path = join(dataDir, file);
   switch (harm) {

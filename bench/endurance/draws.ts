@@ -5,7 +5,7 @@ import type { Findings, Scenario } from "./scenario.js";
 
 const PREFIX = "SG";
 
-/** How many numbers the audit trail tells of, as this node pages through it. */
+/** Counts the numbers in the audit trail by paging through it at one node. */
 async function journalled(cluster: LocalCluster, id: number): Promise<number> {
   let count = 0;
   let after: string | null = "";

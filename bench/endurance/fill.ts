@@ -8,10 +8,10 @@ import { agreedLeader, statusOf } from "./asking.js";
 const IN_FLIGHT = 64;
 const SLICE_SECONDS = 10;
 
-/** What a sequence should have handed out, by what the load generators saw. */
+/** The load generators' counts, which a sequence's own count must match. */
 export interface Tally {
   readonly acknowledged: number;
-  /** Of how many nobody knows: under way when a slice ended, they may be drawn during the next one. */
+  /** Draws with an unknown outcome. Those in flight at the end of a slice may be applied during the next. */
   readonly unknownMax: number;
   readonly failed: number;
 }
@@ -20,13 +20,13 @@ export const NOTHING: Tally = { acknowledged: 0, unknownMax: 0, failed: 0 };
 
 export interface Filled {
   readonly total: number;
-  /** Log entries that hold them. */
+  /** The log entries that hold the draws. */
   readonly entries: number;
   readonly seconds: number;
   readonly faults: readonly string[];
 }
 
-/** Draws at least so many numbers singly from a new sequence, each for a new document, many requests at once, at the leader. */
+/** Draws at least this many single numbers from a new sequence at the leader, each for a new document. */
 export async function fill(
   cluster: LocalCluster,
   prefix: string,
@@ -46,7 +46,7 @@ export async function fill(
   return { ...(await compareTally(cluster, prefix, tally)), seconds };
 }
 
-/** Draws for so long. @returns the tally of before, continued */
+/** Draws for the given time. @returns `before` plus these draws */
 export async function drawFor(
   cluster: LocalCluster,
   prefix: string,

@@ -1,8 +1,8 @@
 import { cpSync, rmSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { seeded } from "../random.js";
-import { type Damage, drawDamage, inflictDamage } from "./damage.js";
-import { makeOrigins, type Origin } from "./origin.js";
+import { type Damage, inflictDamage, randomDamage } from "./damage.js";
+import { createSampleFolders, type Origin } from "./origin.js";
 import type { Facts, ProbeAnswer, ProbeQuestion } from "./probe.js";
 import { Prober } from "./prober.js";
 import type { Findings, Scenario, Table, Workshop } from "./scenario.js";
@@ -25,8 +25,8 @@ function questionOf(origin: Origin, dataDir: string, random: () => number): Prob
   return { dataDir, ports, prefixes, repeats: repeats.filter((repeat) => repeat !== undefined) };
 }
 
-/** What an undamaged copy says, held against what the callers know. */
-async function truthOf(origin: Origin, question: ProbeQuestion, prober: Prober): Promise<Facts> {
+/** Probes an undamaged copy, and checks its responses against the callers' records. */
+async function probeUndamaged(origin: Origin, question: ProbeQuestion, prober: Prober): Promise<Facts> {
   cpSync(origin.dataDir, question.dataDir, { recursive: true });
   const answer = await prober.ask(question);
   rmSync(question.dataDir, { recursive: true });
@@ -54,18 +54,18 @@ function judged(answer: ProbeAnswer, truth: Facts): { readonly outcome: Outcome;
   return { outcome: "served, as it was", says: "" };
 }
 
-/** Damages until so many of them were flips of a bit. */
+/** Tries random damages until `flipCount` of them were bit flips. */
 async function tryOn(origin: Origin, flipCount: number, seed: number, workshop: Workshop): Promise<Trial[]> {
   const random = seeded(seed);
   const question = questionOf(origin, join(workshop.folder, `copy-${origin.name}`), random);
   const prober = new Prober();
   const trials: Trial[] = [];
   try {
-    const truth = await truthOf(origin, question, prober);
+    const truth = await probeUndamaged(origin, question, prober);
     for (let flipped = 0; flipped < flipCount; ) {
       const { dataDir } = question;
       cpSync(origin.dataDir, dataDir, { recursive: true });
-      const damage = drawDamage(dataDir, random);
+      const damage = randomDamage(dataDir, random);
       if (damage.harm === "flip") flipped += 1;
       inflictDamage(dataDir, damage);
       const verdict = judged(await prober.ask(question), truth);
@@ -106,8 +106,8 @@ function outcomesOf(trials: readonly Trial[]): Table {
   };
 }
 
-/** Refusals by what they say, numbers and paths aside. */
-function sentencesOf(trials: readonly Trial[]): Table {
+/** Groups refusals by their message, ignoring numbers and paths. */
+function groupRefusals(trials: readonly Trial[]): Table {
   const counts = new Map<string, number>();
   for (const { outcome, says } of trials) {
     if (outcome !== "refused") continue;
@@ -128,9 +128,9 @@ export const flips: Scenario = {
   defaults: { count: 500 },
   async run(workshop): Promise<Findings> {
     const { count, seed } = workshop.parameters;
-    const origins = await makeOrigins(workshop);
+    const origins = await createSampleFolders(workshop);
     workshop.say(`seed ${seed}`);
-    // Half of them on each origin, one after the other; the origins side by side.
+    // Each origin gets half of the damages. The two origins run in parallel.
     const half = Math.ceil(count / 2);
     const trials = (
       await Promise.all(origins.map((origin, place) => tryOn(origin, half, seed + place, workshop)))
@@ -138,6 +138,6 @@ export const flips: Scenario = {
     const faults = trials
       .filter(({ outcome }) => outcome === "WRONG")
       .map(({ origin, damage, says }) => `${origin}, ${JSON.stringify(damage)}: ${says}`);
-    return { tables: [outcomesOf(trials), sentencesOf(trials)], faults, misses: [] };
+    return { tables: [outcomesOf(trials), groupRefusals(trials)], faults, misses: [] };
   },
 };

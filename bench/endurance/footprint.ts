@@ -3,19 +3,19 @@ import { join } from "node:path";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { readMetrics } from "../metrics.js";
 
-/** What a node takes of its machine, and how much it holds. */
+/** A node's use of memory and disk. */
 export interface Footprint {
   readonly node: number;
   /** Resident memory of its process without mapped files, which the kernel takes back as it likes; NaN where there is no /proc. */
   readonly ownBytes: number;
   readonly logBytes: number;
   readonly stateBytes: number;
-  /** In the log. */
+  /** The entries in the log. */
   readonly entries: number;
 }
 
-/** @param dataDir the cluster's */
-export async function footprintOf(
+/** @param dataDir the cluster's data folder */
+export async function measureFootprint(
   cluster: Pick<LocalCluster, "rest" | "pid">,
   id: number,
   dataDir: string,
@@ -41,12 +41,12 @@ function ownBytesOf(pid: number | undefined): number {
   }
 }
 
-/** Whoever was behind and took in a snapshot has its state in another folder, and for a moment in two. */
+/** A node that installed a snapshot has its state in another folder, and briefly in two. */
 function stateFolders(folder: string): string[] {
   return readdirSync(folder).filter((name) => /^state(?:-\d+)?$/.test(name));
 }
 
-/** Folders and files go while they are counted: those count nothing. */
+/** Folders and files that vanish while they are counted count as empty. */
 function bytesIn(folder: string): number {
   let sum = 0;
   for (const name of namesIn(folder)) sum += statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;

@@ -9,7 +9,7 @@ interface Step extends Stretch {
   readonly what: string;
 }
 
-/** One step, and draws behind it. */
+/** Runs one step, and then waits for more draws. */
 async function step(steps: Step[], callers: Callers, run: () => Promise<string>): Promise<void> {
   const from = performance.now();
   const what = await run();
@@ -56,7 +56,7 @@ export const growth: Scenario = {
       await step(steps, callers, () => grow(cluster, callers, 2));
       await step(steps, callers, () => grow(cluster, callers, 2));
       await step(steps, callers, () => removeLeader(cluster));
-      // In turn: who is left is not always who founded the cluster.
+      // Alternates, so that the remaining nodes aren't always the original ones.
       await step(steps, callers, () => stopAndRemove(cluster, round % 2 === 0 ? "follower" : "leader"));
       say(
         `${round + 1} of ${parameters.rounds} times from three to five and back; the members are ${cluster.ids.join(", ")}`,

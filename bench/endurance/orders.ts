@@ -11,7 +11,7 @@ export const orders: Scenario = {
   defaults: { clients: 64, draws: 10_000, rounds: 5 },
   async run(workshop): Promise<Findings> {
     const { parameters, say } = workshop;
-    // Of the ports behind those of the nodes.
+    // The second half of the ports is for the shop.
     const ports = await workshop.ports(2 * NODES);
     const more = (id: number) => ports(NODES + id);
     const cluster = await workshop.cluster({ nodes: NODES, ports, env: (id) => shopEnvironment(more(id)) });

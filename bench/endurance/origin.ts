@@ -9,11 +9,11 @@ import type { KeyedDraw } from "./probe.js";
 import type { Workshop } from "./scenario.js";
 import { ADMIN_KEY } from "./workshop.js";
 
-/** A data folder of a node that was stopped in order, and what its callers know. */
+/** The data folder of a cleanly stopped node, and its callers' records. */
 export interface Origin {
   readonly name: string;
   readonly dataDir: string;
-  /** That it had. */
+  /** The ports that the node had. */
   readonly ports: NodePorts;
   readonly prefixes: readonly string[];
   /** Drawn once under these keys. */
@@ -22,19 +22,21 @@ export interface Origin {
   readonly last: ReadonlyMap<string, number>;
 }
 
-/** Small, so that a few thousand draws make tables, and a log that is cut. */
+/** Small limits, so that a few thousand draws create tables and compact the log. */
 const ENV = { LOG_ENTRIES_MAX: "100", LOG_TAIL_ENTRIES: "30", LOG_BYTES_MAX: "1048576" };
 const LIVES = 3;
 const SINGLES = 60;
 const PARALLEL = 6;
 
-/** Writes a history with everything in it that the log and the state have rows for. */
+/** Writes a history that uses every kind of row in the log and the state. */
 class Author {
-  /** With those of earlier lives. */
+  /** The keyed draws so far, including those before a restart. */
   keyed: readonly KeyedDraw[];
   readonly last = new Map<string, number>();
   #keys = 0;
-  /** Keys belong to whoever draws: those who repeat a draw have no API key either. */
+  /**
+   * Idempotency keys are scoped to their caller, so this client has no API key, like the probe that repeats its draws.
+   */
   readonly #client: FolioClient;
   readonly #administrator: FolioClient;
   readonly #life: number;
@@ -60,7 +62,7 @@ class Author {
     const reason = `life ${this.#life}`;
     await this.#administrator.reset("UP", 1000 * (this.#life + 1), { reason });
     await this.#administrator.reset("DOWN", 5, { reason, force: true });
-    // With the numbers that may repeat, their keys are forgotten.
+    // A reset that allows numbers to repeat also forgets their keys.
     this.keyed = this.keyed.filter(({ prefix }) => prefix !== "DOWN");
     await Promise.all(["UP", "DOWN"].map((prefix) => this.#drawSingles(prefix)));
     for (let document = 0; document < 20; document++) {
@@ -103,10 +105,10 @@ async function write(cluster: LocalCluster, firstLife: number, before: Pick<Orig
 }
 
 /**
- * Two folders: of a node that ran several times and has cut its log, and of one that was restored from the former's
- * backup and went on.
+ * Creates two folders: one of a node that restarted several times and compacted its log, and one of a node that was
+ * restored from its backup and used further.
  */
-export async function makeOrigins(workshop: Workshop): Promise<readonly Origin[]> {
+export async function createSampleFolders(workshop: Workshop): Promise<readonly Origin[]> {
   const prefixes = ["SG", "INV", "STEP", "UP", "DOWN", "BATCH", "DOC"];
   const grownDir = join(workshop.folder, "grown");
   const grownPorts = await workshop.ports(1);

@@ -6,7 +6,7 @@ export interface Stretch {
   readonly to: number;
 }
 
-/** When each caller got its answers, ascending. */
+/** The times at which each caller got its responses, ascending. */
 export class Answers {
   readonly #byCaller = new Map<number, number[]>();
   /** When each caller began. */
@@ -24,8 +24,8 @@ export class Answers {
   }
 
   /**
-   * The longest time, ms, that any caller was without an answer, of the gaps that touch the stretch; without what the
-   * machine stood still in them.
+   * The longest time in ms that any caller went without a response, among the gaps that overlap the stretch. Stalls of
+   * the machine are subtracted.
    */
   longestPauseMs({ from, to }: Stretch, stalls: readonly Stretch[] = []): number {
     let longest = 0;
@@ -39,7 +39,7 @@ export class Answers {
         if (begun > to) break;
         see({ from: begun, to: times[place] ?? 0 });
       }
-      // Whoever got nothing any more waited until the end of the stretch at least.
+      // A caller that got no further response waited at least until the end of the stretch.
       see({ from: times.at(-1) ?? first, to });
     }
     return longest;
@@ -82,7 +82,7 @@ function firstAfter(times: readonly number[], moment: number): number {
   return low;
 }
 
-/** Of no values: NaN, which fulfils no target. */
+/** Returns NaN for an empty list, which meets no target. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((one, other) => one - other);
   const middle = sorted.length >>> 1;

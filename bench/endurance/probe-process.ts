@@ -6,7 +6,7 @@ import { startNode } from "../../src/node/node.js";
 import { StorageFailure } from "../../src/raft/storage/log-store.js";
 import type { Facts, ProbeAnswer, ProbeQuestion } from "./probe.js";
 
-/** Runs one node after the other in this process, for whoever forked it (probe.ts). */
+/** A child process that runs one node after another for its parent (probe.ts). */
 
 const HOST = "127.0.0.1";
 const READY_MS = 30_000;
@@ -84,18 +84,18 @@ async function drawn(api: string, prefix: string, key: string): Promise<string> 
   return `${response.status} ${response.headers.get("idempotency-replayed") ?? "fresh"} ${await response.text()}`;
 }
 
-/** Without what depends on who runs, and on how many entries say nothing of numbers. */
+/** Drops the fields that depend on the node or on entries without numbers. */
 function statusText(text: string): string {
   return text.replace(/"(?:applied_index|lag)":\d+,?/g, "");
 }
 
-/** Without when it was drawn. */
+/** Drops the time of the draw. */
 function numberText(text: string): string {
   return text.replace(/"(?:generated_at|message_id)":"[^"]*",?/g, "").replace(/"request_id":"[^"]*",?/g, "");
 }
 
 process.on("uncaughtException", (error) => {
-  // As a node does: the process is over, and its last word says why.
+  // Like a real node, the process reports why it failed and exits.
   process.send?.(failureOf(error, false), () => process.exit(1));
 });
 process.on("message", (question: ProbeQuestion) => {

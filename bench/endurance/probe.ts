@@ -1,6 +1,6 @@
 import type { NodePorts } from "../../cluster/ports.js";
 
-/** What a probe is asked, and what it answers: a process of its own that runs nodes on folders which may be damaged. */
+/** The messages to and from a probe: a separate process that runs nodes on folders that may be corrupt. */
 
 export interface ProbeQuestion {
   readonly dataDir: string;
@@ -15,7 +15,7 @@ export interface KeyedDraw {
   readonly key: string;
 }
 
-/** All that a caller can ask of a node about what was. */
+/** Everything that a caller can learn from a node about its history. */
 export interface Facts {
   /** Prefix by prefix: definition, status, every page of the audit. */
   readonly told: readonly string[];
@@ -27,7 +27,7 @@ export interface Facts {
 
 export type ProbeAnswer =
   | { readonly kind: "served"; readonly facts: Facts }
-  /** With a sentence that names what is wrong; at the start, when nothing is left open, or later. */
+  /** The node refused the folder with a clear message, either at startup, leaving nothing open, or later. */
   | { readonly kind: "refused"; readonly atStart: boolean; readonly code: string; readonly says: string }
-  /** In any other way. */
+  /** The node failed in any other way. */
   | { readonly kind: "failed"; readonly says: string };

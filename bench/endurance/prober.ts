@@ -5,7 +5,7 @@ import type { ProbeAnswer, ProbeQuestion } from "./probe.js";
 
 const ANSWER_MS = 90_000;
 
-/** Asks what a node makes of a folder, in a process of its own: a node that ends takes nothing else with it. */
+/** Runs a node on a folder in a separate process, so that its crash doesn't end the scenario. */
 export class Prober {
   #child: ChildProcess | undefined;
 
@@ -25,7 +25,7 @@ export class Prober {
           return { kind: "failed", says: `its process ended with ${code ?? name}` };
         }),
       ]);
-      // What a node that failed left open must not be there for the next one.
+      // A failed node may have left files open, so the next one needs a new process.
       if (answer.kind === "failed" || (answer.kind === "refused" && !answer.atStart)) await this.close();
       return answer;
     } finally {

@@ -16,7 +16,7 @@ interface Restart {
   readonly listensMs: number;
   /** From the spawn until /ready answers 200. */
   readonly readyMs: number;
-  /** Processor time that the process took for it: on a busy machine, closer to what it costs. */
+  /** The CPU time of the start, which a busy machine distorts less. */
   readonly processorMs: number;
 }
 
@@ -58,7 +58,7 @@ async function restartOne(
   return { ...what, listensMs: listenedAt(cluster.logPath(id), logLength) - startedAt, readyMs, processorMs };
 }
 
-/** What of a start is Node's and the modules': a cluster of one that holds nothing. */
+/** Starts an empty one-node cluster, to measure the share of Node.js and module loading. */
 async function emptyStart(startCluster: (shape: { nodes: number }) => Promise<LocalCluster>) {
   const cluster = await startCluster({ nodes: 1 });
   const starts: Pick<Restart, "readyMs" | "processorMs">[] = [];

@@ -21,12 +21,12 @@ interface StateOfNode {
 }
 
 /**
- * Compares the whole state of all nodes, row by row, as a backup of each holds it. Nobody may draw meanwhile, and the
- * cluster must be younger than its idempotency keys last: what has expired, nodes delete at times of their own.
+ * Compares the states of all nodes row by row, using a backup of each. No draws may run meanwhile, and no idempotency
+ * key may have expired, because nodes delete those at different times.
  */
 export async function compareStates(cluster: LocalCluster): Promise<Comparison> {
   let states: readonly StateOfNode[] = [];
-  // Nodes append entries of their own now and then, such as one that makes a session.
+  // Nodes occasionally append their own entries, such as one that registers a session.
   await until("all nodes show their state at the same entry", async () => {
     states = await Promise.all(cluster.ids.map((id) => stateOf(cluster, id)));
     return new Set(states.map(({ index }) => index)).size === 1;

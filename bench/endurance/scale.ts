@@ -7,21 +7,21 @@ import { readMetrics } from "../metrics.js";
 import { processorSeconds } from "../processor-time.js";
 import { agreedLeader, change } from "./asking.js";
 import { fillWithDocuments } from "./documents.js";
-import { footprintOf } from "./footprint.js";
+import { measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Scenario, Table } from "./scenario.js";
 import { ADMIN_KEY } from "./workshop.js";
 
-/** What callers for stock send where no client has a key of its own. */
+/** The stock API's key when no client has its own. */
 const STOCK_KEY = "demo";
 const LISTS = 6;
 const UPDATES_PER_LIST = 10_000;
-/** Of each list. */
+/** The products in each list. */
 const PRODUCTS = 100;
 const BATCH = 1_000_000;
 const READERS = 200;
-/** What 200 readers that stopped reading may cost a node. */
+/** The most memory that 200 stalled readers may cost a node. */
 const READERS_BYTES_MAX = 256 * 1_048_576;
 const WAIT_MAX_MS = 300;
 const PROBE_EVERY_MS = 20;
@@ -74,7 +74,7 @@ interface ChangedStock {
  * @returns how many of the updates were not carried out: the call's time may be up before the end of a list
  */
 async function changeStock(origin: string): Promise<number> {
-  // Each list has products of its own: another's changes would outdate its versions.
+  // Each list has its own products, because another list's changes would outdate its versions.
   const productId = (list: number, place: number) => `SKU-${list}-${place % PRODUCTS}`;
   const products = Array.from({ length: LISTS * PRODUCTS }, (_, place) => ({
     ...{ productId: productId(Math.floor(place / PRODUCTS), place), name: "Lamp", available: 1_000_000, price: 1 },
@@ -133,8 +133,8 @@ function stalledReader(origin: string, prefix: string): Socket {
 }
 
 /** By how much the memory of node 1 grows, bytes. */
-async function heldByReaders(cluster: LocalCluster, dataDir: string, prefix: string): Promise<number> {
-  const own = async () => (await footprintOf(cluster, 1, dataDir)).ownBytes;
+async function memoryHeldByReaders(cluster: LocalCluster, dataDir: string, prefix: string): Promise<number> {
+  const own = async () => (await measureFootprint(cluster, 1, dataDir)).ownBytes;
   const before = await own();
   const sockets = Array.from({ length: READERS }, () => stalledReader(cluster.rest(1), prefix));
   const samples: number[] = [];
@@ -163,7 +163,7 @@ export const scale: Scenario = {
     const one = await drawFromMany(cluster, 1, load);
     say(`${count} sequences ...`);
     const many = await drawFromMany(cluster, count, load);
-    const held = await heldByReaders(cluster, folder, "OF1-0");
+    const held = await memoryHeldByReaders(cluster, folder, "OF1-0");
     const states = await compareStates(cluster);
     await cluster.stop();
     const documents = await fillWithDocuments(await startCluster({ nodes: 3 }), parameters.draws, say);

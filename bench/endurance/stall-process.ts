@@ -1,13 +1,13 @@
 /**
- * Does nothing but look at the clock, for whoever forked it (stalls.ts): where even that was late, the machine stood still.
- * A node that is busy does not make it late, as long as the machine shares its processors out.
+ * A child process that only watches the clock for its parent (stalls.ts). If even it is late, the whole machine
+ * stalled. A busy node doesn't delay it as long as the scheduler is fair.
  */
 
 const INTERVAL_MS = 5;
-/** What a scheduler may take on a machine with more to do than processors. */
+/** A busy scheduler may cause delays up to this long. */
 const LATE_MS = 20;
 
-/** Of a clock that all processes of the machine share. */
+/** Milliseconds on a clock that all processes of the machine share. */
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 
 function look(dueAt: number): void {

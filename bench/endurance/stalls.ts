@@ -8,11 +8,11 @@ export interface StallWatch {
   stop(): Promise<readonly Stretch[]>;
 }
 
-/** A shared machine stalls now and then, whatever runs on it: a process that does nothing else tells when. */
+/** Records when the whole machine stalls, as a shared machine sometimes does. */
 export function watchStalls(): StallWatch {
   const stalls: Stretch[] = [];
   const child = fork(fileURLToPath(new URL("stall-process.js", import.meta.url)));
-  // It tells the time of a clock that performance.now() runs with, but that begins elsewhere.
+  // The child's clock runs at the rate of performance.now(), but has another origin.
   const begun = Number(process.hrtime.bigint()) / 1e6 - performance.now();
   const ended = Promise.all([once(child, "disconnect"), once(child, "exit")]);
   child.on("message", ({ from, to }: Stretch) => stalls.push({ from: from - begun, to: to - begun }));

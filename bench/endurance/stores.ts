@@ -15,7 +15,7 @@ const SHARE = 1000;
 const SALES_BETWEEN = 20;
 const CALL_MS = 15_000;
 const FOUNDERS = 3;
-/** Whoever is refused looks again after a while. */
+/** A refused customer tries again after this long. */
 const LOOK_AGAIN_MS = 50;
 
 interface Body {
@@ -73,7 +73,7 @@ interface Town {
   readonly buyers: readonly Buyers[];
   /** At the centre. */
   call(method: string, path: string, body?: object): Promise<object>;
-  /** Of store `place`. */
+  /** The stock at store `place`. */
   standing(place: number): Promise<{ readonly lastSyncSuccess: boolean; readonly unsettledSales: number }>;
 }
 
@@ -92,7 +92,7 @@ async function callAt(port: number, method: string, path: string, body?: object)
 /** Three nodes, the stores, and as many customers at each. */
 async function found({ parameters, folder, ports: ask, cluster: startCluster, say }: Workshop): Promise<Town> {
   const { count, clients } = parameters;
-  // Of the ports behind those of the founders: a node for each store, then what the stores and the centre serve on.
+  // After the founders' ports come a node for each store, and then the service ports of the stores and the centre.
   const ports = await ask(FOUNDERS + 2 * count + 1);
   const portsOf = (place: number) => {
     const { rest: store, grpc: page } = ports(FOUNDERS + count + place);

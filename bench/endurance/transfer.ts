@@ -7,7 +7,7 @@ import type { Findings, Scenario, Workshop } from "./scenario.js";
 import { watchStalls } from "./stalls.js";
 
 const PAUSE_TARGET_MS = 100;
-/** What a hand-over may disturb, and as long a stretch before it, for comparison. */
+/** The window in which a handover may delay callers. An equal window before it is the baseline. */
 const STRETCH_MS = 1000;
 
 interface HandOver {
@@ -33,7 +33,7 @@ async function handOver(cluster: LocalCluster, round: number): Promise<HandOver>
   return { quiet: { from: quietFrom, to: from }, during: { from, to }, callMs };
 }
 
-/** @param observed.stalls when the machine stood still: what it takes away is no pause of Folio's */
+/** @param observed.stalls the machine's stalls, which don't count as Folio's pauses */
 export function figuresOf(observed: {
   readonly handOvers: readonly HandOver[];
   readonly draws: readonly Draw[];

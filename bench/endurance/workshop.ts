@@ -12,7 +12,7 @@ import type { Findings, Parameters, Scenario, Workshop } from "./scenario.js";
 const HOST = "127.0.0.1";
 /** A node with a large state may take its time on a busy machine; how long it took is measured, not limited. */
 const READY_MS = 120_000;
-/** A cluster has at most so many nodes: the ports of the next one begin behind them. */
+/** The most nodes in a cluster. The next cluster's ports begin after them. */
 const PORTS_PER_CLUSTER = 20;
 
 export const ADMIN_KEY = "endurance-admin";
@@ -30,7 +30,7 @@ export function portsFrom(offset: number): PortSource {
   };
 }
 
-/** Whatever nobody uses now: for short runs beside others. */
+/** Any free ports, for short runs beside others. */
 export const anyPorts: PortSource = (nodes) => freePorts(nodes, HOST);
 
 export interface RunOptions extends Pick<LocalClusterOptions, "run"> {

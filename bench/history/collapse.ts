@@ -21,11 +21,11 @@ export interface UnknownDraw {
 export interface Collapsed {
   readonly known: readonly KnownDraw[];
   readonly unknown: readonly UnknownDraw[];
-  /** Two successes of one id that differ. */
+  /** Set if two successful attempts with one id returned different numbers. */
   readonly contradiction: { readonly id: string; readonly message: string } | undefined;
 }
 
-/** Attempts of one id become one draw: invoked with the earliest, returned with the earliest success. */
+/** Merges the attempts of each id into one draw, from the earliest invocation to the earliest success. */
 export function collapseDraws(operations: readonly Operation[], step: number): Collapsed {
   const known: KnownDraw[] = [];
   const unknown: UnknownDraw[] = [];
@@ -49,7 +49,7 @@ export function collapseDraws(operations: readonly Operation[], step: number): C
   return { known, unknown, contradiction };
 }
 
-/** What happened, or may have. */
+/** Groups the attempts that were or may have been executed. */
 function attemptsById(operations: readonly Operation[]): ReadonlyMap<string, readonly DrawAttempt[]> {
   const byId = new Map<string, DrawAttempt[]>();
   for (const operation of operations) {

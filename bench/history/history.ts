@@ -1,6 +1,6 @@
 /**
- * What clients of one series saw, as plain data: from a simulation or from real processes. Times
- * are of one clock, in any unit; `returned` is Infinity where no answer came.
+ * The calls on one series as their clients saw them, in a simulation or with real processes. Times come from one clock,
+ * in any unit. `returned` is Infinity if no response came.
  */
 export interface SeriesHistory {
   /** The first number of epoch 0. */
@@ -21,19 +21,19 @@ interface Timed {
   readonly returned: number;
 }
 
-/** Certainly never proposed, or refused by the domain: nothing happened. */
+/** The call was never proposed, or was refused by the domain. */
 export interface NotExecuted {
   readonly kind: "notExecuted";
 }
 
-/** It may have happened, or may happen yet. */
+/** The call may have taken effect, or may still do so. */
 export interface Unknown {
   readonly kind: "unknown";
 }
 
 export interface DrawAttempt extends Timed {
   readonly kind: "draw";
-  /** Attempts with one id are one draw: the idempotency key, else something unique. */
+  /** Attempts with the same id are one draw. It is the idempotency key or document, or else any unique text. */
   readonly id: string;
   readonly count: number;
   readonly outcome:
@@ -42,7 +42,7 @@ export interface DrawAttempt extends Timed {
         readonly epoch: number;
         readonly first: number;
         readonly last: number;
-        /** Where it is not the history's. */
+        /** The step, if it differs from the history's. */
         readonly step?: number;
       }
     | NotExecuted
@@ -50,7 +50,7 @@ export interface DrawAttempt extends Timed {
 }
 
 /**
- * Below the current value it begins a new epoch, else it moves forward in the epoch. Out of scope: a
+ * A reset below the current value begins a new epoch, and any other moves forward within the epoch. Not supported: a
  * reset that goes back, within its epoch, over slots that another reset skipped.
  */
 export interface ResetAttempt extends Timed {
@@ -76,7 +76,7 @@ export interface LinearizableRead extends Timed {
 export interface LocalRead extends Timed {
   readonly kind: "localRead";
   readonly id: string;
-  /** Reads of one session went to one life of one node, one after the other. */
+  /** A session's reads went to the same run of one node, one after the other. */
   readonly session: string;
   readonly appliedIndex: number;
   readonly epoch: number;

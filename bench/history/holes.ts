@@ -1,16 +1,16 @@
 import type { UnknownDraw } from "./collapse.js";
 
 /**
- * Numbers that nobody admits to have drawn: below some that somebody did, or, where `isAtLeast`, one
- * or more above all that are known, without which a reset could not have begun the next epoch.
+ * Numbers that no known draw returned. They lie below a known draw or, with `isAtLeast`, are one or more above all
+ * known draws, without which a reset couldn't have begun the next epoch.
  */
 export interface Hole {
   readonly epoch: number;
   readonly isAtLeast: boolean;
-  /** Exclusive and inclusive. */
+  /** The hole is (from, to]. */
   readonly from: number;
   readonly to: number;
-  /** The earliest return after the hole: whatever filled it was invoked by then. */
+  /** The earliest return above the hole. The call that filled it was invoked by then. */
   readonly deadline: number;
   /** The ids of the operations below and above the hole. */
   readonly neighbours?: readonly string[];
@@ -27,11 +27,10 @@ const SEARCH_STEPS_MAX = 200_000;
 export type Filling = "filled" | "open" | "undecided";
 
 /**
- * Whether the unknown draws and jumps can explain all holes at once. What never returned is only
- * bound by its invocation, and with holes in the order of their deadlines, whoever may fill one may
- * fill every later one: only how many of each size are used matters, so that the search is exact.
- * With one size and one step it never branches.
- * @param steps any of them may have been in force when a draw had its effect
+ * Whether the unknown draws and jumps can explain all holes at once. A call that never returned is only bound by its
+ * invocation. With holes sorted by deadline, a call that can fill one can fill every later one, so only the count used
+ * of each size matters and the search is exact. With one size and one step it never branches.
+ * @param steps the steps that may have been in force for any draw
  */
 export function fillHoles(
   holes: readonly Hole[],
@@ -41,8 +40,8 @@ export function fillHoles(
   const ordered = [...holes].sort((a, b) => a.deadline - b.deadline);
   const filling = new HoleSearch(ordered, steps, unknown).run();
   if (filling !== "undecided") return filling;
-  // Long draws that went into early holes are missing where nothing else fits: those holes first, more and more
-  // of them. What that finds is a filling like any other; where it finds none, there may still be one.
+  // The search may have spent large draws on early holes that small ones could fill. So match the longest holes first,
+  // and then ever shorter ones. Any filling found this way is valid, but finding none proves nothing.
   const lengths = [...new Set(ordered.map(({ from, to }) => to - from))].sort((a, b) => b - a);
   for (const least of lengths) {
     const { left, draws } = matchExactly(ordered, steps, { draws: unknown.draws, least });
@@ -51,13 +50,15 @@ export function fillHoles(
   return "undecided";
 }
 
-/** Gives each hole of at least that length, from the last on, a draw of just its size; returns what is left of both. */
+/**
+ * Gives each hole of at least `least`, latest first, a draw of exactly its size. @returns the remaining holes and draws
+ */
 function matchExactly(
   holes: readonly Hole[],
   steps: readonly number[],
   unknown: { readonly draws: readonly UnknownDraw[]; readonly least: number },
 ): { readonly left: Hole[]; readonly draws: UnknownDraw[] } {
-  // Whoever was invoked late fits the fewest holes.
+  // The latest draw fits the fewest holes, so it is used first.
   const draws = [...unknown.draws].sort((a, b) => b.invoked - a.invoked);
   const left: Hole[] = [];
   for (const hole of [...holes].reverse()) {
@@ -71,7 +72,7 @@ function matchExactly(
   return { left, draws };
 }
 
-/** A draw of that size, under one of the steps, moves the series on by so much. */
+/** How far a draw of one size moves the series under one step. */
 interface Stride {
   readonly sizePlace: number;
   readonly length: number;
@@ -155,7 +156,7 @@ class HoleSearch {
     return false;
   }
 
-  /** Makes up `left` from the strides from `place` on, then goes on. */
+  /** Tries to cover `left` with the strides from `place` on, and then continues the search. */
   #choose(hole: Hole, left: number, place: number, goOn: () => boolean): boolean {
     this.#steps++;
     if (left === 0) return goOn();
@@ -172,7 +173,10 @@ class HoleSearch {
     return false;
   }
 
-  /** No more than this can be made up from the strides from `place` on: a long hole is not tried with hundreds of short draws. */
+  /**
+   * The most that the strides from `place` on can cover. It prunes attempts to fill a long hole with hundreds of short
+   * draws.
+   */
   #reach(hole: Hole, place: number): number {
     let reach = 0;
     for (let at = place; at < this.#strides.length; at++) {
@@ -182,7 +186,7 @@ class HoleSearch {
     return reach;
   }
 
-  /** Draws of that size that may have filled the hole, and filled none so far. */
+  /** How many unused draws of this size could have filled the hole. */
   #available({ deadline }: Hole, sizePlace: number): number {
     return countUpTo(this.#invoked[sizePlace] ?? [], deadline) - (this.#used[sizePlace] ?? 0);
   }

@@ -10,12 +10,11 @@ import {
 } from "./history.js";
 import { fillHoles, type Hole } from "./holes.js";
 import { judgeLocalReads } from "./local-reads.js";
-import { type Epoch, isPoint, layTiles, type Tile } from "./tiles.js";
+import { type Epoch, groupByEpoch, isPoint, type Tile } from "./tiles.js";
 
 /**
- * Whether the history of one series can be explained by one order of its operations that respects
- * real time. The values fix the order of everything known, so that no search is needed except for
- * who filled the holes: O(n log n).
+ * Checks that the history of one series is linearizable. The values fix the order of all known operations, so only
+ * filling the holes needs a search: O(n log n).
  */
 export function judge(history: SeriesHistory): Verdict {
   const { step, operations } = history;
@@ -27,14 +26,14 @@ export function judge(history: SeriesHistory): Verdict {
   }
   const resets = operations.filter(isKnownReset);
   const reads = operations.filter((operation): operation is LinearizableRead => operation.kind === "read");
-  const epochs = layTiles({ draws: known, resets, reads });
+  const epochs = groupByEpoch({ draws: known, resets, reads });
   if (epochs === undefined) return broken("resets explained", "two resets began one epoch");
   const realTime = judgeRealTime(epochs);
   if (realTime !== undefined) return realTime;
   return judgeHoles(history, epochs, unknown) ?? judgeLocalReads(operations) ?? LINEARIZABLE;
 }
 
-/** Whatever is missing between the tiles must be what a call of unknown fate did. */
+/** Checks that calls with an unknown outcome explain every hole between the tiles. */
 function judgeHoles(
   { start, step, otherSteps = [], operations }: SeriesHistory,
   epochs: readonly Epoch[],
@@ -76,10 +75,10 @@ function isUnknownReset(operation: Operation): operation is ResetAttempt {
   return operation.kind === "reset" && operation.outcome.kind === "unknown";
 }
 
-/** The newest thing invoked so far, walking up the values. */
+/** The operation with the latest invocation among those with lower values. */
 type Newest = Pick<Tile, "id" | "what" | "invoked">;
 
-/** Walking up the values: whatever returned before something earlier was invoked is out of order. */
+/** Checks, in order of value, that no operation returned before one with a lower value was invoked. */
 function judgeRealTime(epochs: readonly Epoch[]): Verdict | undefined {
   let newest: Newest = { invoked: Number.NEGATIVE_INFINITY, id: "", what: "" };
   for (const { opener, tiles } of epochs) {
@@ -114,10 +113,10 @@ function outOfOrder(later: Newest, earlier: Newest): Verdict {
   return broken("real time", message, [later.id, earlier.id]);
 }
 
-/** The earliest return of a tile and everything behind it: of every tile, and of every whole epoch. */
+/** For each tile and each epoch, the earliest return of it or of anything after it. */
 interface Deadlines {
   readonly ofTile: ReadonlyMap<Tile, number>;
-  /** From the opener on; and one more, for what ends the last epoch. */
+  /** Includes each epoch's opener, and has one extra element for the end of the last epoch. */
   readonly ofEpoch: readonly number[];
 }
 
@@ -138,7 +137,7 @@ function deadlinesOf(epochs: readonly Epoch[]): Deadlines {
   return { ofTile, ofEpoch };
 }
 
-/** The value that each epoch began at; undefined if there is nobody who can have begun one of them. */
+/** The starting value of each epoch; undefined if no reset can have begun one of them. */
 function chooseOpeners(
   epochs: readonly Epoch[],
   { ofEpoch }: Deadlines,
@@ -151,7 +150,7 @@ function chooseOpeners(
       bases.push(opener?.newValue);
       continue;
     }
-    // Deadlines grow from epoch to epoch: whoever may begin this one may begin every later one.
+    // Deadlines grow from epoch to epoch, so a reset that can begin this one can begin every later one.
     const lowest = tiles[0]?.from ?? Number.POSITIVE_INFINITY;
     const fitting = free
       .filter(({ invoked, newValue }) => invoked <= (ofEpoch[epoch] ?? 0) && newValue <= lowest)
@@ -163,13 +162,13 @@ function chooseOpeners(
   return bases;
 }
 
-/** Walks over one epoch: what overlaps is a fault, what is missing a hole. */
+/** Collects an epoch's holes, and reports tiles that overlap. */
 function findHoles(
   epoch: {
     readonly epoch: number;
     readonly base: number;
     readonly tiles: readonly Tile[];
-    /** What the reset that ended the epoch found; undefined if no known one did. */
+    /** The old value of the reset that ended the epoch; undefined if no known reset did. */
     readonly end: number | undefined;
     readonly deadlines: Deadlines;
     readonly steps: readonly number[];
@@ -184,7 +183,7 @@ function findHoles(
     const neighbours = [last.id, id];
     if (from < current)
       return broken("no number twice", `${what} lies below ${current}, where ${last.what} ended`, neighbours);
-    // Which slots there are under several steps, filling the hole will show.
+    // With several steps, only filling the hole shows whether a value is on a slot.
     const isOffSlot = others.length === 0 && (from - current) % (onlyStep ?? 1) !== 0;
     if (isOffSlot) return broken("no unexplained gap", `${what} is on no slot`, neighbours);
     if (from > current)

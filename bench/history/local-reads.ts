@@ -1,6 +1,6 @@
 import { broken, type LocalRead, type Operation, type Verdict } from "./history.js";
 
-/** Reads of one node's own state go with its applied index, and neither ever goes back. */
+/** Checks that a node's local reads match its applied index, and that neither decreases. */
 export function judgeLocalReads(operations: readonly Operation[]): Verdict | undefined {
   const newest = new Map<string, LocalRead>();
   const reads = operations.filter((operation): operation is LocalRead => operation.kind === "localRead");

@@ -1,7 +1,7 @@
 import { type KnownDraw, type KnownReset, opensEpoch } from "./collapse.js";
 import type { LinearizableRead } from "./history.js";
 
-/** Something that happened at a known place: it moved the current value from `from` to `to`. */
+/** A known operation, which moved the current value from `from` to `to`. */
 export interface Tile {
   readonly id: string;
   readonly what: string;
@@ -12,14 +12,14 @@ export interface Tile {
 }
 
 export interface Epoch {
-  /** The reset that began it; undefined for epoch 0, and where only an unknown one can have. */
+  /** The reset that began the epoch; undefined for epoch 0, or if its outcome is unknown. */
   readonly opener: KnownReset | undefined;
-  /** In the only order that their values allow; points (reads) of one value beside each other. */
+  /** Sorted by value. Points (reads) of the same value are adjacent. */
   readonly tiles: readonly Tile[];
 }
 
-/** Everything known, by epoch. Undefined if two known resets began one epoch. */
-export function layTiles(known: {
+/** Groups the known operations by epoch. @returns undefined if two known resets began the same epoch */
+export function groupByEpoch(known: {
   readonly draws: readonly KnownDraw[];
   readonly resets: readonly KnownReset[];
   readonly reads: readonly LinearizableRead[];
@@ -50,7 +50,7 @@ export function layTiles(known: {
   return tiles.map((of, epoch) => ({ opener: openers[epoch], tiles: of.sort(byPlace) }));
 }
 
-/** By where it ends; what only looks comes after what moved there. */
+/** Orders tiles by their end, with reads after the operation that produced their value. */
 function byPlace(one: Tile, other: Tile): number {
   if (one.to !== other.to) return one.to - other.to;
   return Number(isPoint(one)) - Number(isPoint(other));

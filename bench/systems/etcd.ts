@@ -11,7 +11,7 @@ const HOST = "127.0.0.1";
 const NODES = 3;
 const CALL_MS = 10_000;
 
-/** `put` of a key that asks for what stood there before: its version is the number. */
+/** A `put` that returns the key's previous value, whose version serves as the number. */
 export function putWithPrevious(key: string): GrpcCall {
   const message = new BinaryWriter();
   message.uint32((1 << 3) | 2).string(key);
@@ -108,7 +108,7 @@ async function leaderAmong(urls: readonly string[]): Promise<string | undefined>
   return undefined;
 }
 
-/** @param generator the one that loads Folio's gRPC, too */
+/** @param generator the generator that also loads Folio's gRPC */
 export function etcd(generator: LoadGenerator): OtherSystem {
   return {
     name: "etcd (3 nodes)",

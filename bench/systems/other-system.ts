@@ -3,24 +3,24 @@ import type { GrpcCall, LoadOutcome } from "../load.js";
 /** Another way to count, measured beside Folio. */
 export interface OtherSystem {
   readonly name: string;
-  /** What a number means there once the caller has it. */
+  /** What the system guarantees for a number that it has returned. */
   readonly guarantee: string;
-  /** The programs that it takes are here. */
+  /** Whether its programs are installed. */
   isInstalled(): boolean;
-  /** @param folder empty, its own; on loopback only */
+  /** Starts the system on loopback. @param folder an empty folder for its data */
   start(folder: string): Promise<RunningSystem>;
 }
 
 export interface RunningSystem {
-  /** Of the servers, not of what generates the load. */
+  /** The servers' process ids, without the load generator's. */
   readonly pids: readonly number[];
-  /** Where a single call draws a number, if it speaks gRPC. */
+  /** The unary gRPC call that draws a number, if the system has one. */
   readonly grpc?: { readonly host: string; readonly port: number; readonly call: GrpcCall };
   /** The addresses of all nodes, if go/ has a program with its own client. */
   readonly goClient?: { readonly program: "etcd"; readonly addresses: readonly string[] };
   /** Draws from one counter, closed loop. */
   draw(counter: string, inFlight: number, seconds: number): Promise<LoadOutcome>;
-  /** Where the counter stands. */
+  /** The counter's current value. */
   count(counter: string): Promise<number>;
   stop(): Promise<void>;
 }

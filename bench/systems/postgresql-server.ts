@@ -21,7 +21,7 @@ function unprivileged(): { readonly uid?: number; readonly gid?: number } {
   return { uid: idOf("-u"), gid: idOf("-g") };
 }
 
-/** How its clients reach it: through a socket in its folder, and from no other machine. */
+/** Clients connect through a Unix socket in the server's folder, so no other machine can. */
 export interface PostgresqlAddress {
   readonly host: string;
   readonly port: number;
@@ -32,7 +32,7 @@ export interface PostgresqlAddress {
 export interface PostgresqlServer {
   readonly address: PostgresqlAddress;
   readonly process: ServerProcess;
-  /** At once, whoever is connected still. */
+  /** Stops immediately, even with clients connected. */
   stop(): Promise<void>;
 }
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runProgram } from "../child.js";
-import { type LoadOutcome, latencyHistogram, percentilesOf } from "../load.js";
+import { type LoadOutcome, latencyHistogram, toPercentiles } from "../load.js";
 import type { OtherSystem, RunningSystem } from "./other-system.js";
 import { type PostgresqlServer, postgresqlPrograms, startPostgresql } from "./postgresql-server.js";
 
@@ -19,7 +19,7 @@ export function parsePgbench(log: string, seconds: number, inFlight: number): Lo
     failed: 0,
     unknownMax: inFlight,
     seconds,
-    latencyMs: percentilesOf(histogram),
+    latencyMs: toPercentiles(histogram),
   };
 }
 

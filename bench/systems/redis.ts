@@ -6,10 +6,10 @@ import { ServerProcess } from "./server-process.js";
 
 const HOST = "127.0.0.1";
 const GRACE_MS = 60_000;
-/** Its generator takes a number of requests, not a time: so many show how many fit into it. */
+/** redis-benchmark takes a count instead of a duration, so a trial of this many requests estimates the count. */
 const TRIAL_REQUESTS = 2000;
 
-/** What `redis-benchmark --csv` says of one command. */
+/** Parses the output of `redis-benchmark --csv` for one command. */
 export function parseRedisBenchmark(output: string, requests: number): LoadOutcome {
   const [, row = ""] = output.trim().split("\n");
   const [rate, , , p50, p95, p99, max] = row
@@ -19,7 +19,7 @@ export function parseRedisBenchmark(output: string, requests: number): LoadOutco
   if (!rate || p50 === undefined || p95 === undefined || p99 === undefined || max === undefined) {
     throw new Error(`redis-benchmark printed no result: ${output}`);
   }
-  // It counts down to the last answer: nothing is under way at the end.
+  // redis-benchmark waits for its last response, so nothing is in flight at the end.
   return {
     acknowledged: requests,
     failed: 0,

@@ -4,10 +4,10 @@ import { setTimeout as pause } from "node:timers/promises";
 
 const POLL_MS = 20;
 const START_MAX_MS = 60_000;
-/** Of what it writes, for the message if it does not start. */
+/** How much of the server's output is kept for an error message. */
 const LOG_CHARACTERS = 4000;
 
-/** A server program that was started here, and is ended here. */
+/** A server that the benchmark starts and stops. */
 export class ServerProcess {
   readonly #child: ChildProcess;
   readonly #program: string;
@@ -41,12 +41,12 @@ export class ServerProcess {
     return this.#child.pid === undefined || this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
-  /** Until it writes the text to its standard error. */
+  /** Waits until the server writes this text to stderr. */
   waitForOutput(text: string): Promise<void> {
     return this.waitUntil(() => Promise.resolve(this.#log.includes(text)));
   }
 
-  /** Asks until the answer is yes. @throws Error with what the program wrote, if it ends before or takes too long */
+  /** Polls until the check passes. @throws Error with the server's output if it exits first or takes too long */
   async waitUntil(asks: () => Promise<boolean>): Promise<void> {
     const late = performance.now() + START_MAX_MS;
     while (!(await asks().catch(() => false))) {

@@ -1,8 +1,8 @@
 import t from "tap";
 import type { Compared } from "../../bench/comparison.js";
 import { medianRun } from "../../bench/load.js";
-import { pageOf, plotsOf } from "../../bench/page.js";
-import { comparisonTable, type Results, tablesOf, withGoClient } from "../../bench/report.js";
+import { buildPlots, pageOf } from "../../bench/page.js";
+import { comparisonTable, formatTables, type Results, withGoClient } from "../../bench/report.js";
 import { parsePgbench } from "../../bench/systems/postgresql.js";
 import { parseRedisBenchmark } from "../../bench/systems/redis.js";
 
@@ -68,12 +68,12 @@ t.test("the Go clients are compared under the same load", (t) => {
     compared(withGoClient("Folio"), 64, 300),
     compared(withGoClient("etcd"), 64, 200),
   ];
-  t.match(tablesOf({ ...results, compared: rows }).at(-1), /64 .* 1\.50 .* 1\.00/);
+  t.match(formatTables({ ...results, compared: rows }).at(-1), /64 .* 1\.50 .* 1\.00/);
   t.end();
 });
 
 t.test("a plot has each system's points where it was measured, and none in between", (t) => {
-  const [rates, processor, ...more] = plotsOf(results);
+  const [rates, processor, ...more] = buildPlots(results);
   t.match(rates, {
     xs: [1, 64],
     lines: [

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import t from "tap";
 import type { Draw } from "../../bench/endurance/callers.js";
 import { faultsOf } from "../../bench/endurance/callers.js";
-import { drawDamage, inflictDamage } from "../../bench/endurance/damage.js";
-import { footprintOf } from "../../bench/endurance/footprint.js";
+import { inflictDamage, randomDamage } from "../../bench/endurance/damage.js";
+import { measureFootprint } from "../../bench/endurance/footprint.js";
 import { parseEnduranceOptions } from "../../bench/endurance/options.js";
 import { Answers, median, type Stretch, stalledMs } from "../../bench/endurance/pauses.js";
 import { figuresOf, transfer } from "../../bench/endurance/transfer.js";
@@ -103,7 +103,7 @@ t.test("damages come from a seed and do what they say", (t) => {
   const folder = t.testdir({ "claim.json": "no store's", log, state: { "2.log": "y" } });
   const some = (seed: number) => {
     const random = seeded(seed);
-    return Array.from({ length: 50 }, () => drawDamage(folder, random));
+    return Array.from({ length: 50 }, () => randomDamage(folder, random));
   };
   t.same(some(3), some(3));
   t.notSame(some(3), some(4));
@@ -141,5 +141,5 @@ t.test("a node that fell behind and took in a snapshot is measured where it went
   t.teardown(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const cluster = { rest: () => `http://127.0.0.1:${(server.address() as AddressInfo).port}`, pid: () => process.pid };
-  t.match(await footprintOf(cluster, 3, dataDir), { node: 3, logBytes: 5, stateBytes: 3, entries: 20 });
+  t.match(await measureFootprint(cluster, 3, dataDir), { node: 3, logBytes: 5, stateBytes: 3, entries: 20 });
 });

@@ -1,14 +1,14 @@
-/** Shows a medium's rows as of the moment in which it was taken, until it is released. */
+/** A point-in-time view of a disk's rows, valid until it is released. */
 export interface RowSnapshot {
   release(): void;
 }
 
 /**
- * Opens rows as of this moment. The snapshot is released within the call: while one is held, LevelDB keeps the older values of
- * rows that are written, and its `get` may find such a value later, for good (README). What was opened needs none
- * to go on: it holds on to the memory and the files that it reads.
+ * Opens an iterator over the current rows and releases its snapshot before returning. While a snapshot is held, LevelDB
+ * keeps old values of overwritten rows, and `get` can later return one of them, permanently (leveldb/README.md). The
+ * iterator doesn't need the snapshot, because it pins the memory and files that it reads.
  */
-export function openBriefly<Snapshot extends RowSnapshot, Rows>(
+export function withBriefSnapshot<Snapshot extends RowSnapshot, Rows>(
   snapshot: Snapshot,
   open: (snapshot: Snapshot) => Rows,
 ): Rows {

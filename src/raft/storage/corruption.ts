@@ -1,6 +1,9 @@
 import { StorageFailure } from "./log-store.js";
 
-/** The directory cannot be trusted: says what was found, where, and the way out. Never repaired quietly. */
+/**
+ * The failure for a corrupt directory: what was found, where, and how to recover. Corruption is never repaired
+ * silently.
+ */
 export function damaged(place: string, finding: string, cause?: unknown): StorageFailure {
   return new StorageFailure(
     "DAMAGED",
@@ -25,7 +28,7 @@ export function unreadable(place: string, finding: string, error: Error): Storag
   );
 }
 
-/** What LevelDB's binding calls it. */
+/** The error code set by LevelDB's binding. */
 export function codeOf(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
 }
@@ -37,7 +40,7 @@ export function writtenByNewerVersion(place: string, finding: string, readable: 
   );
 }
 
-/** What is thrown or rejected with may be anything; what is passed on is an Error. */
+/** Wraps a thrown value in an Error unless it is one. */
 export function asError(reason: unknown): Error {
   return reason instanceof Error ? reason : new Error(String(reason));
 }

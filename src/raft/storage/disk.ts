@@ -1,6 +1,6 @@
 /**
- * What both stores need of a medium: ordered rows, atomic durable writes, reads without waiting.
- * The stores' own logic runs on it unchanged, over LevelDB and over memory.
+ * The storage that both stores build on: ordered rows, atomic durable writes and synchronous reads. The stores run the
+ * same code over LevelDB and over memory.
  */
 export type DiskRow = readonly [key: string, value: Buffer];
 
@@ -17,21 +17,20 @@ export interface DiskRange {
   readonly reverse: boolean;
 }
 
-/** Rows as of one moment, while writes go on. */
+/** A point-in-time view of the rows, unaffected by later writes. */
 export interface DiskView {
   /**
-   * The next rows: at least one, and no more than fit into `bytesMax` if it is more than one; none
-   * at the end, which the medium has then vouched for. Calls `done` once, never synchronously; one
-   * call at a time.
+   * Reads the next page: as many rows as fit into `bytesMax`, and at least one. An empty page means that the end was
+   * reached without a read error. Calls `done` once, never synchronously; one call at a time.
    */
   next(bytesMax: number, done: (error: Error | undefined, rows: readonly DiskRow[]) => void): void;
-  /** A `next` that is under way is still answered. */
+  /** A `next` in flight still completes. */
   close(): void;
 }
 
-/** Keys are printable ASCII. A value handed over, in either direction, is never changed again. */
+/** Keys are printable ASCII. Neither side may modify a value after passing it to the other. */
 export interface Disk {
-  /** Where the rows are, for messages. */
+  /** The disk's location, for error messages. */
   readonly place: string;
   /** @throws StorageFailure DAMAGED if the medium finds it damaged, READ_FAILED if it cannot read it for another reason. */
   get(key: string): Buffer | undefined;
@@ -42,12 +41,12 @@ export interface Disk {
   write(operations: Iterable<DiskOperation>, done: (error: Error | undefined) => void): void;
   /** Rows as of the moment of the call; calls `done` once, never synchronously. */
   scan(range: DiskRange, done: (error: Error | undefined, rows: readonly DiskRow[]) => void): void;
-  /** The rows of a range, ascending, as of this very moment. */
+  /** Opens a point-in-time view of a range, in ascending order. */
   openView(range: Pick<DiskRange, "gte" | "lt">): DiskView;
   /** Calls back in a later turn. */
   defer(callback: () => void): void;
   /** Closes as soon as nothing is in flight and no view is open; calls back in a later turn. */
   retire(done: () => void): void;
-  /** Ends after what is in flight has ended and was reported; views must be closed before. */
+  /** Resolves after all operations in flight have called back. Views must be closed first. */
   close(): Promise<void>;
 }

@@ -2,16 +2,15 @@ import { mkdirSync, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
-/** A folder that is needed is not there and cannot be made; the message says which and why. */
+/** A required folder is missing and can't be created. The message says which and why. */
 export class FolderFailure extends Error {
   override readonly name = "FolderFailure";
 }
 
 /**
- * Makes the folder and what is missing above it, one by one: Node's own recursive mkdir never ends where the system says
- * "no such folder" below one that is there, as /proc does, and a working directory that was deleted.
- *
- * @returns those that were made, the uppermost first
+ * Creates the folder and its missing parents one by one. Node's recursive mkdir loops forever when the system reports
+ * ENOENT below an existing folder, as it does in /proc and in a deleted working directory.
+ * @returns the folders created, topmost first
  * @throws FolderFailure
  */
 export function makeFolders(folder: string): readonly string[] {
@@ -26,7 +25,7 @@ export function makeFolders(folder: string): readonly string[] {
   return missing.filter((each) => make(each, folder));
 }
 
-/** @returns whether it was made here, and not by another process meanwhile */
+/** @returns false if another process created the folder first */
 function make(each: string, folder: string): boolean {
   try {
     mkdirSync(each);
@@ -61,8 +60,8 @@ function cannot(folder: string, why: string): FolderFailure {
 }
 
 /**
- * Makes the directory and what is missing above it, so that a power loss cannot take it away again.
- * @returns those that were made, the uppermost first
+ * Creates the directory and its missing parents, and syncs them so that they survive a power loss.
+ * @returns the directories created, topmost first
  */
 export async function makeDirectory(directory: string): Promise<readonly string[]> {
   const made = makeFolders(directory);
@@ -73,7 +72,7 @@ export async function makeDirectory(directory: string): Promise<readonly string[
 /** Errors of systems that can't sync a directory, such as Windows and some network shares. They persist names themselves. */
 const NOT_FOR_DIRECTORIES: readonly unknown[] = ["EPERM", "EISDIR", "EINVAL", "ENOTSUP"];
 
-/** Of `node:fs/promises`. */
+/** The type of `open` from `node:fs/promises`. */
 type OpenDirectory = (path: string, flags: "r") => Promise<Pick<FileHandle, "sync" | "close">>;
 
 /** Makes the names in a directory durable; syncing a file does not promise that for its own name. */

@@ -1,11 +1,11 @@
 import type { Configuration, Entry, HardState, LogIndex, LogWrite, Position, Term } from "../core/types.js";
 
-/** What a scan of the log on open found. */
+/** The result of scanning the log when it is opened. */
 export interface LogRecovery {
   readonly hardState: HardState;
   /** The log begins after this position: {0, 0}, or the position of a snapshot. */
   readonly base: Position;
-  /** The configuration in force at the base; undefined before founding. */
+  /** The configuration in force at the base; undefined before the cluster is created. */
   readonly baseConfiguration: Configuration | undefined;
   /** terms[i] and sizes[i] (bytes) belong to entry base.index + 1 + i. */
   readonly terms: Term[];
@@ -31,24 +31,22 @@ export class StorageFailure extends Error {
 }
 
 /**
- * The durable log of one node: entries, hard state, base. Every write is synced.
- *
- * Callback style, not promises: the caller decides in which turn a completion is looked at, and a
- * simulator can run the same code synchronously.
+ * The durable log of one node: entries, hard state and base. Every write is synced. It uses callbacks instead of
+ * promises, so that the caller decides in which turn to handle a completion, and the simulator can run the same code
+ * synchronously.
  */
 export interface LogStore {
-  /** Identifies this directory for ever; random, made when it was created. */
+  /** A random id that identifies this directory permanently. */
   readonly storeId: string;
   readonly recovery: LogRecovery;
   /**
-   * Writes atomically and durably, then calls `done` exactly once, never synchronously. The caller
-   * keeps at most one write in flight (asserted). After a failed write every later one fails too.
-   *
-   * With a new base: what the store holds up to it goes, and without `keepsTail` everything; the
-   * entries of the same write come behind it. Entries that go are not read any more from the call on.
+   * Writes atomically and durably, then calls `done` exactly once, never synchronously. The caller keeps at most one
+   * write in flight (asserted). After a failed write every later one fails too.
+   * A new base removes the entries up to it, or all entries without `keepsTail`, and this write's entries follow it.
+   * Removed entries can't be read once the call has begun.
    */
   write(write: LogWrite, done: (failure: StorageFailure | undefined) => void): void;
-  /** The founding configuration becomes the log's base, before any entry exists. Same rules as `write`. */
+  /** Makes the cluster's first configuration the base of an empty log. The rules of `write` apply. */
   found(configuration: Configuration, done: (failure: StorageFailure | undefined) => void): void;
   /**
    * Entries from `first` to `last` inclusive, all of them durable and above the base (asserted),

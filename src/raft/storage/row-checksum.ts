@@ -1,9 +1,9 @@
 import { crc32 } from "node:zlib";
 
-/** CRC-32 of key and value, behind the value: LevelDB verifies no checksum when it reads. */
+/** Each row ends with a CRC-32 of its key and value, because LevelDB verifies no checksum when it reads. */
 export const CHECKSUM_BYTES = 4;
 
-/** Key and value up to so many: their checksum is made here, in half the time that a call of zlib takes. */
+/** Rows up to this size are checksummed in JavaScript, in half the time of a call into zlib. */
 const SHORT_BYTES = 100;
 const POLYNOMIAL = 0xedb88320;
 const STEPS = Int32Array.from({ length: 256 }, (_, byte) => {
@@ -12,19 +12,21 @@ const STEPS = Int32Array.from({ length: 256 }, (_, byte) => {
   return rest;
 });
 
-/** A copy of the value with room for its seal; the caller keeps what it passed. */
-export function unsealedRow(value: Uint8Array): Buffer {
+/** Copies the value into a row with room for its checksum. */
+export function allocateRow(value: Uint8Array): Buffer {
   const row = Buffer.allocUnsafe(value.length + CHECKSUM_BYTES);
   row.set(value);
   return row;
 }
 
-/** The value in a row, sealed or not. */
+/** A row's value, without the checksum. */
 export function valueIn(row: Buffer): Buffer {
   return row.subarray(0, row.length - CHECKSUM_BYTES);
 }
 
-/** Writes the seal into the row's last bytes. The key is part of it: a row found under another key is damaged. */
+/**
+ * Writes the checksum into the row's last bytes. It covers the key, so a row found under another key counts as corrupt.
+ */
 export function seal(key: string, row: Buffer): Buffer {
   row.writeUInt32LE(checksum(key, row), row.length - CHECKSUM_BYTES);
   return row;

@@ -15,34 +15,33 @@ export interface StateRange {
 }
 
 /**
- * The rows of one durable checkpoint, in the order of their keys, while the store goes on. A view
- * holds disk space for what has changed since: close it.
+ * The rows of one durable checkpoint in key order, unaffected by later writes. Close it promptly: it pins the disk
+ * space of rows that have changed since.
  */
 export interface StateView {
   /**
-   * The next rows: at least one, and no more than fit into `bytesMax` if it is more than one; none
-   * at the end. Calls `done` once, never synchronously; one call at a time (asserted). After a
-   * failure (DAMAGED: a row that cannot be trusted) nothing more is read.
+   * Reads the next page: as many rows as fit into `bytesMax`, at least one, and none at the end. Calls `done` once,
+   * never synchronously; one call at a time (asserted). After a failure, such as DAMAGED for a corrupt row, nothing
+   * more is read.
    */
   next(bytesMax: number, done: (failure: StorageFailure | undefined, rows: readonly StateRow[]) => void): void;
-  /** May be called at any time, and again; a `next` that is under way is still answered. */
+  /** Idempotent, and allowed at any time. A `next` in flight still completes. */
   close(): void;
 }
 
 /**
- * Another state, built aside while this one goes on; nothing of it is in force before the log says
- * so. One call at a time (asserted); `done` is called once, never synchronously. After a failure
- * only `abandon` is left.
+ * Builds a new state beside the live one. It takes effect only when the log names its generation. One call at a time
+ * (asserted); `done` is called once, never synchronously. After a failure, only `abandon` is allowed.
  */
 export interface StateBuilder {
   readonly generation: number;
-  /** Rows in the order of their keys, each key once (asserted). Keys as in the store. */
+  /** Adds rows in strictly ascending key order (asserted). */
   add(rows: readonly StateRow[], done: (failure: StorageFailure | undefined) => void): void;
-  /** Everything that was added is durable, and whole: from here on it can be adopted. */
+  /** Makes all added rows durable and marks the state as complete, so that it can be adopted. */
   finish(done: (failure: StorageFailure | undefined) => void): void;
   /**
-   * Removes it, whatever is under way; at most once, and never after `adopt`. Cannot fail: what
-   * cannot be removed now is removed when the state is opened or built the next time.
+   * Removes the new state, even with a call in flight; at most once, and never after `adopt`. It can't fail: leftovers
+   * are removed by the next open or build.
    */
   abandon(done: () => void): void;
 }
@@ -63,8 +62,8 @@ export interface StateStore {
   /** Undoes all changes since the newest savepoint. */
   rollBack(): void;
   /**
-   * From the next checkpoint on only versions open this state that know levels (src/raft/state-machine/feature-levels.ts): older ones say that a
-   * newer version wrote it.
+   * From the next checkpoint on, versions without levels (src/raft/state-machine/feature-levels.ts) refuse this state
+   * as written by a newer version.
    */
   requireLevels(): void;
   /** Bytes of keys and values in the overlay that no checkpoint has taken yet. */
@@ -77,22 +76,21 @@ export interface StateStore {
   checkpoint(done: (failure: StorageFailure | undefined) => void): void;
   /** A page of rows as of this very moment, overlay included. For queries, never for apply. */
   scan(range: StateRange, done: (failure: StorageFailure | undefined, rows: StateRow[]) => void): void;
-  /** Which of the states that this directory has had; the log says which one is in force. */
+  /** Counts the states that this directory has had. The log names the generation in force. */
   readonly generation: number;
   /** The rows of the last durable checkpoint, all or those of a range; asserted: no checkpoint is in flight. */
   openView(range?: Pick<StateRange, "gte" | "lt">): StateView;
   /**
-   * Begins another state beside this one; what an earlier attempt left is removed first. One at a
-   * time (asserted), and of a later generation than this one. Calls `done` once, never synchronously.
+   * Starts building a later generation, after removing any leftovers of an earlier attempt. One build at a time
+   * (asserted). Calls `done` once, never synchronously.
    */
   build(
     generation: number,
     done: (failure: StorageFailure | undefined, builder: StateBuilder | undefined) => void,
   ): void;
   /**
-   * The finished builder's rows are this store's content from this call on; the overlay is dropped.
-   * Asserted: no checkpoint is in flight. Pages and views that are under way end with the rows they
-   * began with; then the old state is removed behind the scenes.
+   * Switches to the finished builder's rows and drops the overlay. No checkpoint may be in flight (asserted). Open
+   * scans and views finish on the old rows, which are then removed in the background.
    */
   adopt(builder: StateBuilder): void;
   /** Ends views and builders that are still open. */

@@ -3,9 +3,9 @@ import type { NodeId } from "../core/types.js";
 import { damaged } from "./corruption.js";
 import type { Disk, DiskOperation } from "./disk.js";
 import { StorageFailure } from "./log-store.js";
-import { isSealed, seal, unsealedRow, valueIn } from "./row-checksum.js";
+import { allocateRow, isSealed, seal, valueIn } from "./row-checksum.js";
 
-/** Whose directory this is; written once, when it is created. */
+/** The owner of a directory, written once when it is created. */
 export interface StoreIdentity {
   readonly kind: "log" | "state";
   readonly nodeId: NodeId;
@@ -15,7 +15,7 @@ export interface StoreIdentity {
 
 type ReadableDisk = Pick<Disk, "place" | "get">;
 
-/** What a new store is written in. */
+/** The format of a new store. */
 const FIRST_FORMAT = 1;
 /** A state whose header names its level. Versions without levels must refuse it. */
 const LEVELLED_FORMAT = 2;
@@ -23,7 +23,7 @@ const LEVELLED_FORMAT = 2;
 const IDENTITY_KEY = "!identity";
 const IDENTITY_TEXT = /^folio (log|state) format=(\d+) node=(\d+) store=([0-9a-f]{32})$/;
 
-/** Whose disk it must be; storeId undefined: any. */
+/** The owner that a disk must have. An undefined storeId matches any. */
 export type ExpectedIdentity = Omit<StoreIdentity, "storeId"> & { readonly storeId: string | undefined };
 
 export function creationOf(identity: StoreIdentity): DiskOperation {
@@ -33,11 +33,11 @@ export function creationOf(identity: StoreIdentity): DiskOperation {
 
 function identityRow({ kind, nodeId, storeId }: StoreIdentity, format: number): DiskOperation {
   const text = `folio ${kind} format=${format} node=${nodeId} store=${storeId}`;
-  return { type: "put", key: IDENTITY_KEY, value: seal(IDENTITY_KEY, unsealedRow(Buffer.from(text, "latin1"))) };
+  return { type: "put", key: IDENTITY_KEY, value: seal(IDENTITY_KEY, allocateRow(Buffer.from(text, "latin1"))) };
 }
 
 /** The write that makes versions without levels refuse this disk; undefined if it was already made. */
-export function levelling(disk: Pick<Disk, "get">): DiskOperation | undefined {
+export function levelsRequiredRow(disk: Pick<Disk, "get">): DiskOperation | undefined {
   const row = disk.get(IDENTITY_KEY);
   const match = row === undefined ? null : IDENTITY_TEXT.exec(valueIn(row).toString("latin1"));
   const [, kind, format, nodeId, storeId] = match ?? [];
@@ -73,7 +73,7 @@ export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): str
   return storeId;
 }
 
-/** Which node the disk says it is of; undefined where that cannot be read. */
+/** The node that owns the disk; undefined if its identity can't be read. */
 export function nodeOf(disk: ReadableDisk): NodeId | undefined {
   const row = disk.get(IDENTITY_KEY);
   if (row === undefined || !isSealed(IDENTITY_KEY, row)) return undefined;
@@ -81,7 +81,7 @@ export function nodeOf(disk: ReadableDisk): NodeId | undefined {
   return nodeId === undefined ? undefined : Number(nodeId);
 }
 
-/** A disk without an identity must be new: only then may it be given one. */
+/** Refuses a disk that has rows but no identity. */
 export function refuseUnclaimed(disk: ReadableDisk, isEmpty: boolean): void {
   if (!isEmpty)
     throw damaged(disk.place, "The identity record of the store is missing, though there are other records");

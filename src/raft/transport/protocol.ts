@@ -1,16 +1,16 @@
 import { type ChannelOptions, Metadata, type ServiceDefinition } from "@grpc/grpc-js";
 import type { NodeId } from "../core/types.js";
 
-/** What both ends of a peer stream agree on: the method, its limits, how a node says who it is. */
+/** The peer protocol's methods and limits, and how a node identifies itself. */
 
-/** A frame is filled up to here; a single message that is larger travels alone. */
+/** The size limit of a frame. A larger message is sent in its own frame. */
 export const FRAME_LIMIT_BYTES = 4 * 1024 * 1024;
-/** Nothing larger is sent or taken. */
+/** Nothing larger is sent or accepted. */
 export const MESSAGE_LIMIT_BYTES = 16 * 1024 * 1024;
 
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
-/** Encoded and decoded by those who make and read the messages; gRPC carries bytes. */
+/** gRPC only carries bytes. The codec encodes and decodes them. */
 const OPAQUE = {
   requestSerialize: passThrough,
   requestDeserialize: passThrough,
@@ -36,9 +36,8 @@ export const PEER_SERVICE = {
 } as const satisfies ServiceDefinition;
 
 /**
- * The last resort only: the transport itself notices silence within 2 s and dials anew beside the
- * silent stream. These end a stream whose peer has been gone for 8 to 13 s, and leave one alone
- * whose peer was merely stopped for 5.
+ * Keepalive is the last resort, since the transport detects silence within 2 s and redials. These values end a stream
+ * whose peer has been gone for 8 to 13 s, and spare one whose peer was paused for 5 s.
  */
 const KEEPALIVE = {
   "grpc.keepalive_time_ms": 5_000,
@@ -57,7 +56,7 @@ const IDLE_MS = 2_000;
 export const LISTENER_OPTIONS: ChannelOptions = {
   ...KEEPALIVE,
   ...SIZES,
-  // A connection carries one call: a stream, a snapshot or a question.
+  // A connection carries one call: a stream, a snapshot or an administrative call.
   "grpc.max_concurrent_streams": 8,
   // After a failed attempt, grpc-js may reconnect a channel that is already closed. Nothing else would close that connection.
   "grpc.max_connection_idle_ms": IDLE_MS,
@@ -72,7 +71,7 @@ export const DIALLER_OPTIONS: ChannelOptions = {
   // A channel serves one attempt; these only keep gRPC from retrying in its lifetime.
   "grpc.initial_reconnect_backoff_ms": 1_000,
   "grpc.max_reconnect_backoff_ms": 2_000,
-  // A frame whose fate is unknown is never repeated by gRPC, and a write ends when it was written.
+  // gRPC must never resend a frame, and a write must only complete once it is written.
   "grpc.enable_retries": 0,
   "grpc.per_rpc_retry_buffer_size": 0,
   "grpc.service_config_disable_resolution": 1,
@@ -94,7 +93,7 @@ export function identify(nodeId: NodeId): Metadata {
   return metadata;
 }
 
-/** Undefined when the other end does not say who it is, or says nonsense. */
+/** The other end's node id; undefined if it is missing or invalid. */
 export function identityOf(metadata: Metadata): NodeId | undefined {
   const values = metadata.get(NODE_ID_KEY);
   const [value] = values;

@@ -1,18 +1,18 @@
-/** What a transport counts, since it was made. */
+/** A transport's counters since it was created. */
 export interface TransportStats {
   readonly framesSent: number;
   readonly framesReceived: number;
-  /** No stream, a full buffer, or larger than can be sent. */
+  /** Frames dropped for lack of a stream or of buffer space, or because they were too large. */
   readonly framesDropped: number;
   readonly bytesSent: number;
   readonly bytesReceived: number;
-  /** Of kinds that only a newer version knows. */
+  /** Messages of kinds that only a newer version knows. */
   readonly messagesUnknown: number;
   /** Streams that came up. */
   readonly streamsOpened: number;
-  /** Streams ended because of what arrived on them. */
+  /** Streams ended because of a malformed frame. */
   readonly streamsMalformed: number;
-  /** Peers, strangers included, that a stream is up to now. */
+  /** The nodes, including strangers, that currently have a stream. */
   readonly peersConnected: number;
 }
 

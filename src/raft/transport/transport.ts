@@ -4,22 +4,22 @@ export interface Hello {
   readonly type: "hello";
   readonly nodeId: NodeId;
   readonly storeId: string;
-  /** As it stands in a configuration that has committed; empty before. */
+  /** The cluster's id from a committed configuration; empty until there is one. */
   readonly clusterId: string;
   /** The sender has neither voted nor stored anything. */
   readonly empty: boolean;
-  /** The founders that the sender counts, itself included, ascending; a store not heard of is "". */
+  /** The founders in ascending order, including the sender. A store id that the sender hasn't heard yet is "". */
   readonly seen: readonly { readonly nodeId: NodeId; readonly storeId: string }[];
-  /** The membership the sender goes by. */
+  /** The sender's current configuration. */
   readonly configuration: Configuration | undefined;
   /** host:port of the sender's peer listener. */
   readonly address: string;
   readonly version: string;
   /** The newest level that the sender knows (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
-  /** Says which sequences a founder begins with; "": none. Versions that do not know of it leave it out. */
+  /** The hash of the sequences that a founder starts with, or "" for none. Older versions omit it. */
   readonly sequencesHash?: string | undefined;
-  /** The level that the sender wants the cluster to stay at, though it knows a newer one; absent: none. */
+  /** The level at which the sender wants to hold the cluster, although it knows a newer one. */
   readonly heldAt?: number | undefined;
 }
 
@@ -40,14 +40,14 @@ export interface ForwardRejected {
   readonly leaderId: NodeId | undefined;
 }
 
-/** Stands for what a node's state contains after the entry at `index`: equal on all nodes, or one of them is wrong. */
+/** A hash of a node's state after the entry at `index`. If two nodes differ, one of them is wrong. */
 export interface StateDigest {
   readonly index: LogIndex;
   /** 16 bytes. */
   readonly hash: Uint8Array;
 }
 
-/** How a node is doing: sent to every peer now and then, so that each node can show the whole cluster. */
+/** A node's status, sent periodically to every peer so that each node can show the whole cluster. */
 export interface PeerStatus {
   readonly type: "status";
   readonly role: RoleName;
@@ -55,15 +55,15 @@ export interface PeerStatus {
   readonly lastIndex: LogIndex;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
-  /** Empty unless the sender leads: what it knows of every member's durable log. */
+  /** The leader's match index for each member; empty from other nodes. */
   readonly matches: readonly { readonly nodeId: NodeId; readonly matchIndex: LogIndex }[];
   /** Where clients reach the sender, host:port. */
   readonly restAddress: string;
   readonly grpcAddress: string;
   readonly ready: boolean;
-  /** Rolling over everything that was applied; absent before the first entry. */
+  /** A rolling hash of everything applied; absent before the first entry. */
   readonly stateDigest?: StateDigest;
-  /** Over the rows themselves, at the newest index at which every node takes one; absent before. */
+  /** A hash of the rows at the newest index at which every node takes one; absent before the first. */
   readonly rowsDigest?: StateDigest;
 }
 
@@ -75,50 +75,53 @@ export interface PeerAddress {
   readonly address: string;
 }
 
-/** What takes a snapshot in at the receiving node. */
+/** Consumes a snapshot at the receiving node. */
 export interface SnapshotSink {
-  /** The next chunk, to be kept but not changed; the one after it comes only after `taken`, which may be called at once. */
+  /**
+   * Delivers a chunk, which may be kept but not modified. The next one comes after `taken`, which may be called
+   * synchronously.
+   */
   chunk(bytes: Uint8Array, taken: () => void): void;
-  /** Once, and nothing after it; not after `cancel`. Undefined: the sender said that this is all, and all was taken. */
+  /** The last call, unless the fetch was cancelled. No failure means that the whole snapshot was sent and taken. */
   ended(failure: Error | undefined): void;
 }
 
-/** What a snapshot is read from at the node that sends it. */
+/** Produces a snapshot at the sending node. */
 export interface SnapshotSource {
   /**
-   * Asked again only when the chunk before has left this node. `done` once, at once or later: with a
-   * failure, a chunk of about 256 KiB at most, or neither at the end. May still be under way when `close` is called.
+   * Called when the previous chunk has left this node. Calls `done` once, possibly synchronously, with a failure, a
+   * chunk of at most about 256 KiB, or neither at the end. It may still be in flight when `close` is called.
    */
   next(done: (failure: Error | undefined, chunk: Uint8Array | undefined) => void): void;
-  /** Called exactly once, whatever becomes of the transfer; nothing is asked after it. */
+  /** Called exactly once, however the transfer ends, and always last. */
   close(): void;
 }
 
 export type SnapshotAnswer =
   | { readonly source: SnapshotSource }
-  /** A sentence. */
+  /** The refusal is a sentence for the operator. */
   | { readonly refusal: string };
 
-/** Whose call it was. */
+/** The caller on whose behalf a change is requested. */
 export interface Asker {
   readonly principal: string;
   readonly requestId: string;
 }
 
-/** What an operator, or a node that joins, wants of the cluster. */
-export type ChangeMembersRequest = WantedMembers & {
-  /** Absent: a node wants it by itself. */
+/** A membership change requested by an operator or by a joining node. */
+export type ChangeMembersRequest = MembershipChange & {
+  /** Absent if a node requests the change itself. */
   readonly by?: Asker | undefined;
 };
 
-type WantedMembers =
-  /** As a learner, under this address (host:port). `nodeId` 0: the leader chooses one. */
+type MembershipChange =
+  /** Adds a learner at this address (host:port). With `nodeId` 0, the leader chooses the id. */
   | {
       readonly kind: "add";
       readonly nodeId: NodeId | 0;
       readonly storeId: string;
       readonly address: string;
-      /** Where the leader chooses the id: none below this one; absent: 1. */
+      /** The lowest id that the leader may choose; default 1. */
       readonly leastId?: NodeId;
       /** If the id belongs to another store that has gone silent, remove that store first. */
       readonly replaces?: boolean;
@@ -127,7 +130,7 @@ type WantedMembers =
     }
   /** Makes a learner that has caught up a voter. */
   | { readonly kind: "promote"; readonly nodeId: NodeId }
-  /** With a store: only while that one is the member. Done where it is not any more. */
+  /** With a `storeId`, removes the node only if that store is the member, and otherwise counts as done. */
   | { readonly kind: "remove"; readonly nodeId: NodeId; readonly storeId?: string }
   /** Hands leadership over; undefined: to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly nodeId: NodeId | undefined };
@@ -138,29 +141,29 @@ export interface ChangeMembersReply {
    * unknown: it may still happen.
    */
   readonly outcome: "done" | "notLeader" | "refused" | "unknown";
-  /** A sentence; "" when done. */
+  /** The reason as a sentence; "" when done. */
   readonly reason: string;
   readonly leaderId?: NodeId;
   /** host:port of the leader's peer listener; "" when it is not known. */
   readonly leaderAddress: string;
   /** The node the request was about; the chosen id where the leader chose; 0 where there is none. */
   readonly nodeId: NodeId | 0;
-  /** The membership the answering node goes by. */
+  /** The responding node's current configuration. */
   readonly configuration?: Configuration;
 }
 
-/** Who answers at an address. */
+/** Describes the node at an address. */
 export interface Description {
   readonly nodeId: NodeId;
   readonly storeId: string;
-  /** Of a committed configuration; "" while the node belongs to no cluster. */
+  /** The cluster's id from a committed configuration; "" while the node belongs to no cluster. */
   readonly clusterId: string;
   /** The node has neither voted nor stored anything. */
   readonly empty: boolean;
   readonly version: string;
-  /** The newest level that it knows (src/raft/state-machine/feature-levels.ts). */
+  /** The newest level that the node knows (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
-  /** The membership it goes by. */
+  /** The node's current configuration. */
   readonly configuration?: Configuration;
 }
 
@@ -174,8 +177,8 @@ export interface TransportEvents {
   readonly connected: (peer: NodeId) => void;
   readonly disconnected: (peer: NodeId) => void;
   /**
-   * A node, perhaps no peer of this one, asks for a snapshot that reaches at least to `least`. `done` once, at once or
-   * later; a source that is handed over is closed in any case, also when the asking node has gone meanwhile.
+   * A node, not necessarily a peer, requests a snapshot that includes the entry at `least`. Call `done` once, possibly
+   * synchronously. Its source is always closed, even if the requesting node has gone.
    */
   readonly snapshotRequested: (from: NodeId, least: LogIndex, done: (answer: SnapshotAnswer) => void) => void;
   /** Any machine on the peer network may ask. `done` once, at once or later. */
@@ -186,7 +189,7 @@ export interface TransportEvents {
 
 /** A snapshot on its way to this node. */
 export interface SnapshotFetch {
-  /** Ends it; the sink hears nothing more. Nothing happens when it has ended already. */
+  /** Cancels the fetch, after which the sink gets no calls. It does nothing if the fetch has ended. */
   cancel(): void;
 }
 
@@ -211,11 +214,11 @@ export interface Transport {
    * it. Not repeated when it fails. The sink never hears anything from within this call.
    */
   fetchSnapshot(from: NodeId, least: LogIndex, sink: SnapshotSink): SnapshotFetch;
-  /** Afterwards no event fires, no sink hears anything, and every source has been closed. */
+  /** Stops all events and calls to sinks, and closes every source. */
   stop(): Promise<void>;
 }
 
-/** Asks whichever node answers at an address; the asker need not be a member, nor have an id. */
+/** Calls the node at an address. The caller needs no membership and no id. */
 export interface PeerCalls {
   /** @throws PeerCallFailure with a sentence that names the address; when it is "unanswered", what was asked for may have happened */
   changeMembers(address: string, request: ChangeMembersRequest, deadlineMs: number): Promise<ChangeMembersReply>;

@@ -2,13 +2,12 @@ import { readdir } from "node:fs/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Level } from "level";
 import { invariant } from "../../../lib/assert.js";
-import { openBriefly } from "../brief-snapshot.js";
+import { withBriefSnapshot } from "../brief-snapshot.js";
 import { asError, codeOf, damaged, unreadable } from "../corruption.js";
 import type { Disk, DiskOperation, DiskRange, DiskRow, DiskView } from "../disk.js";
 import { makeDirectory, syncDirectory } from "../durable-directory.js";
 import { StorageFailure } from "../log-store.js";
 import { claimForProcess, type ProcessClaim, removeOldClaims } from "./process-lock.js";
-import { takeLevelSnapshot } from "./snapshot.js";
 import { verifyLevel } from "./verify/verify.js";
 import { LevelView } from "./view.js";
 
@@ -37,7 +36,7 @@ export class LevelDisk implements Disk {
   readonly #pending = new Set<Promise<unknown>>();
   #isWriting = false;
   #openViews = 0;
-  #whenUnviewed: (() => void) | undefined;
+  #onLastViewClosed: (() => void) | undefined;
 
   private constructor(level: Database, claim: ProcessClaim) {
     this.#level = level;
@@ -53,7 +52,7 @@ export class LevelDisk implements Disk {
       await makeDirectory(directory);
       claim = await claimForProcess(directory);
       if (claim === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} is open in this process already.`);
-      if (await isMade(directory)) await verifyLevel(directory);
+      if (await databaseExists(directory)) await verifyLevel(directory);
       const level = await openLevel(options);
       await removeOldClaims(directory);
       await syncDirectory(directory);
@@ -73,7 +72,7 @@ export class LevelDisk implements Disk {
   }
 
   write(operations: Iterable<DiskOperation>, done: (error: Error | undefined) => void): void {
-    // What `openBriefly` rests on: no write begins while another is under way.
+    // `withBriefSnapshot` relies on this: no write begins while another is in flight.
     invariant(!this.#isWriting, "at most one write of a disk is in flight");
     this.#isWriting = true;
     const settle = (error: Error | undefined) => {
@@ -99,22 +98,22 @@ export class LevelDisk implements Disk {
       follow: (work) => this.#follow(work),
       closed: () => {
         this.#openViews -= 1;
-        if (this.#openViews === 0) this.#whenUnviewed?.();
+        if (this.#openViews === 0) this.#onLastViewClosed?.();
       },
     });
   }
 
   retire(done: () => void): void {
-    // As with `defer`: what the callback throws ends the process.
-    void this.#unviewed()
+    // As in `defer`, an exception from the callback ends the process.
+    void this.#viewsClosed()
       .then(() => this.close())
       .then(done);
   }
 
-  async #unviewed(): Promise<void> {
+  async #viewsClosed(): Promise<void> {
     if (this.#openViews === 0) return;
     await new Promise<void>((resolve) => {
-      this.#whenUnviewed = resolve;
+      this.#onLastViewClosed = resolve;
     });
   }
 
@@ -158,8 +157,8 @@ export class LevelDisk implements Disk {
   }
 
   /**
-   * Ends with a look at LevelDB's verdict even where the limit came first: an iterator silently
-   * skips a block that it cannot read, and says so only when it is asked at its end.
+   * Always reads to the iterator's end, even after the limit: an iterator silently skips a block that it can't read,
+   * and only reports the error at its end.
    */
   async *#pages({ gte, lt, limit, reverse }: DiskRange): AsyncGenerator<readonly DiskRow[]> {
     const iterator = this.#iterator({ gte, lt, reverse });
@@ -178,9 +177,9 @@ export class LevelDisk implements Disk {
     }
   }
 
-  /** Sees the rows as of now. */
+  /** Opens an iterator over the current rows. */
   #iterator(bounds: Pick<DiskRange, "gte" | "lt" | "reverse">) {
-    return openBriefly(takeLevelSnapshot(this.#level), ({ snapshot }) =>
+    return withBriefSnapshot(takeLevelSnapshot(this.#level), ({ snapshot }) =>
       this.#level.iterator({
         ...bounds,
         snapshot,
@@ -200,7 +199,7 @@ export class LevelDisk implements Disk {
   }
 }
 
-/** LevelDB's own names; a directory may hold others, a volume's lost+found for one. */
+/** The names of LevelDB's files. A directory may hold others, such as a volume's lost+found. */
 const FILE_NAME = /^(CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(ldb|sst|log|dbtmp))$/;
 
 /** Whether LevelDB ever had the directory open. */
@@ -208,7 +207,7 @@ export async function wasOpened(directory: string): Promise<boolean> {
   return (await namesIn(directory)).some((name) => FILE_NAME.test(name));
 }
 
-/** @returns none where there is no such directory */
+/** @returns an empty list if the directory doesn't exist */
 export async function namesIn(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);
@@ -221,11 +220,11 @@ export async function namesIn(directory: string): Promise<readonly string[]> {
 }
 
 /**
- * Whether there is a LevelDB to open. Without its CURRENT file it would take the directory for a new one and remove the
- * tables in it; what is there must have been a store.
+ * Whether the directory holds a LevelDB. If only CURRENT is missing, LevelDB would treat the directory as new and
+ * delete its tables, so that counts as corruption.
  * @throws StorageFailure DAMAGED
  */
-export async function isMade(directory: string): Promise<boolean> {
+export async function databaseExists(directory: string): Promise<boolean> {
   const names = await namesIn(directory);
   if (names.includes("CURRENT")) return true;
   const remains = names.find((name) => /\.(ldb|sst|log)$/.test(name));
@@ -233,7 +232,7 @@ export async function isMade(directory: string): Promise<boolean> {
   return false;
 }
 
-/** Made only when it is to be opened: a Level opens itself, with its defaults, in the turn after it was made. */
+/** Constructs the Level only now, because it opens itself with default options in the next turn. */
 async function openLevel({ directory, writeBufferBytes, cacheBytes }: LevelDiskOptions): Promise<Database> {
   const level: Database = new Level(directory, { keyEncoding: "utf8", valueEncoding: "buffer" });
   try {
@@ -260,3 +259,18 @@ function openFailure(directory: string, error: Error): StorageFailure {
   const why = code === "LEVEL_LOCKED" ? "another process has it open" : asError(error.cause ?? error).message;
   return new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: ${why}.`, { cause: error });
 }
+
+/**
+ * Takes a snapshot that `release` frees immediately, even if an iterator uses it. abstract-level would count the
+ * iterator as a reader, keep the snapshot until it ends, and refuse reads afterwards. LevelDB itself only needs the
+ * snapshot while it creates the iterator (DBImpl::NewIterator).
+ */
+function takeLevelSnapshot(level: Database) {
+  const snapshot = level.snapshot();
+  snapshot.ref = uncounted;
+  snapshot.unref = uncounted;
+  // The snapshot closes synchronously. The promise only serves reference counting.
+  return { snapshot, release: () => void snapshot.close() };
+}
+
+function uncounted(): void {}

@@ -12,11 +12,11 @@ const WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 const CACHE_BYTES = 64 * 1024 * 1024;
 
 export interface StateDirectories {
-  /** Of generation 0; the others live beside it (`stateDirectory`). */
+  /** The directory of generation 0. The others are its siblings (`stateDirectory`). */
   readonly directory: string;
   readonly nodeId: NodeId;
   readonly storeId: string;
-  /** Something an operator should read, in a sentence. */
+  /** Logs a message for the operator. */
   readonly notice: (message: string) => void;
 }
 
@@ -77,11 +77,11 @@ export class LevelStateGenerations implements StateGenerations {
   }
 
   remove(generation: number, done: () => void): void {
-    // As with a disk's `defer`: what `done` throws ends the process.
+    // As in a disk's `defer`, an exception from `done` ends the process.
     void this.#remove(generation).then(done);
   }
 
-  /** Those that are there, whole or not. */
+  /** The other generations that have a directory, complete or not. */
   async others(inForce: number): Promise<number[]> {
     const all = await generationsAt(this.#options.directory);
     return all.filter((generation) => generation !== inForce);

@@ -4,8 +4,8 @@ import { creationOf, type ExpectedIdentity, readStoreId, refuseUnclaimed } from 
 import type { LevelDisk } from "./disk.js";
 
 /**
- * Checks whose disk it is; a new one is given the identity, durably.
- * @param freshId the store id for a new disk.
+ * Checks the disk's owner, or durably writes the identity of a new disk.
+ * @param freshId the store id for a new disk
  * @throws StorageFailure FOREIGN, DAMAGED or OPEN_FAILED
  */
 export async function claimLevelDisk(
@@ -17,15 +17,12 @@ export async function claimLevelDisk(
   if (known !== undefined) return known;
   refuseUnclaimed(disk, await disk.isEmpty());
   const storeId = freshId();
-  await writeToOpen(disk, [creationOf({ ...expected, storeId })]);
+  await writeWhileOpening(disk, [creationOf({ ...expected, storeId })]);
   return storeId;
 }
 
-/**
- * What must be written before a store on the disk is open.
- * @throws StorageFailure OPEN_FAILED
- */
-export function writeToOpen(disk: LevelDisk, operations: readonly DiskOperation[]): Promise<void> {
+/** Makes a write that is part of opening a store. @throws StorageFailure OPEN_FAILED */
+export function writeWhileOpening(disk: LevelDisk, operations: readonly DiskOperation[]): Promise<void> {
   return new Promise((resolve, reject) => {
     disk.write(operations, (cause) => {
       if (cause === undefined) resolve();

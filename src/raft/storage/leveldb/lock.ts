@@ -5,16 +5,15 @@ import { join, resolve } from "node:path";
 import { Level } from "level";
 import { claimForProcess, isClaimedByProcess } from "./process-lock.js";
 
-/** Held until it is released, or the process ends, however it ends: the system keeps it. */
+/** An operating system lock, held until it is released or the process ends. */
 export interface LevelLock {
   release(): Promise<void>;
 }
 
 /**
- * Takes the lock that LevelDB takes of a directory that it opens, and looks at nothing else in there: what may be damaged
- * stays as it is. Where LOCK is missing it is made.
- *
- * @returns undefined while a process has the directory open, be it this one
+ * Takes LevelDB's lock on a directory without opening the database, so corrupt files stay as they are. Creates LOCK if
+ * it is missing.
+ * @returns undefined if any process, including this one, has the directory open
  */
 export async function takeLevelLock(
   directory: string,
@@ -35,8 +34,8 @@ export async function takeLevelLock(
 }
 
 /**
- * Whether a process has the directory open, be it this one. For who only looks: nothing in there changes, not even a time, but for the
- * LOCK that is made where it is missing.
+ * Whether any process, including this one, has the directory open. It changes nothing there, not even a timestamp,
+ * except to create a missing LOCK.
  */
 export async function isLevelLocked(directory: string, platform: NodeJS.Platform = process.platform): Promise<boolean> {
   if (platform !== "win32" && (await isClaimedByProcess(directory))) return true;
@@ -81,7 +80,7 @@ async function close(level: Level, folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
 }
 
-/** libuv's UV_FS_O_EXLOCK, which Node hands on without a name for it: no other process can open the file. */
+/** libuv's UV_FS_O_EXLOCK, which Node passes through but doesn't export. No other process can open the file. */
 const EXCLUSIVE = 0x10000000;
 
 /**

@@ -4,16 +4,16 @@ import { RECORD_RANGE } from "../log/record.js";
 import { LogScan } from "../log/scan.js";
 import { DiskLogStore } from "../log/store.js";
 import type { LogStore } from "../log-store.js";
-import { isMade, LevelDisk } from "./disk.js";
+import { databaseExists, LevelDisk } from "./disk.js";
 import { claimLevelDisk } from "./identity.js";
 
 export interface LevelLogStoreOptions {
-  /** Of this store alone; made if it is missing. */
+  /** The log's own directory, created if it is missing. */
   readonly directory: string;
   readonly nodeId: NodeId;
   /** 128 random bits as 32 hexadecimal digits: the store's id, if it is created now. */
   readonly randomId: () => string;
-  /** What is found when there is no log though one was made before; undefined: it may be made now. */
+  /** The finding to report if the log is missing although it once existed; undefined allows creating it. */
   readonly ifMissing?: string | undefined;
 }
 
@@ -26,8 +26,8 @@ const CACHE_BYTES = 8 * 1024 * 1024;
  */
 export async function openLevelLogStore(options: LevelLogStoreOptions): Promise<LogStore> {
   const { directory, nodeId, randomId, ifMissing } = options;
-  // Before LevelDB makes one: the directory stays as it was found.
-  if (ifMissing !== undefined && !(await isMade(directory))) throw damaged(directory, ifMissing);
+  // Checked before LevelDB creates a database, so that the directory stays untouched.
+  if (ifMissing !== undefined && !(await databaseExists(directory))) throw damaged(directory, ifMissing);
   const disk = await LevelDisk.open({ directory, writeBufferBytes: WRITE_BUFFER_BYTES, cacheBytes: CACHE_BYTES });
   try {
     const storeId = await claimLevelDisk(disk, { kind: "log", nodeId, storeId: undefined }, () => {

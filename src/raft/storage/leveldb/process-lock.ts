@@ -6,10 +6,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 
 /**
- * LevelDB's lock keeps other processes out of a folder, and no more: the system gives it up as soon as the process closes any handle
- * of the lock's file, which LevelDB does when it refuses to open the folder a second time. From then on another process could write to
- * it, too. So a thread claims a folder before it opens it: it keeps a file open there, whose name ends with its descriptor. All threads
- * share descriptors and can check that. Node closes those of a thread that ends, after LevelDB has closed the thread's databases.
+ * Keeps threads of one process from opening the same folder twice. LevelDB's lock only excludes other processes, and
+ * the system drops it when the process closes any handle of the lock file, which LevelDB does when it refuses a second
+ * open. Another process could then write to the folder. So a thread first claims the folder by keeping a file open
+ * there whose name ends with its descriptor. Threads share descriptors, so each can check a claim. When a thread ends,
+ * Node closes its descriptors after LevelDB has closed its databases.
  */
 export interface ProcessClaim {
   release(): Promise<void>;
@@ -36,7 +37,7 @@ export async function claimForProcess(
   return undefined;
 }
 
-/** @returns undefined if it met another claim */
+/** @returns undefined if there is another claim */
 async function claimAlone(directory: string): Promise<ProcessClaim | undefined> {
   const draft = join(directory, `OPEN-${randomBytes(8).toString("hex")}`);
   // Not a FileHandle: that may be closed before the thread's databases are.
@@ -66,7 +67,10 @@ export async function isClaimedByProcess(directory: string): Promise<boolean> {
   return (await claimsIn(directory)).held.length > 0;
 }
 
-/** Of processes and threads that were killed. To be called with LevelDB's lock held: then there is no other. */
+/**
+ * Removes the claims of killed processes and threads. The caller must hold LevelDB's lock, so that no other claim is
+ * live.
+ */
 export async function removeOldClaims(directory: string): Promise<void> {
   await Promise.all((await claimsIn(directory)).others.map((path) => rm(path, { force: true })));
 }
@@ -84,7 +88,7 @@ async function claimsIn(directory: string): Promise<Record<"held" | "others", re
   return claims;
 }
 
-/** Whether the descriptor in its name is this very file, in this process. */
+/** Whether the descriptor in the claim's name refers to that file in this process. */
 async function isHeld(path: string): Promise<boolean> {
   try {
     const file = await stat(path, { bigint: true });

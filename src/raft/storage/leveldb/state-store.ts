@@ -1,27 +1,24 @@
 import type { NodeId } from "../../core/types.js";
 import type { DiskRow } from "../disk.js";
-import { CheckpointTrail, MARKER_RANGE } from "../state/checkpoint-markers.js";
+import { CheckpointMarkers, MARKER_RANGE } from "../state/checkpoint-markers.js";
 import { assertBuilt, missingGeneration } from "../state/generations.js";
 import { FILTER_BYTES } from "../state/key-filter.js";
 import { CHANGING_RANGES, StaleRowRepair } from "../state/stale-row-repair.js";
 import { OverlayStateStore } from "../state/store.js";
 import type { StateStore } from "../state-store.js";
-import { isMade, type LevelDisk } from "./disk.js";
+import { databaseExists, type LevelDisk } from "./disk.js";
 import { LevelStateGenerations } from "./generations.js";
-import { writeToOpen } from "./identity.js";
+import { writeWhileOpening } from "./identity.js";
 
 export interface LevelStateStoreOptions {
-  /**
-   * Of this store alone, generation 0; made if it is missing. Generation n lives beside it, as
-   * `<directory>-<n>`.
-   */
+  /** The directory of generation 0, created if it is missing. Generation n is `<directory>-<n>`. */
   readonly directory: string;
-  /** The one that the log goes by (`LogRecovery.stateGeneration`); every other one is removed. */
+  /** The generation that the log names (`LogRecovery.stateGeneration`). All others are removed. */
   readonly generation: number;
   readonly nodeId: NodeId;
-  /** Of the log store beside it: a new state store adopts it, and never opens for another. */
+  /** The id of the log store. A new state store adopts it, and never opens beside another log. */
   readonly storeId: string;
-  /** Something an operator should read, in a sentence: a directory that could not be removed, or why an open takes long. */
+  /** Logs a message for the operator: a directory that can't be removed, or why opening takes long. */
   readonly notice: (message: string) => void;
 }
 
@@ -33,7 +30,7 @@ export async function openLevelStateStore(options: LevelStateStoreOptions): Prom
   const { generation } = options;
   const { generations, disk, trail } = await openChecked(options);
   try {
-    if (trail.mayMislead) await renew(disk, trail, options.notice);
+    if (trail.mayReadStale) await repairStaleRows(disk, trail, options.notice);
     await generations.removeOthers(generation);
     return new OverlayStateStore(generations, { disk, trail, generation }, FILTER_BYTES);
   } catch (error) {
@@ -43,7 +40,7 @@ export async function openLevelStateStore(options: LevelStateStoreOptions): Prom
 }
 
 /**
- * Whether the state could be opened, without what an open goes on to write.
+ * Checks that the state can be opened, without repairing or removing anything.
  * @throws StorageFailure as `openLevelStateStore`
  */
 export async function checkLevelState(options: LevelStateStoreOptions): Promise<void> {
@@ -54,39 +51,43 @@ export async function checkLevelState(options: LevelStateStoreOptions): Promise<
 interface CheckedState {
   readonly generations: LevelStateGenerations;
   readonly disk: LevelDisk;
-  readonly trail: CheckpointTrail;
+  readonly trail: CheckpointMarkers;
 }
 
 async function openChecked(options: LevelStateStoreOptions): Promise<CheckedState> {
   const { generation } = options;
   const generations = new LevelStateGenerations(options);
   const directory = generations.directoryOf(generation);
-  // Only the first generation comes into being by opening it, before there is another; the others were built.
+  // Opening creates only generation 0, and only if no other exists. Later generations come from a builder.
   const mayBeMade = generation === 0 && (await generations.others(generation)).length === 0;
-  if (!mayBeMade && !(await isMade(directory))) throw missingGeneration(directory, generation);
+  if (!mayBeMade && !(await databaseExists(directory))) throw missingGeneration(directory, generation);
   const disk = await generations.open(generation);
   try {
     assertBuilt(disk, generation);
     const markers: DiskRow[] = [];
     for await (const rows of disk.chunks(MARKER_RANGE)) for (const row of rows) markers.push(row);
-    return { generations, disk, trail: CheckpointTrail.resume(markers, disk.place) };
+    return { generations, disk, trail: CheckpointMarkers.resume(markers, disk.place) };
   } catch (error) {
     await disk.close();
     throw error;
   }
 }
 
-async function renew(disk: LevelDisk, trail: CheckpointTrail, notice: (message: string) => void): Promise<void> {
-  const renewal = new StaleRowRepair(trail);
+async function repairStaleRows(
+  disk: LevelDisk,
+  trail: CheckpointMarkers,
+  notice: (message: string) => void,
+): Promise<void> {
+  const repair = new StaleRowRepair(trail);
   let isReported = false;
   for (const range of CHANGING_RANGES) {
     for await (const rows of disk.chunks(range)) {
-      const batch = renewal.add(rows);
+      const batch = repair.add(rows);
       if (batch === undefined) continue;
       if (!isReported) notice(`${disk.place} is of an earlier version: part of it is written again before the start`);
       isReported = true;
-      await writeToOpen(disk, batch);
+      await writeWhileOpening(disk, batch);
     }
   }
-  await writeToOpen(disk, renewal.finish());
+  await writeWhileOpening(disk, repair.finish());
 }

@@ -8,19 +8,19 @@ type Rows = LevelIterator<Level<string, Buffer>, string, Buffer>;
 
 const CHUNK_ROWS = 4096;
 
-/** Whose disk it is. */
+/** The disk that a view belongs to. */
 export interface LevelViewOwner {
-  /** Does not close the database before the work has ended. */
+  /** Keeps the database open until the work has ended. */
   follow<Result>(work: Promise<Result>): Promise<Result>;
   /** Called once. */
   closed(): void;
 }
 
-/** An iterator of LevelDB sees the rows as of its making, whatever is written behind it. */
+/** A view backed by a LevelDB iterator, which doesn't see later writes. */
 export class LevelView implements DiskView {
   readonly #iterator: Rows;
   readonly #owner: LevelViewOwner;
-  /** Read ahead of what was asked for. */
+  /** Rows that were read ahead. */
   #buffered: readonly DiskRow[] = [];
   #nextRow = 0;
   #isReading = false;
@@ -50,7 +50,7 @@ export class LevelView implements DiskView {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    // Ends after the read that may be under way; cannot fail but by a broken invariant of the binding.
+    // Closing waits for any read in flight, and can only fail through a bug in the binding.
     void this.#owner.follow(this.#iterator.close()).then(() => this.#owner.closed());
   }
 

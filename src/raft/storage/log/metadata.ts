@@ -3,20 +3,20 @@ import { decodeConfiguration, encodeConfiguration } from "../../configuration-co
 import type { Configuration, HardState, Position } from "../../core/types.js";
 import { damaged, writtenByNewerVersion } from "../corruption.js";
 import type { Disk, DiskOperation } from "../disk.js";
-import { isSealed, seal, unsealedRow, valueIn } from "../row-checksum.js";
+import { allocateRow, isSealed, seal, valueIn } from "../row-checksum.js";
 
-/** A position and the checksum that the record behind it links to. */
+/** A position, and the checksum that the next record links to. */
 export interface LinkedPosition extends Position {
   readonly link: number;
 }
 
-/** Where the log begins, and which state it goes on from. */
+/** Where the log begins, and which state it continues. */
 export interface LogBase extends LinkedPosition {
-  /** In force at the position; undefined before founding. */
+  /** The configuration in force at the position; undefined before the cluster is created. */
   readonly configuration: Configuration | undefined;
-  /** Which of the state's generations is in force: this record is what switches from one to the next. */
+  /** The generation of the state that is in force. Writing this record is what switches generations. */
   readonly stateGeneration: number;
-  /** Of the record as it is stored; 0 before founding. Every head repeats it. */
+  /** The checksum of the stored base record; 0 before the cluster is created. Every head repeats it. */
   readonly checksum: number;
 }
 
@@ -28,11 +28,11 @@ export interface LogBase extends LinkedPosition {
 export interface LogHead {
   readonly hardState: HardState;
   readonly tail: LinkedPosition;
-  /** Of the base that the log has since this write; undefined in a head of version 1. */
+  /** The checksum of the log's base as of this write; undefined in a version 1 head. */
   readonly baseChecksum: number | undefined;
 }
 
-/** Before founding. */
+/** The base of a log before the cluster is created. */
 export const NO_BASE: LogBase = {
   index: 0,
   term: 0,
@@ -50,30 +50,30 @@ const POSITION_BYTES = 1 + 2 * WORD_BYTES + 4;
 const BASE_BYTES = POSITION_BYTES + WORD_BYTES;
 /** Version 1 of the head ends here. */
 const HEAD_BYTES = POSITION_BYTES + 2 * WORD_BYTES;
-/** What is written; version 1 is still read. */
+/** The version that is written. Version 1 is still read. */
 const VERSION = 2;
 
-/** The founding configuration as the base of an empty log. */
-export function foundingBase(configuration: Configuration): LogBase {
-  return sealedBase({ index: 0, term: 0, link: crc32(encodeConfiguration(configuration)) }, configuration, 0);
+/** The cluster's first configuration as the base of an empty log. */
+export function initialBase(configuration: Configuration): LogBase {
+  return linkedBase({ index: 0, term: 0, link: crc32(encodeConfiguration(configuration)) }, configuration, 0);
 }
 
-/** A base whose position is a record that stays linked to what follows it. */
-export function sealedBase(at: LinkedPosition, configuration: Configuration, stateGeneration: number): LogBase {
+/** A base at an existing record, whose checksum continues the chain. */
+export function linkedBase(at: LinkedPosition, configuration: Configuration, stateGeneration: number): LogBase {
   const { index, term, link } = at;
   const checksum = crc32(baseBytes(at, configuration, stateGeneration));
   return { index, term, link, configuration, stateGeneration, checksum };
 }
 
-/** A base that no record stands at: its link is derived from all that it says. */
+/** A base without a record at its position. Its link is derived from its own content. */
 export function unlinkedBase(at: Position, configuration: Configuration, stateGeneration: number): LogBase {
   const link = crc32(baseBytes({ ...at, link: 0 }, configuration, stateGeneration));
-  return sealedBase({ index: at.index, term: at.term, link }, configuration, stateGeneration);
+  return linkedBase({ index: at.index, term: at.term, link }, configuration, stateGeneration);
 }
 
 export function putBase(base: LogBase & { readonly configuration: Configuration }): DiskOperation {
   const body = baseBytes(base, base.configuration, base.stateGeneration);
-  return { type: "put", key: BASE_KEY, value: seal(BASE_KEY, unsealedRow(body)) };
+  return { type: "put", key: BASE_KEY, value: seal(BASE_KEY, allocateRow(body)) };
 }
 
 function baseBytes(at: LinkedPosition, configuration: Configuration, stateGeneration: number): Buffer {
@@ -106,7 +106,7 @@ export function putHead({ hardState, tail, baseChecksum }: LogHead & { readonly 
   body.writeUIntBE(hardState.term, POSITION_BYTES, WORD_BYTES);
   body.writeUIntBE(hardState.votedFor ?? 0, POSITION_BYTES + WORD_BYTES, WORD_BYTES);
   body.writeUInt32BE(baseChecksum, HEAD_BYTES);
-  return { type: "put", key: HEAD_KEY, value: seal(HEAD_KEY, unsealedRow(body)) };
+  return { type: "put", key: HEAD_KEY, value: seal(HEAD_KEY, allocateRow(body)) };
 }
 
 /** @throws StorageFailure DAMAGED, or OPEN_FAILED if a newer version wrote it */

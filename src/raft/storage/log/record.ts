@@ -57,7 +57,7 @@ export function encodeRecord(entry: Entry, link: number): Buffer {
   return record;
 }
 
-/** A record whose checksum held. The body is decoded when asked for. */
+/** A record with a valid checksum. Its body is decoded on demand. */
 export interface CheckedRecord extends Position {
   readonly kind: EntryBody["kind"];
   readonly link: number;

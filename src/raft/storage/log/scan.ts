@@ -11,12 +11,12 @@ export interface ScannedLog {
   readonly tail: LinkedPosition;
 }
 
-/** What an entry weighs beyond its payload: the core's own figure (src/raft/core/log.ts), as a test asserts. */
+/** An entry's size beyond its payload. A test asserts that it equals the figure in src/raft/core/log.ts. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
 /**
- * Walks over the whole log once, when it is opened: every checksum, no hole, every link, and the
- * end where the head says. Rows come in the order of their keys.
+ * Verifies the whole log when it is opened: every checksum, every link, no missing entry, and the end that the head
+ * names. Rows must arrive in key order.
  */
 export class LogScan {
   readonly #disk: Disk;

@@ -4,25 +4,25 @@ import { damaged } from "../corruption.js";
 import type { Disk, DiskOperation } from "../disk.js";
 import { type LogRecovery, type LogStore, StorageFailure } from "../log-store.js";
 import {
-  foundingBase,
+  initialBase,
   type LinkedPosition,
   type LogBase,
+  linkedBase,
   putBase,
   putHead,
-  sealedBase,
   unlinkedBase,
 } from "./metadata.js";
 import { type CheckedRecord, checkRecord, checksumOf, encodeRecord, entryOf, recordKey } from "./record.js";
 import type { ScannedLog } from "./scan.js";
 
-/** What the log will be when a write is durable. */
+/** The log's base and head after a write. */
 interface Outcome {
   readonly hardState: HardState;
   readonly base: LogBase;
   readonly tail: LinkedPosition;
 }
 
-/** The entries behind `after`, up to `last` inclusive. */
+/** The entries after `after`, up to and including `last`. */
 interface EntryRange {
   readonly after: LogIndex;
   readonly last: LogIndex;
@@ -35,7 +35,7 @@ export class DiskLogStore implements LogStore {
   readonly #disk: Disk;
   /** As of the last durable write. */
   #durable: Outcome;
-  /** Everything behind `after` and up to `last` is durable and is not about to be replaced or removed. */
+  /** The entries that are durable and not about to be replaced or removed. */
   #readable: EntryRange;
   #writing = false;
   #closed = false;
@@ -57,7 +57,7 @@ export class DiskLogStore implements LogStore {
     checkHardState(before, hardState);
     const kept = this.#positionAfterTruncation(write.truncateFrom);
     const base = write.base === undefined ? baseBefore : this.#newBase(write.base, kept);
-    // What stays of the stored entries ends here; the new ones follow it.
+    // The last stored entry that is kept. The new entries follow it.
     const start = write.base?.keepsTail === false || kept.index <= base.index ? base : kept;
     const { operations, last } = this.#appended(write.entries, start);
     invariant(last.term <= hardState.term, () => `no entry is of a later term than the stored ${hardState.term}`);
@@ -72,7 +72,7 @@ export class DiskLogStore implements LogStore {
     if (this.#refusedAfterFailure(done)) return;
     const { hardState, base: before, tail } = this.#durable;
     invariant(tail.index === 0 && before.configuration === undefined, "a log is founded once, before any entry exists");
-    const base = foundingBase(configuration);
+    const base = initialBase(configuration);
     this.#commit([putBase({ ...base, configuration })], [], { hardState, base, tail: base }, done);
   }
 
@@ -118,7 +118,7 @@ export class DiskLogStore implements LogStore {
     return true;
   }
 
-  /** One batch, so that a crash leaves the log of before or the log of after, never a mixture. */
+  /** Writes one batch, so that a crash leaves either the old log or the new one. */
   #commit(
     changes: DiskOperation[],
     removed: Iterable<DiskOperation>,
@@ -164,8 +164,8 @@ export class DiskLogStore implements LogStore {
   }
 
   /**
-   * Where the entry at the position stays in the chain, the chain goes on from it; else a new one begins.
-   * @param kept where the stored log ends after the truncation of the same write.
+   * Continues the checksum chain if the entry at the new base is kept in it, and otherwise starts a new chain.
+   * @param kept the end of the stored log after this write's truncation
    */
   #newBase({ position, configuration, keepsTail, stateGeneration }: LogCut, kept: LinkedPosition): LogBase {
     const { base } = this.#durable;
@@ -178,10 +178,10 @@ export class DiskLogStore implements LogStore {
     if (!keepsTail || position.index > kept.index) return unlinkedBase(position, configuration, generation);
     const { index, term, link } = this.#positionBefore(position.index + 1);
     invariant(term === position.term, () => `the entry ${index} that the log is cut at is of term ${position.term}`);
-    return sealedBase({ index, term, link }, configuration, generation);
+    return linkedBase({ index, term, link }, configuration, generation);
   }
 
-  /** What a record at `index` has to continue. */
+  /** The position and checksum that the record at `index` must link to. */
   #positionBefore(index: LogIndex): LinkedPosition {
     const { base, tail } = this.#durable;
     invariant(
@@ -201,7 +201,7 @@ export class DiskLogStore implements LogStore {
   }
 }
 
-/** Deletes what is in the range of before and no more in the range of after: below it, and behind it. */
+/** Deletes the entries that are in `before` but not in `after`, at both ends. */
 function* removals(before: EntryRange, after: EntryRange): Generator<DiskOperation> {
   yield* removalOf({ after: before.after, last: Math.min(before.last, after.after) });
   yield* removalOf({ after: Math.max(before.after, after.after, after.last), last: before.last });
@@ -222,7 +222,10 @@ function* joined(
   yield head;
 }
 
-/** The two promises that elections rest on, asserted before they could be broken on disk (§3.4). */
+/**
+ * Asserts that the term never decreases and that a vote never changes within its term (§3.4), before either reaches the
+ * disk.
+ */
 function checkHardState(before: HardState, after: HardState): void {
   invariant(after.term >= before.term, () => `the stored term never goes back from ${before.term} to ${after.term}`);
   invariant(

@@ -1,5 +1,5 @@
 import { invariant } from "../../../lib/assert.js";
-import { openBriefly, type RowSnapshot } from "../brief-snapshot.js";
+import { type RowSnapshot, withBriefSnapshot } from "../brief-snapshot.js";
 import type { Disk, DiskOperation, DiskRange, DiskRow, DiskView } from "../disk.js";
 import { endOfPage } from "../state/page.js";
 
@@ -7,15 +7,18 @@ import { endOfPage } from "../state/page.js";
 export type Defer = (callback: () => void) => void;
 
 /**
- * A disk in memory that outlives the stores on it: closed or crashed, what was durable is there when
- * a store is opened on it again. One store at a time, as with a real directory.
+ * An in-memory disk that outlives its stores: durable rows survive a close or a crash. Like a real directory, it has
+ * one store at a time.
  */
 export class MemoryDisk {
   readonly place: string;
   readonly #rows = new Map<string, Buffer>();
-  /** The keys of the rows, in order: a scan reads what it is asked for, and no more. */
+  /** The rows' keys in order, so that a scan only reads its range. */
   readonly #keys: string[] = [];
-  /** As on LevelDB (README): what was written beside a snapshot, `get` answers with the value of before. */
+  /**
+   * Imitates LevelDB's bug (../leveldb/README.md): if a row is overwritten while a snapshot is held, `get` returns the
+   * old value.
+   */
   readonly #olderValues = new Map<string, Buffer>();
   readonly #snapshots = new Set<RowSnapshot>();
   #attached: AttachedMemoryDisk | undefined;
@@ -42,8 +45,8 @@ export class MemoryDisk {
   }
 
   /**
-   * The process died or the power failed: its store hears of nothing any more, and the write that
-   * was in flight either reached the disk as a whole or not at all.
+   * Simulates a crash or power loss. The store gets no more callbacks, and the write in flight is either complete or
+   * lost.
    */
   crash(inFlight: "durable" | "lost"): void {
     this.#attached?.abandon(inFlight);
@@ -51,8 +54,8 @@ export class MemoryDisk {
   }
 
   /**
-   * From now on writes fail with the error; undefined: they succeed again. A failed write changes
-   * nothing, or it reached the disk all the same and only its confirmation failed.
+   * Makes later writes fail with the error, or succeed again if it is undefined. `fate` decides whether a failed write
+   * still reaches the disk.
    */
   failWrites(error: Error | undefined, fate: "durable" | "lost" = "lost"): void {
     this.#writeError = error;
@@ -71,14 +74,14 @@ export class MemoryDisk {
     return this.#olderValues.get(key) ?? this.#rows.get(key);
   }
 
-  /** `rows` never needs one; readers take one all the same, as LevelDB's iterators do. */
+  /** `rows` needs no snapshot, but readers take one as LevelDB's iterators do. */
   takeSnapshot(): RowSnapshot {
     const snapshot = { release: () => void this.#snapshots.delete(snapshot) };
     this.#snapshots.add(snapshot);
     return snapshot;
   }
 
-  /** Applies operations at once: what a write does in the end, and how damage is injected. */
+  /** Applies operations immediately. Writes end here, and tests use it to inject corruption. */
   apply(operations: Iterable<DiskOperation>): void {
     for (const operation of operations) {
       this.#keepOlder(operation.key);
@@ -110,7 +113,7 @@ export class MemoryDisk {
   }
 }
 
-/** The disk as one store has it open. */
+/** One store's open handle on a MemoryDisk. */
 export class AttachedMemoryDisk implements Disk {
   readonly place: string;
   readonly #disk: MemoryDisk;
@@ -157,7 +160,7 @@ export class AttachedMemoryDisk implements Disk {
 
   openView({ gte, lt }: Pick<DiskRange, "gte" | "lt">): DiskView {
     this.#openViews += 1;
-    // Values never change: the rows as they are now are the view.
+    // Values are immutable, so the current rows are the view.
     return new MemoryView(this, this.#rows({ gte, lt }), () => {
       this.#openViews -= 1;
       this.#retireIfUnused();
@@ -165,7 +168,7 @@ export class AttachedMemoryDisk implements Disk {
   }
 
   #rows(range: Pick<DiskRange, "gte" | "lt">): DiskRow[] {
-    return openBriefly(this.#disk.takeSnapshot(), () => this.#disk.rows(range));
+    return withBriefSnapshot(this.#disk.takeSnapshot(), () => this.#disk.rows(range));
   }
 
   defer(callback: () => void): void {
@@ -214,7 +217,7 @@ export class AttachedMemoryDisk implements Disk {
   }
 }
 
-/** The rows of a disk as they were. */
+/** A point-in-time view of a MemoryDisk. */
 class MemoryView implements DiskView {
   readonly #disk: AttachedMemoryDisk;
   readonly #rows: readonly DiskRow[];
@@ -249,7 +252,7 @@ class MemoryView implements DiskView {
   }
 }
 
-/** Where the key is, or would be, among sorted ones. */
+/** The index at which a key is, or would be inserted, in a sorted list. */
 function placeOf(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;

@@ -8,8 +8,8 @@ import { MemoryDisk } from "./disk.js";
 import { claimMemoryDisk } from "./identity.js";
 
 /**
- * The generations of one node's state, in memory: what a data directory is to the real store. They
- * outlive the stores on them; after a crash what was there is there, leftovers of a build included.
+ * The in-memory counterpart of a node's state directories. The disks outlive their stores and survive a crash, as do
+ * the leftovers of a build.
  */
 export class MemoryStateDisks {
   readonly #place: string;
@@ -22,14 +22,14 @@ export class MemoryStateDisks {
     this.#place = place;
   }
 
-  /** With a disk that exists already as generation 0. */
+  /** Uses an existing disk as generation 0. */
   static over(disk: MemoryDisk): MemoryStateDisks {
     const disks = new MemoryStateDisks(disk.place);
     disks.#disks.set(0, disk);
     return disks;
   }
 
-  /** Those that exist, ascending. */
+  /** The generations that exist, ascending. */
   get generations(): readonly number[] {
     return [...this.#disks.keys()].sort((a, b) => a - b);
   }
@@ -38,7 +38,7 @@ export class MemoryStateDisks {
     return this.#disks.get(generation);
   }
 
-  /** Makes a disk, in the place of one that may be there. */
+  /** Creates a generation's disk, replacing any existing one. */
   replace(generation: number): MemoryDisk {
     const disk = new MemoryDisk(generation === 0 ? this.#place : `${this.#place}-${generation}`);
     disk.failWrites(this.#writeError, this.#fateOfFailedWrites);
@@ -50,20 +50,20 @@ export class MemoryStateDisks {
     this.#disks.delete(generation);
   }
 
-  /** For one process; the one before has closed its store, or crashed. */
+  /** Opens the disks for a new process. The previous one must have closed its store or crashed. */
   open(owner: { readonly nodeId: NodeId; readonly storeId: string; readonly defer: Defer }): OpenedStateDisks {
     this.#opened = new OpenedStateDisks(this, owner);
     return this.#opened;
   }
 
-  /** The process died: as `MemoryDisk.crash`, for the state in force and one that is being built. */
+  /** Crashes every generation's disk, as `MemoryDisk.crash` does. */
   crash(inFlight: "durable" | "lost"): void {
     this.#opened?.abandon();
     this.#opened = undefined;
     for (const disk of this.#disks.values()) disk.crash(inFlight);
   }
 
-  /** As `MemoryDisk.failWrites`, for every generation, those to come included. */
+  /** Applies `MemoryDisk.failWrites` to every generation, including future ones. */
   failWrites(error: Error | undefined, fate: "durable" | "lost" = "lost"): void {
     this.#writeError = error;
     this.#fateOfFailedWrites = fate;
@@ -71,7 +71,7 @@ export class MemoryStateDisks {
   }
 }
 
-/** The generations as one process has them open. */
+/** One process's open handle on the generations. */
 export class OpenedStateDisks implements StateGenerations {
   readonly #disks: MemoryStateDisks;
   readonly #owner: { readonly nodeId: NodeId; readonly storeId: string; readonly defer: Defer };

@@ -1,10 +1,7 @@
 import { creationOf, type ExpectedIdentity, readStoreId, refuseUnclaimed } from "../store-identity.js";
 import type { MemoryDisk } from "./disk.js";
 
-/**
- * Checks whose disk it is; a new one is given the identity.
- * @throws StorageFailure FOREIGN or DAMAGED
- */
+/** Checks the disk's owner, or writes the identity of a new disk. @throws StorageFailure FOREIGN or DAMAGED */
 export function claimMemoryDisk(disk: MemoryDisk, expected: ExpectedIdentity, freshId: () => string): string {
   const known = readStoreId(disk, expected);
   if (known !== undefined) return known;

@@ -15,7 +15,7 @@ export interface MemoryLogStoreOptions {
 }
 
 /**
- * Opens the log on a disk in memory, at once; the same records and the same checks as on LevelDB.
+ * Opens the log on an in-memory disk, synchronously, with the same records and checks as on LevelDB.
  * @throws StorageFailure FOREIGN or DAMAGED
  */
 export function openMemoryLogStore({ disk, nodeId, randomId, defer = setImmediate }: MemoryLogStoreOptions): LogStore {

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/types.js";
-import { CheckpointTrail, MARKER_RANGE } from "../state/checkpoint-markers.js";
+import { CheckpointMarkers, MARKER_RANGE } from "../state/checkpoint-markers.js";
 import { assertBuilt, missingGeneration } from "../state/generations.js";
 import { CHANGING_RANGES, StaleRowRepair } from "../state/stale-row-repair.js";
 import { OverlayStateStore } from "../state/store.js";
@@ -11,12 +11,12 @@ import { MemoryStateDisks } from "./generations.js";
 const FILTER_BYTES = 64;
 
 export interface MemoryStateStoreOptions {
-  /** All generations; or a single disk, which is generation 0 then. */
+  /** The disks of all generations, or a single disk as generation 0. */
   readonly disk: MemoryStateDisks | MemoryDisk;
-  /** The one that the log goes by; 0 if it is absent. */
+  /** The generation that the log names; default 0. */
   readonly generation?: number;
   readonly nodeId: NodeId;
-  /** Of the log store beside it. */
+  /** The id of the log store. */
   readonly storeId: string;
   readonly defer?: Defer;
 }
@@ -40,8 +40,8 @@ export function openMemoryStateStore({
   const attached = opened.claimed(disk);
   try {
     assertBuilt(disk, generation);
-    const trail = CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
-    if (trail.mayMislead) renew(disk, trail);
+    const trail = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place);
+    if (trail.mayReadStale) repairStaleRows(disk, trail);
     for (const other of disks.generations) if (other !== generation) disks.remove(other);
     return new OverlayStateStore(opened, { disk: attached, trail, generation }, FILTER_BYTES);
   } catch (error) {
@@ -50,8 +50,8 @@ export function openMemoryStateStore({
   }
 }
 
-function renew(disk: MemoryDisk, trail: CheckpointTrail): void {
-  const renewal = new StaleRowRepair(trail);
-  for (const range of CHANGING_RANGES) disk.apply(renewal.add(disk.rows(range)) ?? []);
-  disk.apply(renewal.finish());
+function repairStaleRows(disk: MemoryDisk, trail: CheckpointMarkers): void {
+  const repair = new StaleRowRepair(trail);
+  for (const range of CHANGING_RANGES) disk.apply(repair.add(disk.rows(range)) ?? []);
+  disk.apply(repair.finish());
 }

@@ -1,4 +1,4 @@
-/** A snapshot or a backup is not what was written: a sentence that says what was found. Nothing of it may be used. */
+/** A snapshot or backup is corrupt, and no part of it may be used. The message says what was found. */
 export class SnapshotDamaged extends Error {
   override readonly name = "SnapshotDamaged";
 }

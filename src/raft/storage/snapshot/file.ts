@@ -2,11 +2,11 @@ import { SnapshotDamaged } from "./errors.js";
 import { SnapshotDecoder, type SnapshotPart } from "./stream.js";
 
 /**
- * A snapshot as a file: a line that says what it is, then every chunk with its length (4 bytes,
- * big-endian) before it. Nothing may follow the chunk that ends the snapshot.
+ * A snapshot file is a title line followed by the chunks, each prefixed with its length (4 bytes, big-endian). Nothing
+ * may follow the final chunk.
  */
 const FORMAT = 1;
-/** So every such file begins, whatever its format. */
+/** The start of every snapshot file, in any format. */
 export const SNAPSHOT_TITLE = "folio snapshot ";
 const TITLE = Buffer.from(`${SNAPSHOT_TITLE}${FORMAT}\n`);
 const ANY_TITLE = /^folio snapshot (\d+)\n/;
@@ -15,7 +15,7 @@ const LENGTH_BYTES = 4;
 /** A longer chunk was never written: the largest row is one entry's journal block. */
 const CHUNK_BYTES_MAX = 64 * 1024 * 1024;
 
-/** The bytes of a file, piece by piece, from the chunks of a snapshot. */
+/** Turns a snapshot's chunks into the bytes of a file. */
 export async function* snapshotFile(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -29,10 +29,9 @@ export async function* snapshotFile(
 }
 
 /**
- * What is in a file, part by part: the header, rows, the end. Whatever was used of it before it
- * throws must be thrown away.
- * @param bytes the file in pieces of any size, as a stream hands them out.
- * @throws SnapshotDamaged, and what the stream throws
+ * Yields a file's header, rows and end. If it throws, everything yielded so far must be discarded.
+ * @param bytes the file in pieces of any size
+ * @throws SnapshotDamaged, or the stream's error
  */
 export async function* readSnapshotFile(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<SnapshotPart> {
   const decoder = new SnapshotDecoder();
@@ -80,7 +79,7 @@ function checkTitle(title: Buffer): void {
   );
 }
 
-/** Bytes in the amounts that are asked for, from pieces as they come. */
+/** Reads exact byte counts from a stream of arbitrary pieces. */
 class Pieces {
   readonly #source: AsyncIterator<Uint8Array>;
   #held: Uint8Array[] = [];
@@ -90,12 +89,12 @@ class Pieces {
     this.#source = source[Symbol.asyncIterator]();
   }
 
-  /** Lets the stream go, read to its end or not. */
+  /** Releases the stream, even if it wasn't read to its end. */
   async close(): Promise<void> {
     await this.#source.return?.();
   }
 
-  /** Fewer than asked for only where the file ends. */
+  /** Returns fewer bytes than requested only at the end of the file. */
   async take(count: number): Promise<Buffer> {
     while (this.#heldBytes < count) {
       const next = await this.#source.next();

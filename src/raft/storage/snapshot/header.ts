@@ -2,25 +2,25 @@ import { decodeConfiguration, encodeConfiguration } from "../../configuration-co
 import type { Configuration, NodeId, Position, Term } from "../../core/types.js";
 import { SnapshotDamaged } from "./errors.js";
 
-/** What a snapshot is a snapshot of. */
+/** Describes the state that a snapshot contains. */
 export interface SnapshotHeader {
   readonly clusterId: string;
   /** The last entry whose effects are in the rows. */
   readonly position: Position;
-  /** In force at the position. */
+  /** The configuration in force at the position. */
   readonly configuration: Configuration;
   /**
-   * The current term of the node that took it, at that moment: every leader of that term or a later one holds
-   * everything up to the position. Who installs it goes by this term too (raft/core/types.ts, InstalledSnapshot).
+   * The term of the node when it took the snapshot. Every leader of that term or a later one has all entries up to the
+   * position. A node that installs the snapshot adopts this term (raft/core/types.ts, InstalledSnapshot).
    */
   readonly currentTerm: Term;
   /** When it was taken, by the wall clock of the node that took it: milliseconds since the epoch. */
   readonly time: number;
-  /** Who took it. */
+  /** The node that took the snapshot. */
   readonly nodeId: NodeId;
-  /** Of the software that took it. */
+  /** The version of Folio that took the snapshot. */
   readonly version: string;
-  /** What apply goes by at the position (src/raft/state-machine/feature-levels.ts). */
+  /** The cluster's level at the position (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
   /** Set in a backup from a node that could not confirm that it was up to date. */
   readonly mayBeStale?: true;

@@ -25,11 +25,11 @@ const END_AT = { rows: 0, bytes: 6, hash: 12, length: 44 } as const;
 
 export type SnapshotPart =
   | { readonly kind: "header"; readonly header: SnapshotHeader }
-  /** In the order of their keys over the whole snapshot. Values are views of the chunk. */
+  /** Rows are in key order across the whole snapshot. Values are views into the chunk. */
   | { readonly kind: "rows"; readonly rows: StateRow[] }
   | { readonly kind: "end"; readonly rows: number; readonly bytes: number };
 
-/** Makes the chunks, in this order: one header, any number of rows, one end. */
+/** Encodes a snapshot's chunks in order: one header, any number of row chunks, one end. */
 export class SnapshotEncoder {
   readonly #hash: Hash = createHash("sha256");
   #number = 0;
@@ -85,7 +85,7 @@ export class SnapshotEncoder {
   }
 }
 
-/** Takes the chunks one by one and lets nothing pass that is not what the encoder made. */
+/** Decodes chunks one by one, and rejects anything that the encoder didn't write. */
 export class SnapshotDecoder {
   readonly #hash: Hash = createHash("sha256");
   #number = 0;
@@ -94,7 +94,7 @@ export class SnapshotDecoder {
   #lastKey = "";
   #isComplete = false;
 
-  /** The end was there and fitted: only then may anything of the snapshot be used. */
+  /** Whether the final chunk arrived and matched. No part of the snapshot may be used before then. */
   get isComplete(): boolean {
     return this.#isComplete;
   }
@@ -112,7 +112,7 @@ export class SnapshotDecoder {
     return part;
   }
 
-  /** @throws SnapshotDamaged if the snapshot ended before its end. */
+  /** @throws SnapshotDamaged if the final chunk is missing. */
   finish(): void {
     if (this.#isComplete) return;
     throw new SnapshotDamaged(`The snapshot is cut off: it ends after ${this.#number} chunks, ${this.#bytes} bytes`);
@@ -190,7 +190,7 @@ export class SnapshotDecoder {
   }
 }
 
-/** The same snapshot with `mayBeStale` in its header. All chunks are encoded again, because the last one hashes the header. */
+/** Sets `mayBeStale` in a snapshot's header. All chunks are encoded again, because the last one hashes the header. */
 export async function* markedStale(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const [decoder, encoder] = [new SnapshotDecoder(), new SnapshotEncoder()];
   for await (const chunk of chunks) {

@@ -1,27 +1,26 @@
 import { invariant } from "../../../lib/assert.js";
 import type { Disk, DiskOperation } from "../disk.js";
 import { StorageFailure } from "../log-store.js";
-import { seal, unsealedRow } from "../row-checksum.js";
+import { allocateRow, seal } from "../row-checksum.js";
 import type { StateBuilder, StateRow } from "../state-store.js";
-import { CheckpointTrail } from "./checkpoint-markers.js";
-import { completionOf } from "./generations.js";
+import { CheckpointMarkers } from "./checkpoint-markers.js";
+import { completionRow } from "./generations.js";
 import { isStateKey } from "./keys.js";
 
-/** Rows gather up to here: a synced write each, so that none can be lost from the middle. */
+/** Rows are written in synced batches of this size, so that none can be lost from the middle. */
 const BATCH_BYTES = 1024 * 1024;
 
 type Phase = "filling" | "finished" | "failed" | "gone";
 
 /**
- * A state that is being built on a disk of its own. Every batch is synced: after a power loss a
- * LevelDB write-ahead log can lose unsynced batches from its middle and keep its end, so that a
- * last synced write would prove nothing about those before it. And every batch carries a marker of
- * the checkpoint trail, so that one that is lost later leaves a hole in the numbers.
+ * Builds a state on its own disk. Every batch is synced: after a power loss, LevelDB's write-ahead log can lose
+ * unsynced batches from its middle and keep its end, so a final synced write would prove nothing about earlier ones.
+ * Every batch also has a checkpoint marker, so a batch that is lost later leaves a gap in their numbers.
  */
 export class DiskStateBuilder implements StateBuilder {
   readonly generation: number;
   readonly disk: Disk;
-  readonly trail: CheckpointTrail;
+  readonly trail: CheckpointMarkers;
   readonly #abandoned: (done: () => void) => void;
   #phase: Phase = "filling";
   #isBusy = false;
@@ -30,11 +29,11 @@ export class DiskStateBuilder implements StateBuilder {
   #lastKey = "";
   #rows = 0;
 
-  /** @param abandoned removes the disk when nothing is under way any more, and lets the next build begin. */
+  /** @param abandoned removes the disk once it is idle, and allows the next build */
   constructor(disk: Disk, { generation, abandoned }: { generation: number; abandoned: (done: () => void) => void }) {
     this.disk = disk;
     this.generation = generation;
-    this.trail = CheckpointTrail.resume([], disk.place);
+    this.trail = CheckpointMarkers.resume([], disk.place);
     this.#abandoned = abandoned;
   }
 
@@ -49,7 +48,7 @@ export class DiskStateBuilder implements StateBuilder {
       invariant(key > this.#lastKey, () => `rows come in the order of their keys (${key} after ${this.#lastKey})`);
       this.#lastKey = key;
       this.#rows += 1;
-      this.#gathered.push({ type: "put", key, value: seal(key, unsealedRow(value)) });
+      this.#gathered.push({ type: "put", key, value: seal(key, allocateRow(value)) });
       this.#gatheredBytes += key.length + value.length;
     }
     if (this.#gatheredBytes >= BATCH_BYTES) this.#flush(done);
@@ -58,7 +57,7 @@ export class DiskStateBuilder implements StateBuilder {
 
   finish(done: (failure: StorageFailure | undefined) => void): void {
     this.#begin();
-    this.#gathered.push(completionOf(this.generation, this.#rows));
+    this.#gathered.push(completionRow(this.generation, this.#rows));
     this.#flush((failure) => {
       if (failure === undefined && this.#phase === "filling") this.#phase = "finished";
       done(failure);
@@ -77,7 +76,7 @@ export class DiskStateBuilder implements StateBuilder {
     this.#phase = "gone";
   }
 
-  /** The process ends in good order: the disk is let go as it is, to be removed by the next open. */
+  /** Closes the disk on shutdown. The next open removes it. */
   async close(): Promise<void> {
     if (this.#phase === "gone") return;
     this.#phase = "gone";

@@ -1,18 +1,18 @@
 import { damaged } from "../corruption.js";
 import type { DiskOperation, DiskRow } from "../disk.js";
-import { isSealed, seal, unsealedRow, valueIn } from "../row-checksum.js";
+import { allocateRow, isSealed, seal, valueIn } from "../row-checksum.js";
 
 /** All markers, and nothing else. */
 export const MARKER_RANGE = { gte: "!checkpoint/", lt: "!checkpoint0" } as const;
 
 /**
- * LevelDB's write-ahead log spans at most two write buffers; a batch is in a table, and out of the
- * reach of a damaged write-ahead log, long before this much has been written behind it.
+ * After this many further bytes, a batch has long moved from the write-ahead log, which spans at most two write
+ * buffers, into a table.
  */
 export const TRAIL_BYTES = 64 * 1024 * 1024;
 
 const MILESTONE_BYTES = 1024 * 1024;
-/** What a checkpoint costs beyond its rows: its marker, and LevelDB's framing. */
+/** A checkpoint's size beyond its rows: its marker and LevelDB's framing. */
 const MARKER_BYTES = 64;
 const REMOVED_PER_CHECKPOINT_MAX = 64;
 const NUMBER_DIGITS = 16;
@@ -24,20 +24,20 @@ const NUMBER_DIGITS = 16;
  *
  * The newest one also tells whether `get` can be believed (stale-row-repair.ts).
  */
-export class CheckpointTrail {
+export class CheckpointMarkers {
   /** Markers oldest to newest exist; none if newest is 0. */
   #oldest: number;
   #newest: number;
   /** Markers below may be removed. */
   #removableBelow: number;
-  #mayMislead: boolean;
+  #mayReadStale: boolean;
   #writtenBytes = 0;
   readonly #milestones: { readonly number: number; readonly bytes: number }[] = [];
 
-  private constructor(oldest: number, newest: number, mayMislead: boolean) {
+  private constructor(oldest: number, newest: number, mayReadStale: boolean) {
     this.#oldest = oldest;
     this.#newest = newest;
-    this.#mayMislead = mayMislead;
+    this.#mayReadStale = mayReadStale;
     // Opening LevelDB moved its whole write-ahead log into tables.
     this.#removableBelow = newest;
   }
@@ -46,10 +46,10 @@ export class CheckpointTrail {
    * @param rows every row of MARKER_RANGE, ascending.
    * @throws StorageFailure DAMAGED if a checkpoint is missing.
    */
-  static resume(rows: readonly DiskRow[], place: string): CheckpointTrail {
+  static resume(rows: readonly DiskRow[], place: string): CheckpointMarkers {
     const first = rows[0];
     const last = rows.at(-1);
-    if (first === undefined || last === undefined) return new CheckpointTrail(1, 0, false);
+    if (first === undefined || last === undefined) return new CheckpointMarkers(1, 0, false);
     const oldest = numberOf(first[0]);
     let expected = oldest;
     for (const [key, row] of rows) {
@@ -59,27 +59,27 @@ export class CheckpointTrail {
       if (!isSealed(key, row)) throw damaged(place, `The marker of state checkpoint ${expected} fails its checksum`);
       expected += 1;
     }
-    return new CheckpointTrail(oldest, expected - 1, !valueIn(last[1]).equals(BELIEVABLE));
+    return new CheckpointMarkers(oldest, expected - 1, !valueIn(last[1]).equals(RELIABLE));
   }
 
   /** The last checkpoint was written by a version whose use of snapshots can make `get` return stale values. */
-  get mayMislead(): boolean {
-    return this.#mayMislead;
+  get mayReadStale(): boolean {
+    return this.#mayReadStale;
   }
 
   /** Marks `get` as reliable from the next checkpoint on. */
-  believe(): void {
-    this.#mayMislead = false;
+  markReliable(): void {
+    this.#mayReadStale = false;
   }
 
-  /** What the next checkpoint writes besides its `bytes` of rows. */
+  /** The marker operations for the next checkpoint, which has `bytes` of rows. */
   advance(bytes: number): DiskOperation[] {
     this.#newest += 1;
     this.#writtenBytes += bytes + MARKER_BYTES;
     this.#passMilestones();
     const key = markerKey(this.#newest);
-    const content = this.#mayMislead ? NOTHING : BELIEVABLE;
-    const operations: DiskOperation[] = [{ type: "put", key, value: seal(key, unsealedRow(content)) }];
+    const content = this.#mayReadStale ? NOTHING : RELIABLE;
+    const operations: DiskOperation[] = [{ type: "put", key, value: seal(key, allocateRow(content)) }];
     const end = Math.min(this.#removableBelow, this.#oldest + REMOVED_PER_CHECKPOINT_MAX);
     for (; this.#oldest < end; this.#oldest++) {
       operations.push({ type: "delete", key: markerKey(this.#oldest) });
@@ -110,4 +110,4 @@ function numberOf(key: string): number {
 
 /** The marker value of versions that held snapshots during writes. */
 const NOTHING = new Uint8Array(0);
-const BELIEVABLE = Uint8Array.of(1);
+const RELIABLE = Uint8Array.of(1);

@@ -5,7 +5,7 @@ import { StorageFailure } from "../log-store.js";
 import { isSealed, valueIn } from "../row-checksum.js";
 import type { StateRange, StateRow, StateView } from "../state-store.js";
 
-/** The rows of one checkpoint, each checked against its seal. */
+/** The rows of one checkpoint, each verified against its checksum. */
 export class CheckpointView implements StateView {
   readonly #disk: Disk;
   readonly #rows: DiskView;

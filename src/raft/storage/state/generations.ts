@@ -1,16 +1,15 @@
 import { damaged } from "../corruption.js";
 import type { Disk, DiskOperation } from "../disk.js";
 import type { StorageFailure } from "../log-store.js";
-import { isSealed, seal, unsealedRow, valueIn } from "../row-checksum.js";
+import { allocateRow, isSealed, seal, valueIn } from "../row-checksum.js";
 
 /**
- * Where the generations of one state live, a disk each. The log's base says which one is in force:
- * that one write is the switch, and everything here only prepares it or tidies up behind it.
+ * The disks of a state's generations. Writing the log's base is what switches generations; these calls only prepare for
+ * it and clean up afterwards.
  */
 export interface StateGenerations {
   /**
-   * A new disk that carries the store's identity and nothing else; what was there is removed
-   * first. Calls `done` once, never synchronously.
+   * Replaces a generation's disk with one that holds only the store's identity. Calls `done` once, never synchronously.
    */
   create(generation: number, done: (failure: StorageFailure | undefined, disk: Disk | undefined) => void): void;
   /**
@@ -23,10 +22,10 @@ export interface StateGenerations {
 const BUILT_KEY = "!built";
 const BUILT_TEXT = /^generation=(\d+) rows=(\d+)$/;
 
-/** The last row of a state that was built aside: without it the state is not whole. */
-export function completionOf(generation: number, rows: number): DiskOperation {
+/** The last row written by a builder. A built state without it is incomplete. */
+export function completionRow(generation: number, rows: number): DiskOperation {
   const text = Buffer.from(`generation=${generation} rows=${rows}`, "latin1");
-  return { type: "put", key: BUILT_KEY, value: seal(BUILT_KEY, unsealedRow(text)) };
+  return { type: "put", key: BUILT_KEY, value: seal(BUILT_KEY, allocateRow(text)) };
 }
 
 /**
@@ -46,7 +45,7 @@ export function assertBuilt(disk: Pick<Disk, "place" | "get">, generation: numbe
   }
 }
 
-/** The log names a generation that is not there. */
+/** The failure for a generation that the log names but that doesn't exist. */
 export function missingGeneration(place: string, generation: number): StorageFailure {
   return damaged(place, `The state of generation ${generation}, which the log goes by, is missing`);
 }

@@ -1,8 +1,8 @@
+import { randomBytes } from "node:crypto";
 import type { DiskOperation, DiskRange } from "../disk.js";
 import { CHECKSUM_BYTES, seal } from "../row-checksum.js";
-import { hashOfKey } from "./key-hash.js";
 
-/** A value with room for its seal; "deleted" hides what the layers below hold. */
+/** A value with room for its checksum, or "deleted", which hides the layers below. */
 export type Change = Buffer | "deleted";
 
 /** A reference to one row keeps its whole block in memory. */
@@ -11,24 +11,38 @@ const BLOCK_BYTES = 1 << BLOCK_BITS;
 const FIRST_KEYS_BITS = 8;
 const FIRST_KEYS = 1 << FIRST_KEYS_BITS;
 
-/** What is noted of each key: its hash, where it stands, its length, and the length of the row behind it. */
+/** Each key has a note of four numbers: its hash, its offset, its length, and the length of the row that follows it. */
 const NOTES = 4;
 const [PLACE, KEY_LENGTH, ROW_LENGTH] = [1, 2, 3];
-/** As a row's length. */
+/** The row length that marks a deleted key. */
 const DELETED = -1;
 
+/** One factor per character position. The rare longer key reuses them. */
+const FACTORS_COUNT = 1024;
+/** Random per process: callers choose parts of keys, and must not be able to predict collisions that slow a table down. */
+const FACTORS = new Int32Array(new Uint8Array(randomBytes(FACTORS_COUNT * Int32Array.BYTES_PER_ELEMENT)).buffer);
+
+/** A 32-bit hash whose high bits are the best mixed. */
+export function hashKey(key: string): number {
+  let sum = 0;
+  for (let place = 0; place < key.length; place++) {
+    sum = (sum + Math.imul(FACTORS[place % FACTORS_COUNT] as number, key.charCodeAt(place))) | 0;
+  }
+  return sum;
+}
+
 /**
- * Changes by key, the newest of each only: a busy key costs one row per checkpoint. Keys and rows stand one behind the other in blocks
- * of memory, and an index of plain numbers finds them. As thousands of objects, they would be copied by one garbage collection after
- * the other until the checkpoint is written.
+ * The newest change of each key, so a busy key costs one row per checkpoint. Keys and rows are packed into blocks of
+ * memory, with an index of plain numbers. As thousands of objects, they would be copied by every garbage collection
+ * until the checkpoint is written.
  */
 export class Overlay {
   readonly #hashOf: (key: string) => number;
   /** Each has BLOCK_BYTES, or holds one row that is larger. */
   readonly #blocks: Buffer[] = [];
-  /** In the last block, from here on. */
+  /** The offset of the free space in the last block. */
   #free = BLOCK_BYTES;
-  /** In the order in which the keys came. */
+  /** The notes of all keys, in insertion order. */
   #notes = new Int32Array(FIRST_KEYS * NOTES);
   /** Open addressing: each slot holds the offset of a key's notes plus 1, or 0 if free. At least half are free. */
   #slots = new Int32Array(FIRST_KEYS * 2);
@@ -40,12 +54,12 @@ export class Overlay {
   /** `#end` and `#bytes` at the savepoint. `undo` has three numbers for each older row replaced since: note, place, length. */
   #saved = { end: 0, bytes: 0, undo: [] as number[] };
 
-  /** @param hashOf of a key, 32 bits */
-  constructor(hashOf = hashOfKey) {
+  /** @param hashOf a 32-bit hash of a key */
+  constructor(hashOf = hashKey) {
     this.#hashOf = hashOf;
   }
 
-  /** Of keys and values. */
+  /** The total size of keys and values. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -97,7 +111,7 @@ export class Overlay {
     }
   }
 
-  /** Adds what lies in the range to `into`, over what is there. */
+  /** Copies the changes in a range into `into`, replacing older ones. */
   collect({ gte, lt }: Pick<DiskRange, "gte" | "lt">, into: Map<string, Change>): void {
     for (let note = 0; note < this.#end; note += NOTES) {
       if (this.#compare(note, gte) < 0 || this.#compare(note, lt) >= 0) continue;
@@ -156,7 +170,7 @@ export class Overlay {
     }
   }
 
-  /** The key, and room for a row behind it. @returns their place, counted over all blocks */
+  /** Appends the key and reserves room for its row. @returns their offset across all blocks */
   #append(key: string, rowLength: number): number {
     const length = key.length + rowLength;
     if (this.#free + length > BLOCK_BYTES) {
@@ -189,7 +203,7 @@ export class Overlay {
     return this.#blockAt(place).subarray(begin, begin + length);
   }
 
-  /** Less than 0: the noted key comes before the text, in the order of both stores. */
+  /** Compares a noted key with a text in disk order; negative if the key comes first. */
   #compare(note: number, text: string): number {
     const place = this.#notes[note + PLACE] as number;
     const length = this.#notes[note + KEY_LENGTH] as number;

@@ -4,8 +4,8 @@ import type { StateRow } from "../state-store.js";
 import type { Change } from "./overlay.js";
 
 /**
- * One page of `rows` with `changes` over them.
- * @param rows in the page's order, enough of them to fill it.
+ * Merges `changes` into one page of `rows`.
+ * @param rows in the page's order, and enough to fill it
  */
 export function mergePage(
   rows: readonly DiskRow[],
@@ -36,7 +36,7 @@ export function mergePage(
   return page;
 }
 
-/** Where the page of `rows` ends that begins at `start` and fits into `bytesMax`; it has at least one row if there is any. */
+/** The end of the page that begins at `start` and fits into `bytesMax`. A page has at least one row if any is left. */
 export function endOfPage(rows: readonly DiskRow[], start: number, bytesMax: number): number {
   let bytes = 0;
   for (let end = start; end < rows.length; end++) {

@@ -1,14 +1,13 @@
 import type { DiskOperation, DiskRange, DiskRow } from "../disk.js";
-import type { CheckpointTrail } from "./checkpoint-markers.js";
+import type { CheckpointMarkers } from "./checkpoint-markers.js";
 import { STATE_KEYS } from "./keys.js";
 
 /**
- * Versions that held LevelDB's snapshots beside writes have left states in which `get` may find an older value than the last one
- * written, now or once tables are merged (README). Iterators are not misled. So every row that may have an older value is written
- * once more, as an iterator reads it: the newest value lies in front from then on.
- *
- * What is passed over here those versions wrote once and never changed: the journal (j/), what finds its blocks by prefix and by
- * number (m1/a/, m1/i/), and documents (m1/r/). That is most of a state.
+ * Versions that held LevelDB snapshots during writes left states in which `get` can return an overwritten value, now or
+ * after a compaction (../leveldb/README.md). Iterators are not affected. So every row that may have an old value is
+ * rewritten as an iterator reads it, which puts the newest value in front.
+ * These ranges skip the rows that those versions never overwrote, which are most of a state: the journal (j/), its
+ * indices by prefix and by number (m1/a/, m1/i/), and documents (m1/r/).
  */
 export const CHANGING_RANGES: readonly Pick<DiskRange, "gte" | "lt">[] = [
   { gte: STATE_KEYS.gte, lt: "j/" },
@@ -18,20 +17,20 @@ export const CHANGING_RANGES: readonly Pick<DiskRange, "gte" | "lt">[] = [
   { gte: "m1/r0", lt: STATE_KEYS.lt },
 ];
 
-/** Several MiB to a synced write: it is only waited for when a store is opened. */
+/** Batches can be large, because the repair only runs while a store is opened. */
 const BATCH_BYTES = 4 * 1024 * 1024;
 
-/** Gathers the rows of these ranges, as they are, into batches. Interrupted at any place, all of it is done again. */
+/** Batches the rows to be rewritten. If the repair is interrupted, the next open starts it again. */
 export class StaleRowRepair {
-  readonly #trail: CheckpointTrail;
+  readonly #trail: CheckpointMarkers;
   #gathered: DiskOperation[] = [];
   #gatheredBytes = 0;
 
-  constructor(trail: CheckpointTrail) {
+  constructor(trail: CheckpointMarkers) {
     this.#trail = trail;
   }
 
-  /** @returns what is to be written now, if there is enough of it */
+  /** @returns a batch to write, once enough rows have accumulated */
   add(rows: readonly DiskRow[]): DiskOperation[] | undefined {
     for (const [key, value] of rows) {
       this.#gathered.push({ type: "put", key, value });
@@ -40,9 +39,9 @@ export class StaleRowRepair {
     return this.#gatheredBytes < BATCH_BYTES ? undefined : this.#batch();
   }
 
-  /** The last batch, which also says that all has been written. */
+  /** The last batch, which also records that the repair is complete. */
   finish(): DiskOperation[] {
-    this.#trail.believe();
+    this.#trail.markReliable();
     return this.#batch();
   }
 

@@ -4,9 +4,9 @@ import type { Disk, DiskOperation, DiskRow } from "../disk.js";
 import { StorageFailure } from "../log-store.js";
 import { isSealed, valueIn } from "../row-checksum.js";
 import type { StateBuilder, StateRange, StateRow, StateStore, StateView } from "../state-store.js";
-import { levelling } from "../store-identity.js";
+import { levelsRequiredRow } from "../store-identity.js";
 import { DiskStateBuilder } from "./builder.js";
-import type { CheckpointTrail } from "./checkpoint-markers.js";
+import type { CheckpointMarkers } from "./checkpoint-markers.js";
 import { CheckpointView } from "./checkpoint-view.js";
 import type { StateGenerations } from "./generations.js";
 import { KeyFilter } from "./key-filter.js";
@@ -14,24 +14,24 @@ import { isStateKey, STATE_KEYS } from "./keys.js";
 import { type Change, Overlay } from "./overlay.js";
 import { mergePage } from "./page.js";
 
-/** The state store over any disk: an overlay in memory over what the last checkpoint left there. */
+/** The state store over any disk: an in-memory overlay on top of the last checkpoint. */
 export class OverlayStateStore implements StateStore {
   readonly #generations: StateGenerations;
   /** Replaced as a whole when a state that was built aside is adopted. */
   #disk: Disk;
-  #trail: CheckpointTrail;
+  #trail: CheckpointMarkers;
   #generation: number;
   readonly #filterBytes: number;
   #filter: KeyFilter;
   #active = new Overlay();
-  /** What the checkpoint in flight is writing; still the truth until it is durable. */
+  /** The overlay that the checkpoint in flight is writing. Reads consult it until it is durable. */
   #frozen: Overlay | undefined;
   #checkpointing = false;
   readonly #views = new Set<CheckpointView>();
-  /** A state is being built aside; the builder is there once its disk is. */
+  /** True from the call of `build`. `#builder` is set once its disk exists. */
   #isBuilding = false;
   #builder: DiskStateBuilder | undefined;
-  /** Disks that are being made or removed. */
+  /** Disks that are being created or removed. */
   readonly #pending = new Set<Promise<void>>();
   #closed = false;
   #failure: StorageFailure | undefined;
@@ -40,7 +40,7 @@ export class OverlayStateStore implements StateStore {
 
   constructor(
     generations: StateGenerations,
-    inForce: { disk: Disk; trail: CheckpointTrail; generation: number },
+    inForce: { disk: Disk; trail: CheckpointMarkers; generation: number },
     filterBytes: number,
   ) {
     this.#filterBytes = filterBytes;
@@ -63,7 +63,7 @@ export class OverlayStateStore implements StateStore {
     return this.#checkpointing;
   }
 
-  /** @throws StorageFailure DAMAGED. What it returns must not be changed. */
+  /** The caller must not modify the result. @throws StorageFailure DAMAGED */
   get(key: string): Uint8Array | undefined {
     invariant(!this.#closed, "a closed state is not read");
     const change = this.#active.get(key) ?? this.#frozen?.get(key);
@@ -205,7 +205,7 @@ export class OverlayStateStore implements StateStore {
     return new DiskStateBuilder(disk, { generation, abandoned });
   }
 
-  /** Removes a disk as soon as what is under way on it, pages and views, has ended. */
+  /** Removes a disk once its scans and views have ended. */
   #discard(disk: Disk, generation: number, done: () => void): void {
     const removal = new Promise<void>((resolve) => {
       disk.retire(() =>
@@ -231,7 +231,7 @@ export class OverlayStateStore implements StateStore {
   ): void {
     const broken = rows.find(([key, row]) => !isSealed(key, row));
     if (broken === undefined) done(undefined, mergePage(rows, changes, order));
-    else done(this.#brokenSeal(broken[0]), []);
+    else done(this.#checksumFailure(broken[0]), []);
   }
 
   /** Taken one by one while the disk is ready for more: `frozen` does not change any more. */
@@ -239,7 +239,7 @@ export class OverlayStateStore implements StateStore {
     yield* this.#trail.advance(frozen.bytes);
     if (this.#levels === "required") {
       this.#levels = "written";
-      const operation = levelling(this.#disk);
+      const operation = levelsRequiredRow(this.#disk);
       if (operation !== undefined) yield operation;
     }
     for (const operation of frozen.operations()) {
@@ -254,11 +254,11 @@ export class OverlayStateStore implements StateStore {
   }
 
   #checkedValue(key: string, row: Buffer): Buffer {
-    if (!isSealed(key, row)) throw this.#brokenSeal(key);
+    if (!isSealed(key, row)) throw this.#checksumFailure(key);
     return valueIn(row);
   }
 
-  #brokenSeal(key: string): StorageFailure {
+  #checksumFailure(key: string): StorageFailure {
     return damaged(this.#disk.place, `The state's record ${key} fails its checksum`);
   }
 

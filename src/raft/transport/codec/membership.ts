@@ -10,18 +10,16 @@ import { NODE_ID_MAX } from "../protocol.js";
 import type { ChangeMembersReply, ChangeMembersRequest, Description } from "../transport.js";
 import { MalformedFrame, readOrReject, toBuffer } from "./bytes.js";
 
-/** What is asked by address, and the answers: a few per day, so the generated code does for them. */
-
-/** Longer than any name of a host with its port, and than any store id. */
+/** Longer than any host:port and any store id. */
 const TEXT_BYTES_MAX = 320;
 
 export function encodeChangeRequest(request: ChangeMembersRequest): Buffer {
-  const by = request.by && { ...request.by, principal: shortened(request.by.principal) };
+  const by = request.by && { ...request.by, principal: truncate(request.by.principal) };
   return toBuffer(WireRequest.encode({ change: changeToWire(request), by }).finish());
 }
 
-/** Names that an identity provider gives may be longer than what is taken here; cut between characters. */
-function shortened(text: string): string {
+/** Truncates a name from an identity provider to the limit, between characters. */
+function truncate(text: string): string {
   const bytes = Buffer.from(text);
   return bytes.length <= TEXT_BYTES_MAX
     ? text
@@ -127,7 +125,7 @@ const OUTCOME_TO_WIRE: Record<ChangeMembersReply["outcome"], WireOutcome> = {
   unknown: WireOutcome.OUTCOME_UNKNOWN,
 };
 
-/** What only a newer version can say is not known here. */
+/** An outcome that only a newer version knows counts as unknown. */
 function outcomeFromWire(outcome: WireOutcome): ChangeMembersReply["outcome"] {
   if (outcome === WireOutcome.OUTCOME_DONE) return "done";
   if (outcome === WireOutcome.OUTCOME_NOT_LEADER) return "notLeader";
@@ -142,12 +140,12 @@ export function encodeDescription({ configuration, ...description }: Description
 /** @throws MalformedFrame */
 export function decodeDescription(bytes: Uint8Array): Description {
   const { configuration, ...fields } = readOrReject(() => WireDescription.decode(bytes));
-  const description = { ...fields, level: levelOf(fields) };
+  const description = { ...fields, level: levelOrFirst(fields) };
   if (configuration === undefined) return description;
   return { ...description, configuration: readOrReject(() => fromConfigurationRecord(configuration)) };
 }
 
-/** Versions that know no levels go by the first one. */
-export function levelOf({ level }: { readonly level: number }): number {
+/** Versions without levels send 0 and are at level 1. */
+export function levelOrFirst({ level }: { readonly level: number }): number {
   return Math.max(1, level);
 }

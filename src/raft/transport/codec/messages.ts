@@ -16,7 +16,7 @@ import {
 import type { AppendReply, Entry, NodeId, RoleName } from "../../core/types.js";
 import type { ForwardRejected, PeerMessage, StateDigest } from "../transport.js";
 import { MalformedFrame } from "./bytes.js";
-import { levelOf } from "./membership.js";
+import { levelOrFirst } from "./membership.js";
 
 export function messageToWire(message: PeerMessage): WireMessage {
   for (const value of Object.values(message)) {
@@ -78,13 +78,13 @@ function bodyToWire(message: PeerMessage): NonNullable<WireMessage["body"]> {
 }
 
 export interface StreamEnds {
-  /** Who is at the other end of the stream: the sender. */
+  /** The sender, at the other end of the stream. */
   readonly from: NodeId;
   readonly to: NodeId;
 }
 
 /**
- * Undefined for a message of a version that knows more than this one.
+ * @returns undefined for a message that only a newer version knows
  * @throws MalformedFrame
  */
 export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessage | undefined {
@@ -119,7 +119,7 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
     case "hello": {
       const { configuration } = body.value;
       const known = configuration === undefined ? undefined : fromConfigurationRecord(configuration);
-      return { type: "hello", ...body.value, configuration: known, level: levelOf(body.value) };
+      return { type: "hello", ...body.value, configuration: known, level: levelOrFirst(body.value) };
     }
     case "status": {
       const { stateDigest, rowsDigest, role, ...status } = body.value;
@@ -175,7 +175,7 @@ function outcomeFromWire(outcome: WireAppendReply["outcome"]): AppendReply["outc
   return outcome && { kind: "installing" };
 }
 
-/** A status is kept: its hash must not keep the frame that brought it alive. */
+/** Copies the hash, because a status is kept and a view would keep its whole frame alive. */
 function ownDigest({ index, hash }: StateDigest): StateDigest {
   return { index, hash: new Uint8Array(hash) };
 }
@@ -186,7 +186,7 @@ const REASON_TO_WIRE: Record<ForwardRejected["reason"], WireReason> = {
   clockSkew: WireReason.REASON_CLOCK_SKEW,
 };
 
-/** A newer version may refuse for newer reasons; that the forward was refused stays true. */
+/** A reason that only a newer version knows counts as overload: the forward was still rejected. */
 function reasonFromWire(reason: WireReason): ForwardRejected["reason"] {
   if (reason === WireReason.REASON_NOT_LEADER) return "notLeader";
   if (reason === WireReason.REASON_CLOCK_SKEW) return "clockSkew";

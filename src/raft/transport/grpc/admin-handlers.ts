@@ -2,19 +2,19 @@ import { type handleUnaryCall, type sendUnaryData, status } from "@grpc/grpc-js"
 import { decodeChangeRequest, encodeChangeReply, encodeDescription } from "../codec/membership.js";
 import type { ChangeMembersRequest, TransportEvents } from "../transport.js";
 
-/** Changes of membership that wait for their answer; the cluster makes one at a time anyway. */
+/** The limit of pending membership changes. The cluster makes one at a time anyway. */
 const CHANGES_MAX = 16;
 
-/** Nothing was done. */
+/** Tells the caller that nothing was done. */
 const NOT_RUNNING = { code: status.ABORTED, details: "this node is not running" };
-/** The host was asked already. */
+/** Leaves the outcome open, because the replica already has the request. */
 const STOPPING = { code: status.UNAVAILABLE, details: "the node is stopping" };
 
 /**
- * Answers what any machine on the peer network may ask. The host is asked in a microtask of its own: grpc-js would
- * swallow what it throws.
+ * Serves ChangeMembers and Describe, which any machine on the peer network may call. The replica is called in a
+ * separate microtask, because grpc-js would swallow its exceptions.
  */
-export class PeerQuestions {
+export class AdminHandlers {
   readonly #events: () => TransportEvents | undefined;
   readonly #changesUnderway = new Set<sendUnaryData<Buffer>>();
 
@@ -42,7 +42,7 @@ export class PeerQuestions {
     });
   };
 
-  /** What is not answered yet will not be: the callers learn it now. */
+  /** Fails all pending calls. */
   end(): void {
     for (const answer of [...this.#changesUnderway]) answer(STOPPING);
   }

@@ -12,7 +12,7 @@ export class Backoff {
     this.#random = options.random;
   }
 
-  /** Between half and all of the step that is due: two nodes that failed together do not return together. */
+  /** Between half and all of the current delay, so that two nodes that failed together don't retry together. */
   nextDelayMs(): number {
     const stepMs = Math.min(this.#maxMs, this.#minMs * 2 ** this.#attempts);
     if (stepMs < this.#maxMs) this.#attempts += 1;

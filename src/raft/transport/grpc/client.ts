@@ -8,19 +8,19 @@ import {
   PeerCallFailure,
   type PeerCalls,
 } from "../transport.js";
-import { connectionTrouble } from "./connection-errors.js";
+import { describeConnectionError } from "./connection-errors.js";
 import { type PeerSecurity, PLAIN_PEERS } from "./tls.js";
 
-type Question = (typeof PEER_SERVICE)["changeMembers" | "describe"];
+type AdminMethod = (typeof PEER_SERVICE)["changeMembers" | "describe"];
 
-/** What grpc-js says when nothing has left this node. */
+/** The errors of grpc-js that mean that the request never left this node. */
 const NEVER_SENT = /^(No connection established|Name resolution failed)/;
-/** With these the other node says that it did nothing. */
+/** The statuses with which the other node says that it did nothing. */
 const REFUSALS: ReadonlySet<status> = new Set([
   ...[status.INVALID_ARGUMENT, status.FAILED_PRECONDITION, status.RESOURCE_EXHAUSTED, status.ABORTED],
 ]);
 
-/** Asks nodes by their address, over a channel per question: names are resolved anew each time. */
+/** Calls nodes by address. Each call has its own channel, so names are resolved every time. */
 export class PeerClient implements PeerCalls {
   readonly #security: PeerSecurity;
 
@@ -42,7 +42,7 @@ export class PeerClient implements PeerCalls {
     call: {
       readonly address: string;
       readonly deadlineMs: number;
-      readonly question: Question;
+      readonly question: AdminMethod;
       readonly bytes: Buffer;
     },
     decode: (bytes: Uint8Array) => Answer,
@@ -56,7 +56,7 @@ export class PeerClient implements PeerCalls {
         client.close();
         this.#security.tried(address, !isNeverSent(error));
         if (error !== null || reply === undefined) {
-          reject(failureOf(address, deadlineMs, error));
+          reject(toCallFailure(address, deadlineMs, error));
           return;
         }
         try {
@@ -75,13 +75,13 @@ function isNeverSent(error: ServiceError | null): boolean {
   return error?.code === status.UNAVAILABLE && NEVER_SENT.test(error.details);
 }
 
-function failureOf(address: string, deadlineMs: number, error: ServiceError | null): PeerCallFailure {
+function toCallFailure(address: string, deadlineMs: number, error: ServiceError | null): PeerCallFailure {
   const details = error?.details ?? "no answer";
   if (error?.code === status.DEADLINE_EXCEEDED) {
     return new PeerCallFailure("unanswered", `${address} did not answer within ${deadlineMs} ms`);
   }
   if (isNeverSent(error)) {
-    return new PeerCallFailure("unreachable", `${address} cannot be reached: ${connectionTrouble(details)}`);
+    return new PeerCallFailure("unreachable", `${address} cannot be reached: ${describeConnectionError(details)}`);
   }
   if (error?.code === status.UNIMPLEMENTED) {
     const what = "what listens there does not know the question: no peer port, or that of an older version";

@@ -3,12 +3,12 @@ const KNOWN: readonly (readonly [RegExp, string])[] = [
   [/EHOSTUNREACH|ENETUNREACH/, "there is no way to that address"],
   [/ETIMEDOUT/, "it does not answer (ETIMEDOUT)"],
   [/^Name resolution failed/, "its name cannot be resolved"],
-  // What an HTTP/1 server does to a gRPC call.
+  // An HTTP/1 server causes this error.
   [/Protocol error/, "what listens there is no peer port; is it the REST port?"],
 ];
 
-/** Why there is no connection, in a few words, from what grpc-js says about it. */
-export function connectionTrouble(details: string): string {
+/** Turns a connection error of grpc-js into a few plain words. */
+export function describeConnectionError(details: string): string {
   const known = KNOWN.find(([pattern]) => pattern.test(details));
   if (known !== undefined) return known[1];
   return details

@@ -4,15 +4,15 @@ import { DIALLER_OPTIONS, identify, identityOf, PEER_SERVICE } from "../protocol
 import type { Backoff } from "./backoff.js";
 import type { PeerSecurity } from "./tls.js";
 
-/** An attempt that has not come up by then is given up: a new one gets through sooner than TCP's retries. */
+/** An attempt is abandoned after this long, because a new one gets through sooner than TCP's retries. */
 const CONNECT_TIMEOUT_MS = 2_000;
 /**
  * If both sides dialled, the peer's stream arrives within this many refusals. More mean that another process uses this node's
  * id.
  */
-const REFUSALS_IN_PASSING_MAX = 2;
+const SIMULTANEOUS_DIALS_MAX = 2;
 
-/** A stream that this node opened, and the channel that carries nothing else. */
+/** A stream that this node opened, on its own channel. */
 export interface OutboundCall {
   readonly call: ClientDuplexStream<Buffer, Buffer>;
   /** Ends the call and closes its connection. */
@@ -26,10 +26,10 @@ export interface PeerDiallerOptions {
   readonly address: string;
   readonly security: PeerSecurity;
   readonly backoff: Backoff;
-  /** Asked before each attempt that follows a failure. */
+  /** Checked before each retry. */
   readonly wanted: () => boolean;
   readonly connected: (outbound: OutboundCall) => void;
-  /** Not called where the peer refuses because its own call has come through: both dialled, and that stream stays. */
+  /** Not called if both sides dialled and the peer refuses because its own stream won. */
   readonly failed: (reason: string) => void;
 }
 
@@ -42,7 +42,7 @@ export class PeerDialler {
   #state: "idle" | "waiting" | "dialling" | "stopped" = "idle";
   #timer: NodeJS.Timeout | undefined;
   #abandon: (() => void) | undefined;
-  /** In a row, because a stream between the two is up. */
+  /** Consecutive refusals because a stream already exists. */
   #refusals = 0;
 
   constructor(options: PeerDiallerOptions) {
@@ -53,12 +53,12 @@ export class PeerDialler {
     return this.#options.address;
   }
 
-  /** Begins to dial, if it does not already. */
+  /** Starts dialling unless an attempt is in progress. */
   dial(): void {
     if (this.#state === "idle") this.#attempt();
   }
 
-  /** Begins to dial once the backoff has passed, if it does not already. */
+  /** Starts dialling after the backoff unless an attempt is in progress. */
   dialLater(): void {
     if (this.#state !== "idle") return;
     this.#state = "waiting";
@@ -107,14 +107,14 @@ export class PeerDialler {
     };
     this.#abandon = () => fail("given up");
     this.#timer = setTimeout(() => fail(`no answer within ${CONNECT_TIMEOUT_MS} ms`), CONNECT_TIMEOUT_MS);
-    // A call that ends early says why in its error; one that lives on is watched by its stream.
+    // This only reports a call that fails to connect. After that, its PeerStream watches it.
     call.on("error", (error: ServiceError) => {
-      const isInPassing = error.code === status.ALREADY_EXISTS && ++this.#refusals <= REFUSALS_IN_PASSING_MAX;
-      if (isInPassing) giveUp();
+      const isSimultaneousDial = error.code === status.ALREADY_EXISTS && ++this.#refusals <= SIMULTANEOUS_DIALS_MAX;
+      if (isSimultaneousDial) giveUp();
       else fail(error.message);
     });
     call.on("metadata", (metadata: Metadata) => {
-      const wrong = this.#wrongAnswer(metadata);
+      const wrong = this.#checkIdentity(metadata);
       if (wrong !== undefined) return fail(wrong);
       if (!settle()) return;
       security.tried(address, true);
@@ -124,7 +124,7 @@ export class PeerDialler {
     });
   }
 
-  #wrongAnswer(metadata: Metadata): string | undefined {
+  #checkIdentity(metadata: Metadata): string | undefined {
     const { address, peer } = this.#options;
     const answerer = identityOf(metadata);
     return answerer === peer ? undefined : `${address} answers as node ${answerer ?? "without a name"}`;

@@ -3,7 +3,7 @@ import type { NodeId } from "../../core/types.js";
 import type { TransportCounters } from "../stats.js";
 import type { PeerMessage, TransportEvents } from "../transport.js";
 import { Backoff } from "./backoff.js";
-import { connectionTrouble } from "./connection-errors.js";
+import { describeConnectionError } from "./connection-errors.js";
 import { type OutboundCall, PeerDialler } from "./dialer.js";
 import { DuplicateIdDetector } from "./duplicate-id-detector.js";
 import { type FrameCall, PeerStream, type StreamEnd } from "./stream.js";
@@ -11,24 +11,24 @@ import type { PeerSecurity } from "./tls.js";
 
 const BACKOFF_MIN_MS = 50;
 const BACKOFF_MAX_MS = 2_000;
-/** A stream that lived this long was healthy: the next one is dialled without waiting long. */
+/** A stream that lived this long was healthy, so the backoff is reset. */
 const HEALTHY_AFTER_MS = 1_000;
-/** Ticks without a sound after which another stream is dialled beside the silent one. */
+/** After this many silent ticks, a second stream is dialled beside the silent one. */
 const SILENT_TICKS_MAX = 4;
 /**
- * Ticks without a stream after which the node with the lower id dials, too: the other may not know
- * it yet (it joins), or may look for it where it no longer is.
+ * After this many ticks without a stream, the node with the lower id dials too. The other may not know this node yet,
+ * or may have its old address.
  */
 const PATIENCE_TICKS = 4;
 /**
- * The same before the first stream: this node has just started, and who looked for it in vain
- * meanwhile may by now wait long between two attempts.
+ * The wait before the first stream is shorter: this node has just started, so peers that couldn't reach it may have a
+ * long backoff by now.
  */
 const FIRST_PATIENCE_TICKS = 1;
 const BUFFER_LIMIT_BYTES = 32 * 1024 * 1024;
 const REPLACED = "replaced by a newer stream";
 
-/** Something an operator should read, in a sentence. */
+/** Logs a message for the operator. */
 export type Notice = (level: "info" | "warn", message: string, details: Readonly<Record<string, unknown>>) => void;
 
 export interface PeerLinkOptions {
@@ -45,11 +45,11 @@ export interface PeerLinkOptions {
   readonly ended: (link: PeerLink) => void;
 }
 
-/** What this node has to do with one other node: a stream, a way to dial it, or both. */
+/** The link to one other node: its stream, its dialler, or both. */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
   readonly #backoff: Backoff;
-  /** In setPeers; otherwise a stranger that called. */
+  /** Whether `setPeers` names this node. Otherwise it is a stranger that dialled in. */
   known = false;
   #stream: PeerStream | undefined;
   /** This node opened the stream. */
@@ -77,16 +77,16 @@ export class PeerLink {
     return this.#stream !== undefined;
   }
 
-  /** A stream is up that this node opened, and the peer is heard on it. */
+  /** Whether this node opened the current stream, and the peer isn't silent on it. */
   get holdsOwnStream(): boolean {
-    return this.#isOutbound && this.#isSound;
+    return this.#isOutbound && this.#isHealthy;
   }
 
-  get #isSound(): boolean {
+  get #isHealthy(): boolean {
     return this.#stream !== undefined && this.#stream.silentTicks < SILENT_TICKS_MAX;
   }
 
-  /** The node with the higher id dials. The other only does after waiting in vain. */
+  /** The node with the higher id dials. The other only dials after a wait. */
   get #yields(): boolean {
     return this.#options.self < this.#options.peer;
   }
@@ -111,22 +111,22 @@ export class PeerLink {
     });
   }
 
-  /** Dials now, where it is this node's turn and no sound stream is up. */
+  /** Dials if it is this node's turn and there is no healthy stream. */
   dial(): void {
     if (this.#wanting) this.#dialler?.dial();
   }
 
-  /** Takes a stream into use that the peer opened. It replaces an older one, which the peer must have given up on. */
+  /** Accepts a stream that the peer opened. It replaces any older one, which the peer must have abandoned. */
   accept(call: FrameCall, endCall: (end: StreamEnd) => void): void {
-    const isTaken = this.#isSound && !this.#isOutbound;
+    const isTaken = this.#isHealthy && !this.#isOutbound;
     if (isTaken && this.#taken.taken(performance.now() - this.#openedAtMs)) this.#reportDuplicate(this.peer, "here");
     this.#isOutbound = false;
     this.#open(call, endCall);
   }
 
   #dialled({ call, hangUp }: OutboundCall): void {
-    // Both dialled at once: the one that the node with the higher id opened stays, on both sides.
-    if (this.#yields && this.#isSound && !this.#isOutbound) {
+    // Both sides dialled at once. Both keep the stream of the node with the higher id.
+    if (this.#yields && this.#isHealthy && !this.#isOutbound) {
       hangUp();
       return;
     }
@@ -171,7 +171,7 @@ export class PeerLink {
     this.dial();
   }
 
-  /** Ends the stream; the next one comes as soon as both sides let each other in. */
+  /** Ends the stream and redials immediately. */
   hangUp(end: StreamEnd): void {
     this.#closeStream(end);
     this.#ticksWithoutStream = this.#patienceTicks;
@@ -186,7 +186,7 @@ export class PeerLink {
 
   get #wanting(): boolean {
     if (this.#stream === undefined) return !this.#yields || this.#ticksWithoutStream >= this.#patienceTicks;
-    return !this.#isSound && (!this.#yields || this.#isOutbound);
+    return !this.#isHealthy && (!this.#yields || this.#isOutbound);
   }
 
   #closeStream(end: StreamEnd): void {
@@ -211,9 +211,9 @@ export class PeerLink {
   }
 
   /**
-   * Tells what became of the stream since the last time: never from within a call of the transport,
-   * nor from within grpc-js, which would swallow what a listener throws. Reading begins here, so
-   * that `connected` comes before the first frame.
+   * Fires `disconnected` and `connected` for changes since the last call. It never runs inside a call of the transport,
+   * or inside grpc-js, which would swallow a listener's exceptions. Reading starts here, so that `connected` precedes
+   * the first frame.
    */
   #announce(): void {
     const { peer, events } = this.#options;
@@ -242,7 +242,7 @@ export class PeerLink {
     this.#lastFailure = timeless;
     notice("warn", `node ${peer} cannot be reached at ${address}; trying on`, {
       peer,
-      reason: connectionTrouble(reason),
+      reason: describeConnectionError(reason),
     });
   }
 }

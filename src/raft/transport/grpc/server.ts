@@ -5,7 +5,7 @@ import { isNodes } from "../../../lib/tls/node-names.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { decodeFetch } from "../codec/frames.js";
 import { identify, identityOf, LISTENER_OPTIONS, PEER_SERVICE } from "../protocol.js";
-import type { PeerQuestions } from "./admin-handlers.js";
+import type { AdminHandlers } from "./admin-handlers.js";
 import type { StreamEnd } from "./stream.js";
 import type { PeerSecurity } from "./tls.js";
 
@@ -13,17 +13,17 @@ export type InboundCall = ServerDuplexStream<Buffer, Buffer>;
 export type SnapshotCall = ServerWritableStream<Buffer, Buffer>;
 
 export interface PeerListenerEvents {
-  /** A node that said who it is wants a stream; an answer refuses it. */
+  /** Checks an identified node's request for a stream. @returns the status to refuse it with, if any */
   readonly refuse: (from: NodeId) => StreamEnd | undefined;
   readonly accepted: (from: NodeId, call: InboundCall) => void;
-  /** A node that said who it is wants a snapshot that reaches at least there. */
+  /** An identified node requests a snapshot that includes the entry at `least`. */
   readonly snapshotWanted: (from: NodeId, least: LogIndex, call: SnapshotCall) => void;
 }
 
 /** A graceful close needs the peer's acknowledgement. This limits the wait for it. */
 const CLOSE_LIMIT_MS = 1000;
 
-/** Takes what other nodes open: streams, transfers of snapshots, and questions. */
+/** The peer port's gRPC server: streams, snapshot transfers and administrative calls. */
 export class PeerListener {
   readonly #server = new Server(LISTENER_OPTIONS);
   readonly #security: PeerSecurity;
@@ -34,30 +34,30 @@ export class PeerListener {
     readonly self: NodeId;
     readonly security: PeerSecurity;
     readonly events: PeerListenerEvents;
-    readonly questions: PeerQuestions;
+    readonly admin: AdminHandlers;
   }) {
-    const { self, security, events, questions } = options;
+    const { self, security, events, admin } = options;
     this.#security = security;
     this.#server.addService(PEER_SERVICE, {
       exchange: (call: InboundCall) => {
-        const from = callerOf(self, call);
+        const from = authenticate(self, call);
         if (typeof from !== "number") return endInbound(call, from);
         const refusal = events.refuse(from);
         if (refusal !== undefined) return endInbound(call, refusal);
-        // Answering at once with our own name is what tells the caller that the stream is up.
+        // Sending this node's id tells the caller that the stream is up.
         call.sendMetadata(identify(self));
         events.accepted(from, call);
       },
       fetchSnapshot: (call: SnapshotCall) => {
-        const from = callerOf(self, call);
+        const from = authenticate(self, call);
         if (typeof from !== "number") return endInbound(call, from);
         call.sendMetadata(identify(self));
-        const least = leastOf(call);
+        const least = readLeastIndex(call);
         if (typeof least !== "number") return endInbound(call, least);
         events.snapshotWanted(from, least, call);
       },
-      changeMembers: questions.changeMembers,
-      describe: questions.describe,
+      changeMembers: admin.changeMembers,
+      describe: admin.describe,
     });
   }
 
@@ -93,8 +93,8 @@ export class PeerListener {
   }
 
   /**
-   * Resolves when the port is closed and every connection is gone, but those whose other side is stopped or cut off:
-   * grpc-js destroys no socket, so keepalive has to end them.
+   * Resolves when the port and its connections are closed. Connections to stopped or unreachable peers are left to
+   * keepalive, because grpc-js never destroys a socket.
    */
   close(): Promise<void> {
     this.#secured?.server.close();
@@ -111,14 +111,14 @@ export class PeerListener {
   }
 }
 
-/** Connections that come to it become secure before gRPC has them. */
+/** A TCP server that completes the TLS handshake before passing connections to gRPC. */
 interface SecuredPort {
   readonly server: TcpServer;
   readonly end: () => void;
 }
 
-/** The node that calls, or why it is not heard. */
-function callerOf(self: NodeId, call: InboundCall | SnapshotCall): NodeId | StreamEnd {
+/** The calling node's id, or the status to refuse it with. */
+function authenticate(self: NodeId, call: InboundCall | SnapshotCall): NodeId | StreamEnd {
   const from = identityOf(call.metadata);
   if (from === undefined) {
     return { code: status.UNAUTHENTICATED, details: "folio-node-id must say who is calling, as a positive integer" };
@@ -126,7 +126,7 @@ function callerOf(self: NodeId, call: InboundCall | SnapshotCall): NodeId | Stre
   if (from === self) {
     return { code: status.INVALID_ARGUMENT, details: `folio-node-id is ${from}, which is this node itself` };
   }
-  // Undefined where the connection is a plain one, and was let in as such.
+  // Undefined for a connection that was accepted without TLS.
   const certificate = call.getAuthContext().sslPeerCertificate;
   if (certificate !== undefined && !isNodes(certificate, from)) {
     const details = `folio-node-id is ${from}, but the certificate is not node ${from}'s`;
@@ -135,7 +135,7 @@ function callerOf(self: NodeId, call: InboundCall | SnapshotCall): NodeId | Stre
   return from;
 }
 
-function leastOf(call: SnapshotCall): LogIndex | StreamEnd {
+function readLeastIndex(call: SnapshotCall): LogIndex | StreamEnd {
   try {
     return decodeFetch(call.request);
   } catch (error) {
@@ -144,7 +144,7 @@ function leastOf(call: SnapshotCall): LogIndex | StreamEnd {
   }
 }
 
-/** The way of grpc-js to end a call with a status. */
+/** Ends a call with a status, which grpc-js expects as an "error" event. */
 export function endInbound(call: InboundCall | SnapshotCall, end: StreamEnd): void {
   call.emit("error", Object.assign(new Error(end.details), end));
 }

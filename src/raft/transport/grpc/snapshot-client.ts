@@ -17,23 +17,22 @@ export interface GrpcSnapshotFetchOptions {
   readonly sink: SnapshotSink;
   /** How long to wait for the connection, and for each chunk. */
   readonly idleMs: number;
-  /** It ended by itself, before the sink hears of it. */
+  /** Called when the fetch ends without `cancel`, before the sink is told. */
   readonly over: (fetch: GrpcSnapshotFetch) => void;
 }
 
 /**
- * One snapshot on its way to this node, over a channel of its own: nothing that the streams between
- * peers have to say waits behind it. The sink hears things in microtasks of their own, because
- * grpc-js would swallow what it throws.
+ * Downloads a snapshot over its own channel, so that no Raft message waits behind it. The sink is called in separate
+ * microtasks, because grpc-js would swallow its exceptions.
  */
 export class GrpcSnapshotFetch implements SnapshotFetch {
   readonly #options: GrpcSnapshotFetchOptions;
   readonly #client: Client;
   readonly #call: ClientReadableStream<Buffer>;
   #idle: NodeJS.Timeout | undefined;
-  /** A chunk is on its way to the sink, or with it. */
+  /** The sink hasn't taken the last chunk yet. */
   #isHeld = false;
-  /** The sender said that this is all. */
+  /** The sender has ended the stream. */
   #isEnded = false;
   #isOver = false;
   #isAnswered = false;
@@ -53,7 +52,7 @@ export class GrpcSnapshotFetch implements SnapshotFetch {
     this.#call.on("error", (error: Error) => this.#end(error.message));
     this.#call.on("metadata", (metadata: Metadata) => this.#checkAnswerer(metadata));
     this.#call.on("data", (bytes: Buffer) => this.#read(bytes));
-    // Comes after an error, and otherwise only when the sender closed the stream in order.
+    // "end" follows an error, or an orderly close by the sender.
     this.#call.on("end", () => this.#finish());
     this.#await();
   }
@@ -107,7 +106,7 @@ export class GrpcSnapshotFetch implements SnapshotFetch {
     };
   }
 
-  /** The stream ends right behind its last chunk, paused or not: the sink has yet to take that. */
+  /** grpc-js ends even a paused stream right after its last chunk, which the sink may not have taken yet. */
   #finish(): void {
     this.#isEnded = true;
     if (!this.#isHeld) this.#end(undefined);

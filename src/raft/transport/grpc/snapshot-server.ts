@@ -16,7 +16,7 @@ export class ServedSnapshots {
     this.#stallMs = stallMs;
   }
 
-  /** @param request called later; its answer may come when the caller has gone, and its source is closed all the same */
+  /** @param request called later. If the receiver has left by the time it responds, its source is still closed */
   serve(call: SnapshotCall, request: (done: (answer: SnapshotAnswer) => void) => void): void {
     if (this.#open.size >= SNAPSHOTS_SERVED_MAX) {
       endInbound(call, { code: status.RESOURCE_EXHAUSTED, details: TOO_MANY_SNAPSHOTS });
@@ -33,7 +33,7 @@ export class ServedSnapshots {
   }
 }
 
-/** One snapshot on its way to another node: a chunk is read when the one before has left. */
+/** Sends one snapshot, reading each chunk when the previous one has been written. */
 class ServedSnapshot {
   readonly #call: SnapshotCall;
   readonly #stallMs: number;
@@ -62,7 +62,7 @@ class ServedSnapshot {
     else this.#ask(answer.source);
   }
 
-  /** Ends it early, so that the receiver learns why. */
+  /** Aborts the transfer and tells the receiver why. */
   end(end: StreamEnd): void {
     if (this.#isOver) return;
     endInbound(this.#call, end);
@@ -85,7 +85,7 @@ class ServedSnapshot {
     });
   }
 
-  /** Written means that the receiver's window let it through: what it does not take stays in the source. */
+  /** A write completes when the receiver's flow-control window admits it, so unread data stays in the source. */
   #write(source: SnapshotSource, chunk: Uint8Array): void {
     const details = `the receiver took nothing for ${this.#stallMs} ms`;
     this.#stalled = setTimeout(() => this.end({ code: status.DEADLINE_EXCEEDED, details }), this.#stallMs);

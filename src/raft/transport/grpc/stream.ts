@@ -10,7 +10,7 @@ const JOIN_LIMIT_BYTES = 256 * 1024;
 
 export type FrameCall = ClientDuplexStream<Buffer, Buffer> | ServerDuplexStream<Buffer, Buffer>;
 
-/** Why a stream ended; what this side ends, the other gets as a gRPC status. */
+/** Why a stream ended. The other side receives it as a gRPC status. */
 export interface StreamEnd {
   readonly code: status;
   readonly details: string;
@@ -18,7 +18,7 @@ export interface StreamEnd {
 
 export interface PeerStreamEvents {
   readonly received: (messages: readonly PeerMessage[], clock: number) => void;
-  /** Once, and nothing after it. Not called for `close`: the caller knows. */
+  /** The last event. `close` doesn't cause it. */
   readonly ended: (end: StreamEnd) => void;
   /** A message was dropped that is larger than any frame may be: sending it again will not help. */
   readonly oversize: (bytes: number) => void;
@@ -62,7 +62,10 @@ export class PeerStream {
     this.#options.call.on("data", (bytes: Buffer) => this.#read(bytes));
   }
 
-  /** Whole ticks since anything arrived. Counted, not timed: a stall of this process is not silence. */
+  /**
+   * Whole ticks since anything arrived. Ticks are counted, not timed, so that a stall of this process isn't mistaken
+   * for silence.
+   */
   get silentTicks(): number {
     return this.#silentTicks;
   }
@@ -72,7 +75,7 @@ export class PeerStream {
     for (const frame of encodeFrames(messages, this.#options.wall(), FRAME_LIMIT_BYTES)) this.#push(frame);
   }
 
-  /** Once per interval: an idle stream says that it lives, and a silent one is noticed. */
+  /** Called once per interval: sends a keepalive frame if the stream was idle, and counts silence. */
   tick(): void {
     this.#silentTicks += 1;
     if (!this.#sentSinceTick)
@@ -100,14 +103,14 @@ export class PeerStream {
     this.#sentSinceTick = true;
     this.#waiting.push(frame);
     if (this.#writing) return;
-    // What else is sent in this turn goes along.
+    // Other frames sent in this turn join this write.
     this.#writing = true;
     queueMicrotask(() => this.#writeNext());
   }
 
   /**
-   * One write at a time: grpc-js would queue them one by one behind the socket, which costs a turn
-   * of the event loop each. What gathers behind a write leaves with the next as one frame.
+   * Keeps one write in flight, because grpc-js would spend an event loop turn on each queued one. Frames that
+   * accumulate meanwhile are joined into the next write.
    */
   #writeNext(): void {
     const first = this.#waiting[0];
@@ -155,7 +158,7 @@ export class PeerStream {
     }
   }
 
-  /** Ended by what came from outside: this side's half, and its connection, end too. */
+  /** Ends the stream because of an error or the peer, and closes this side's half and its connection. */
   #end(details: string, code = status.CANCELLED): void {
     if (this.#over) return;
     const end = { code, details };

@@ -7,17 +7,17 @@ import { holderOf, isNodes, nodeName } from "../../../lib/tls/node-names.js";
 import { SecurePort } from "../../../lib/tls/tls-acceptor.js";
 import type { NodeId } from "../../core/types.js";
 
-/** How nodes reach each other, and who gets in. */
+/** How connections between nodes are secured and authenticated. */
 export interface PeerSecurity {
   /**
-   * A channel that nothing has been sent over yet.
+   * Opens a new channel.
    * @param address host:port
-   * @param peer who must answer there; undefined: any node of the cluster
+   * @param peer the node that must be there; undefined for any node of the cluster
    */
   open(address: string, options: ChannelOptions, peer?: NodeId): Client;
-  /** What became of such a channel: whether it came up. */
+  /** Reports whether a channel from `open` connected. */
   tried(address: string, isUp: boolean): void;
-  /** Makes connections secure before they are handed on; undefined: they are plain. */
+  /** Secures incoming connections before handing them on. @returns undefined without TLS */
   port(handOn: (socket: Socket) => void): SecurePort | undefined;
   /** Called when the set of trusted authorities changes. */
   onAuthorities(listener: () => void): void;
@@ -35,15 +35,15 @@ const MIN_VERSION = "TLSv1.3";
 /** The server name to request when the peer's id isn't known yet. */
 const ANY_NODE = "node.folio";
 
-/** Both sides show a certificate of this cluster's authority that names them. */
+/** Mutual TLS: each side presents a certificate from the cluster's authority that names its node id. */
 export class SecurePeers implements PeerSecurity {
   readonly #certificates: CertificateSource;
   readonly #isChangingOver: boolean;
-  /** Who answered without TLS last, while the cluster changes over. */
+  /** The addresses to dial without TLS next, while the cluster switches over. */
   readonly #plain = new Set<string>();
   #context: SecureContext;
 
-  /** @param options.isChangingOver nodes without TLS are spoken to, and heard, as well */
+  /** @param options.isChangingOver also dial and accept nodes without TLS */
   constructor(options: { readonly certificates: CertificateSource; readonly isChangingOver: boolean }) {
     this.#certificates = options.certificates;
     this.#isChangingOver = options.isChangingOver;
@@ -58,7 +58,7 @@ export class SecurePeers implements PeerSecurity {
     const security = credentials.createFromSecureContext(this.#context, {
       checkServerIdentity: (_host, certificate) => strangerAt(address, peer, certificate),
     });
-    // Nodes are known by their ids: their addresses change, and stand in no certificate.
+    // Certificates name node ids instead of addresses, because addresses change.
     const name = { "grpc.ssl_target_name_override": peer === undefined ? ANY_NODE : nodeName(peer) };
     return new Client(`dns:${address}`, security, { ...options, ...name });
   }
@@ -90,8 +90,8 @@ export class SecurePeers implements PeerSecurity {
 }
 
 /**
- * For a command that asks nodes and ends.
- * @param folder as in PEER_TLS_DIR; undefined or empty: they speak without TLS
+ * The security for a one-off command that calls nodes.
+ * @param folder as in PEER_TLS_DIR; undefined or empty for no TLS
  * @throws CertificateFault
  */
 export async function peersOf(folder: string | undefined): Promise<PeerSecurity> {

@@ -11,7 +11,7 @@ import type {
   Transport,
   TransportEvents,
 } from "../transport.js";
-import { PeerQuestions } from "./admin-handlers.js";
+import { AdminHandlers } from "./admin-handlers.js";
 import { type Notice, PeerLink } from "./peer.js";
 import { endInbound, type InboundCall, PeerListener, type SnapshotCall } from "./server.js";
 import { GrpcSnapshotFetch } from "./snapshot-client.js";
@@ -19,9 +19,9 @@ import { ServedSnapshots } from "./snapshot-server.js";
 import type { StreamEnd } from "./stream.js";
 import { type PeerSecurity, PLAIN_PEERS } from "./tls.js";
 
-/** How often an idle stream says that it lives; half-way between noticing soon and costing nothing. */
+/** How often an idle stream sends a keepalive frame: a compromise between quick detection and idle cost. */
 const TICK_MS = 500;
-/** Nodes that are no peers (yet) may call, but not without end. */
+/** The limit of streams from nodes that aren't peers, such as one that is joining. */
 const STRANGERS_MAX = 16;
 
 export interface GrpcTransportOptions {
@@ -37,7 +37,7 @@ export interface GrpcTransportOptions {
   readonly notice: Notice;
   /** Default: peers aren't authenticated. */
   readonly security?: PeerSecurity;
-  /** How long the receiver of a snapshot waits for a chunk, and its sender for one to be taken; for tests. */
+  /** How long a snapshot's receiver waits for a chunk, and its sender for one to be taken. Tests shorten them. */
   readonly snapshotIdleMs?: number;
   readonly snapshotStallMs?: number;
 }
@@ -51,7 +51,7 @@ export class GrpcTransport implements Transport {
   /** The addresses of all peers, whichever side dials: snapshots are fetched there. */
   #addresses: ReadonlyMap<NodeId, string> = new Map();
   readonly #served: ServedSnapshots;
-  readonly #questions = new PeerQuestions(() => this.#events);
+  readonly #admin = new AdminHandlers(() => this.#events);
   readonly #fetches = new Set<SnapshotFetch>();
   readonly #counters = newCounters();
   #events: TransportEvents | undefined;
@@ -73,9 +73,9 @@ export class GrpcTransport implements Transport {
       self: options.nodeId,
       security: this.#security,
       events,
-      questions: this.#questions,
+      admin: this.#admin,
     });
-    this.#security.onAuthorities(() => this.#dialAnew());
+    this.#security.onAuthorities(() => this.#redialAll());
   }
 
   /** The port that is listened on, once `start` has resolved. */
@@ -147,14 +147,14 @@ export class GrpcTransport implements Transport {
     for (const fetch of this.#fetches) fetch.cancel();
     this.#fetches.clear();
     this.#served.endAll(end);
-    this.#questions.end();
+    this.#admin.end();
     for (const link of this.#links.values()) link.close(end);
     this.#links.clear();
     await this.#listener.close();
   }
 
   /** Reconnects, to drop peers whose authority is no longer trusted. */
-  #dialAnew(): void {
+  #redialAll(): void {
     const end = { code: status.UNAUTHENTICATED, details: "the authorities of this cluster have changed" };
     for (const link of this.#links.values()) link.hangUp(end);
   }
@@ -203,7 +203,7 @@ export class GrpcTransport implements Transport {
   #refuse(from: NodeId): StreamEnd | undefined {
     if (this.#state === "stopped") return { code: status.UNAVAILABLE, details: "this node is stopping" };
     const link = this.#links.get(from);
-    // Both dialled at once: this node's stream stays.
+    // Both sides dialled at once, and this node's stream wins.
     if (from < this.#options.nodeId && link?.holdsOwnStream === true) {
       return { code: status.ALREADY_EXISTS, details: "a stream between the two is up" };
     }

@@ -7,7 +7,7 @@ import {
   type TransportEvents,
 } from "../transport.js";
 
-/** A node as far as calls go. */
+/** The part of a node that calls need. */
 interface Called {
   readonly id: NodeId;
   readonly events: TransportEvents | undefined;
@@ -16,7 +16,7 @@ interface Called {
 export interface MemoryCallsOptions {
   /** Calls back later at `to`. */
   readonly defer: (callback: () => void, from: NodeId, to: NodeId) => void;
-  /** Asked when a request or an answer arrives: whether it gets through. */
+  /** Decides on arrival whether a request or response gets through. */
   readonly reaches: (from: NodeId, to: NodeId) => boolean;
   readonly listener: (address: string) => Called | undefined;
   readonly timer: ((delayMs: number, callback: () => void) => () => void) | undefined;
@@ -29,7 +29,7 @@ interface Waiting {
   readonly lost: () => void;
 }
 
-/** The calls that are under way in a network in memory. */
+/** The calls in flight in an in-memory network. */
 export class MemoryCalls {
   readonly #options: MemoryCallsOptions;
   readonly #waiting = new Set<Waiting>();
@@ -49,7 +49,7 @@ export class MemoryCalls {
     };
   }
 
-  /** Those that wait for an answer learn that none will come. */
+  /** Fails the waiting calls between the nodes that `isCut` selects. */
   cut(isCut: (caller: NodeId, called: NodeId) => boolean): void {
     for (const { caller, called, lost } of [...this.#waiting]) if (isCut(caller, called)) lost();
   }

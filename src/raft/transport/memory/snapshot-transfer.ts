@@ -3,9 +3,9 @@ import type { SnapshotAnswer, SnapshotFetch, SnapshotSink, SnapshotSource } from
 
 export interface MemorySnapshotOptions {
   readonly sink: SnapshotSink;
-  /** Asks the sending node, as its transport would. */
+  /** Requests the snapshot from the sending node. */
   readonly request: (done: (answer: SnapshotAnswer) => void) => void;
-  /** What a refusal or a failure at the sender is to the receiver. */
+  /** Turns the sender's refusal or failure into the receiver's error. */
   readonly failure: (reason: string) => Error;
   /** Calls back later at the sending node. Where the network loses that, it calls `cut`. */
   readonly toSource: (callback: () => void) => void;
@@ -13,15 +13,18 @@ export interface MemorySnapshotOptions {
   readonly toSink: (callback: () => void) => void;
   /** Calls back later at the receiving node, which notices by itself that the sender is lost. */
   readonly noticed: (callback: () => void) => void;
-  /** The receiver waits for a chunk from now on; returns how to stop the clock. Absent: for ever. */
+  /**
+   * Starts the receiver's timeout for a chunk, and returns the function that cancels it. Without it, the receiver waits
+   * forever.
+   */
   readonly awaiting?: (tooLong: () => void) => () => void;
-  /** Nothing is under way any more, on neither side. */
+  /** Called when both sides have finished. */
   readonly over: () => void;
 }
 
 /**
- * One snapshot on its way between two nodes of a network in memory: a chunk at a time, and each step's delay and fate
- * are the network's to decide. Both ends see the same events as with a real transfer.
+ * A snapshot transfer in an in-memory network, one chunk at a time. The network decides whether and when each step
+ * arrives. Both ends see the same events as in a real transfer.
  */
 export class MemorySnapshot implements SnapshotFetch {
   readonly #options: MemorySnapshotOptions;
@@ -53,7 +56,7 @@ export class MemorySnapshot implements SnapshotFetch {
     this.#options.toSource(() => this.#endSource());
   }
 
-  /** The network lost a part of it, or one of the nodes: both sides' ends close, each where it still lives. */
+  /** Ends the transfer at each side that is still alive, after a lost step or a lost node. */
   cut(reason: string): void {
     this.#endSource();
     if (!this.#isSinkDone) this.#options.noticed(() => this.#end(this.#options.failure(reason)));

@@ -3,7 +3,7 @@ import { SNAPSHOT_IDLE_MS, SNAPSHOTS_SERVED_MAX, snapshotFailure, TOO_MANY_SNAPS
 import type { SnapshotFetch, SnapshotSink, TransportEvents } from "../transport.js";
 import { MemorySnapshot } from "./snapshot-transfer.js";
 
-/** A node as far as snapshots go. */
+/** The part of a node that snapshot transfers need. */
 interface Party {
   readonly id: NodeId;
   readonly peers: ReadonlySet<NodeId>;
@@ -14,7 +14,7 @@ interface Party {
 export interface MemorySnapshotsOptions {
   /** Calls back later at `to`. */
   readonly defer: (callback: () => void, from: NodeId, to: NodeId) => void;
-  /** Asked when a step arrives: whether it gets through. */
+  /** Decides on arrival whether a step gets through. */
   readonly reaches: (from: NodeId, to: NodeId) => boolean;
   readonly listener: (id: NodeId) => Party | undefined;
   readonly timer: ((delayMs: number, callback: () => void) => () => void) | undefined;
@@ -32,7 +32,7 @@ export interface SnapshotRequest {
   readonly sink: SnapshotSink;
 }
 
-/** The snapshots that are on their way in a network in memory. */
+/** The snapshot transfers in flight in an in-memory network. */
 export class MemorySnapshots {
   readonly #options: MemorySnapshotsOptions;
   readonly #transfers = new Set<Transfer>();
@@ -80,7 +80,7 @@ export class MemorySnapshots {
     }
   }
 
-  /** The node sends and receives no more. */
+  /** Ends all transfers from and to a node. */
   gone(node: NodeId): void {
     for (const { sender, receiver, snapshot } of [...this.#transfers]) {
       if (receiver === node) snapshot.receiverGone();

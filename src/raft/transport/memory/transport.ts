@@ -9,7 +9,7 @@ const PATIENCE_MS = 2000;
 
 /** One thing that is about to happen at `to`. */
 export interface NetworkEvent {
-  /** A part of a snapshot ("chunk": also what asks for it) and of a call go outside of the stream. */
+  /** Snapshots ("chunk", which includes their requests) and calls travel outside the stream. */
   readonly kind: "stream" | "frame" | "chunk" | "call";
   readonly from: NodeId;
   readonly to: NodeId;
@@ -24,11 +24,11 @@ export interface MemoryNetworkOptions {
   /** A node's wall clock, ms. */
   readonly wall: (node: NodeId) => number;
   /**
-   * What of a frame gets through, asked when it arrives: all, some or none of its messages.
-   * Losing messages without ending the stream is harsher than TCP; `cut` ends streams.
+   * Decides on arrival which of a frame's messages get through. Losing messages without ending the stream is harsher
+   * than TCP; `cut` ends streams.
    */
   readonly filter?: (from: NodeId, to: NodeId, messages: readonly PeerMessage[]) => readonly PeerMessage[];
-  /** Whether a part of a snapshot or of a call gets lost, which ends it; asked when it arrives. */
+  /** Decides on arrival whether a step of a snapshot or call is lost, which ends it. */
   readonly loses?: (event: NetworkEvent) => boolean;
   /**
    * Calls back after a time of the network's clock, unless cancelled. Absent: snapshots and calls may wait for ever, and only the
@@ -42,14 +42,14 @@ interface Frame {
   readonly clock: number;
 }
 
-/** A stream between two nodes, while it lives. */
+/** A live stream between two nodes. */
 interface Stream {
   open: boolean;
   /** Frames on their way, by the node they go to. */
   readonly underway: Map<NodeId, Frame[]>;
 }
 
-/** What one node has to do with one other. */
+/** One node's side of its link to another. */
 interface Side {
   stream: Stream | undefined;
   /** The stream that `connected` was called for. */
@@ -58,7 +58,7 @@ interface Side {
 
 interface Endpoint {
   readonly id: NodeId;
-  /** What calls know it by. */
+  /** The address that calls use. */
   readonly address: string;
   events: TransportEvents | undefined;
   peers: ReadonlySet<NodeId>;
@@ -66,16 +66,15 @@ interface Endpoint {
 }
 
 /**
- * A network in memory, for tests and the simulator. Messages are passed on as the objects that they
- * are, not copied: sender and receiver share them, so neither may change one. A node is reached by
- * its id, whatever the addresses of peers say; only calls go by address.
+ * An in-memory network for tests and the simulator. Sender and receiver share message objects, so neither may modify
+ * one. Streams find a node by its id, whatever its address is; only calls use addresses.
  */
 export class MemoryNetwork {
   readonly #options: MemoryNetworkOptions;
   readonly #endpoints = new Map<NodeId, Endpoint>();
   /** Pairs that cannot reach each other, as `pairOf` names them. */
   readonly #cut = new Set<string>();
-  /** Pairs whose lower id waits for the other to dial, and what ends the wait. */
+  /** For each pair whose lower id waits for the other to dial, the function that cancels the wait. */
   readonly #waiting = new Map<string, () => void>();
   readonly #snapshots: MemorySnapshots;
   readonly #calls: MemoryCalls;
@@ -98,8 +97,8 @@ export class MemoryNetwork {
   }
 
   /**
-   * A transport for one life of a node; a restarted node takes another.
-   * @param address where calls reach it
+   * A transport for one run of a node. A restarted node needs a new one.
+   * @param address where calls reach the node
    */
   transport(nodeId: NodeId, address = `node-${nodeId}:7070`): Transport {
     const endpoint: Endpoint = { id: nodeId, address, events: undefined, peers: new Set(), sides: new Map() };
@@ -113,14 +112,14 @@ export class MemoryNetwork {
   }
 
   /**
-   * How a caller asks nodes by their address. @param from whose links the calls go over; 0: an outside caller, whose
-   * links are never cut
+   * A client that calls nodes by address.
+   * @param from the node whose links the calls use; 0 for an outside caller, whose links are never cut
    */
   calls(from: NodeId | 0): PeerCalls {
     return this.#calls.of(from);
   }
 
-  /** Ends the stream between two nodes, and what else is under way between them, and keeps them apart. */
+  /** Partitions two nodes, ending their stream, transfers and calls. */
   cut(one: NodeId, other: NodeId): void {
     this.#cut.add(pairOf(one, other));
     this.#disconnect(one, other);
@@ -175,10 +174,7 @@ export class MemoryNetwork {
     return this.#endpoints.get(endpoint.id) === endpoint;
   }
 
-  /**
-   * The node with the higher id dials those it has as peers; the other side accepts. Where it does not know the other, that
-   * one dials when it has waited for long.
-   */
+  /** The node with the higher id dials its peers. If it doesn't know the other node, that node dials after a wait. */
   #connectWanted(): void {
     for (const dialler of this.#endpoints.values()) {
       for (const id of dialler.peers) {
@@ -200,7 +196,7 @@ export class MemoryNetwork {
       return;
     const cancel = this.#options.timer(PATIENCE_MS, () => {
       this.#waiting.delete(pair);
-      // It may have been started anew meanwhile.
+      // The node may have restarted meanwhile.
       const now = this.#endpoints.get(dialler.id);
       if (now?.peers.has(id) === true) this.#dial(now, id);
     });
@@ -233,7 +229,7 @@ export class MemoryNetwork {
     sideOf(second, one).stream = undefined;
     this.#announceLater(first, other);
     this.#announceLater(second, one);
-    // As a dialler would after its backoff: a stranger that calls is answered.
+    // Redials, as a dialler would after its backoff. A stranger's stream is accepted.
     this.#options.defer(() => this.#connectWanted(), { kind: "stream", from: one, to: other });
   }
 
@@ -241,7 +237,7 @@ export class MemoryNetwork {
     this.#options.defer(() => this.#announce(endpoint, peer), { kind: "stream", from: peer, to: endpoint.id });
   }
 
-  /** Tells what became of the stream since the last time. */
+  /** Fires `disconnected` and `connected` for changes since the last call. */
   #announce(endpoint: Endpoint, peer: NodeId): void {
     const side = sideOf(endpoint, peer);
     if (!this.#live(endpoint) || side.announced === side.stream) return;
@@ -258,7 +254,7 @@ export class MemoryNetwork {
     const endpoint = this.#endpoints.get(to);
     const frame = stream.underway.get(to)?.shift();
     if (!stream.open || endpoint === undefined || frame === undefined) return;
-    // The news of a stream may be slower than its first frame.
+    // The first frame may overtake the stream's `connected` event.
     this.#announce(endpoint, from);
     if (!stream.open) return;
     const { filter } = this.#options;

@@ -5,7 +5,7 @@ import t from "tap";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import { encodeRecord, recordKey } from "../../../../src/raft/storage/log/record.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
-import { seal, unsealedRow, valueIn } from "../../../../src/raft/storage/row-checksum.js";
+import { allocateRow, seal, valueIn } from "../../../../src/raft/storage/row-checksum.js";
 import {
   command,
   FOUNDING,
@@ -154,7 +154,7 @@ t.test("a directory that another process has open, or that a newer version wrote
   await store.close();
 
   const identity = Buffer.from(`folio log format=3 node=1 store=${STORE_ID}`);
-  await tamper(directory, (level) => level.put("!identity", seal("!identity", unsealedRow(identity))));
+  await tamper(directory, (level) => level.put("!identity", seal("!identity", allocateRow(identity))));
   const newer = await refusal(directory);
   t.equal(newer.code, "OPEN_FAILED");
   t.match(newer.message, /format 3 by a newer version; this one reads up to format 2/);
@@ -270,7 +270,7 @@ t.test("records of the version before are read, and a later version's are not ta
   const directory = await closedLog(t);
   const asBefore = async (level: Database, key: string, change: (body: Buffer) => Buffer) => {
     const body = change(Buffer.from(valueIn(await stored(level, key))));
-    await level.put(key, seal(key, unsealedRow(body)));
+    await level.put(key, seal(key, allocateRow(body)));
   };
   const versioned = (version: number) => (body: Buffer) => {
     body.writeUInt8(version, 0);

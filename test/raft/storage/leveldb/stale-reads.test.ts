@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import t from "tap";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
-import { seal, unsealedRow } from "../../../../src/raft/storage/row-checksum.js";
+import { allocateRow, seal } from "../../../../src/raft/storage/row-checksum.js";
 import { MARKER_RANGE } from "../../../../src/raft/storage/state/checkpoint-markers.js";
 import type { StateRow, StateStore, StateView } from "../../../../src/raft/storage/state-store.js";
 import { checkpoint, noNotice, STORE_ID, type Test, temporaryDirectory } from "../fixtures.js";
@@ -84,7 +84,7 @@ t.test("a row that changed beside an open view is read as it was written last", 
 async function misled(t: Test): Promise<string> {
   const directory = await stateBeforeMerge(t);
   await tamper(directory, async (level) => {
-    const write = (key: string, value: Uint8Array) => level.put(key, seal(key, unsealedRow(value)), { sync: true });
+    const write = (key: string, value: Uint8Array) => level.put(key, seal(key, allocateRow(value)), { sync: true });
     const [marker] = await level.keys({ ...MARKER_RANGE, reverse: true, limit: 1 }).all();
     if (marker === undefined) throw new Error("the state has no checkpoint");
     const held = level.iterator();

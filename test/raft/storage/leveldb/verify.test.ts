@@ -3,10 +3,9 @@ import { join } from "node:path";
 import { ClassicLevel } from "classic-level";
 import fc from "fast-check";
 import t from "tap";
-import { Malformed } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
+import { Malformed, maskedCrc } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
 import { readManifest } from "../../../../src/raft/storage/leveldb/verify/manifest.js";
-import { maskedCrc } from "../../../../src/raft/storage/leveldb/verify/masked-crc.js";
-import { snappyUncompressed } from "../../../../src/raft/storage/leveldb/verify/snappy.js";
+import { decompressSnappy } from "../../../../src/raft/storage/leveldb/verify/snappy.js";
 import { checkTable } from "../../../../src/raft/storage/leveldb/verify/sstable.js";
 import { verifyLevel, verifyTables } from "../../../../src/raft/storage/leveldb/verify/verify.js";
 import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
@@ -62,7 +61,7 @@ async function oneTable(directory: string): Promise<Buffer> {
 t.test("every kind of element of a compressed block is read", (t) => {
   const literal = (text: Buffer) => Buffer.concat([Buffer.from([(text.length - 1) << 2]), text]);
   const block = (length: number[], ...elements: Uint8Array[]) => Buffer.concat([Buffer.from(length), ...elements]);
-  const text = (bytes: Buffer) => snappyUncompressed(bytes).toString();
+  const text = (bytes: Buffer) => decompressSnappy(bytes).toString();
   t.equal(text(block([0])), "");
   t.equal(text(block([3], literal(Buffer.from("abc")))), "abc");
   t.equal(
@@ -78,7 +77,7 @@ t.test("every kind of element of a compressed block is read", (t) => {
     long.toString(),
     "a literal with a length of two bytes",
   );
-  const refused = (bytes: Buffer, message: string) => t.throws(() => snappyUncompressed(bytes), Malformed, message);
+  const refused = (bytes: Buffer, message: string) => t.throws(() => decompressSnappy(bytes), Malformed, message);
   refused(block([9], literal(Buffer.from("abc"))), "ends early");
   refused(block([2], literal(Buffer.from("abc"))), "longer than it says");
   refused(block([5], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 2, 4, 0])), "copies from before its start");

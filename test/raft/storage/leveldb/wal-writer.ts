@@ -1,4 +1,4 @@
-import { maskedCrc } from "../../../../src/raft/storage/leveldb/verify/masked-crc.js";
+import { maskedCrc } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
 
 const BLOCK_BYTES = 32 * 1024;
 const HEADER_BYTES = 7;

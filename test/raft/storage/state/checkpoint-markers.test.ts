@@ -1,9 +1,9 @@
 import t from "tap";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
-import { CheckpointTrail, MARKER_RANGE, TRAIL_BYTES } from "../../../../src/raft/storage/state/checkpoint-markers.js";
+import { CheckpointMarkers, MARKER_RANGE, TRAIL_BYTES } from "../../../../src/raft/storage/state/checkpoint-markers.js";
 
-function resumed(disk: MemoryDisk): CheckpointTrail {
-  return CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
+function resumed(disk: MemoryDisk): CheckpointMarkers {
+  return CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place);
 }
 
 t.test("markers are kept as long as a damaged write-ahead log could still take them, and no longer", (t) => {

@@ -2,8 +2,7 @@ import { crc32 } from "node:zlib";
 import fc from "fast-check";
 import { test } from "tap";
 import { isSealed, valueIn } from "../../../../src/raft/storage/row-checksum.js";
-import { hashOfKey } from "../../../../src/raft/storage/state/key-hash.js";
-import { Overlay } from "../../../../src/raft/storage/state/overlay.js";
+import { hashKey, Overlay } from "../../../../src/raft/storage/state/overlay.js";
 
 /** Many keys have the same. */
 const poorHash = (key: string) => (key.length % 7) << 29;
@@ -25,7 +24,7 @@ function hexOf(row: Buffer | "deleted" | undefined): string | undefined {
 
 test("an overlay has the newest change of each key, as a map has", async (t) => {
   const changes = fc.array(change, { maxLength: 1500, size: "max" });
-  const hashes = fc.constantFrom(hashOfKey, poorHash);
+  const hashes = fc.constantFrom(hashKey, poorHash);
   const property = fc.property(changes, hashes, key, key, (list, hashOf, gte, lt) => {
     const overlay = new Overlay(hashOf);
     const wanted = new Map<string, string>();
@@ -67,6 +66,6 @@ test("keys that have one checksum have hashes of their own", async (t) => {
     ["codding", "gnu"],
   ] as const) {
     t.equal(crc32(one), crc32(other));
-    t.not(hashOfKey(one), hashOfKey(other));
+    t.not(hashKey(one), hashKey(other));
   }
 });

@@ -1,13 +1,13 @@
 import { crc32 } from "node:zlib";
 import { test } from "tap";
-import { isSealed, seal, unsealedRow } from "../../../../src/raft/storage/row-checksum.js";
+import { allocateRow, isSealed, seal } from "../../../../src/raft/storage/row-checksum.js";
 
 test("the seal of a row is the CRC-32 of its key and value, however long they are", async (t) => {
   for (const keyLength of [1, 40, 99, 100, 101, 300]) {
     for (const length of [0, 1, 60, 99, 100, 5000]) {
       const key = "m1/k~".repeat(60).slice(0, keyLength);
       const value = Buffer.from(Array.from({ length }, (_, place) => (place * 31) & 0xff));
-      const row = seal(key, unsealedRow(value));
+      const row = seal(key, allocateRow(value));
       t.equal(row.readUInt32LE(length), crc32(value, crc32(key)), `${keyLength} and ${length} bytes`);
       t.ok(isSealed(key, row));
       row[length >> 1] = (row[length >> 1] ?? 0) ^ 1;

@@ -2,8 +2,8 @@ import t from "tap";
 import { journalKey } from "../../../../src/raft/state-machine/journal.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
-import { seal, unsealedRow } from "../../../../src/raft/storage/row-checksum.js";
-import { CheckpointTrail, MARKER_RANGE } from "../../../../src/raft/storage/state/checkpoint-markers.js";
+import { allocateRow, seal } from "../../../../src/raft/storage/row-checksum.js";
+import { CheckpointMarkers, MARKER_RANGE } from "../../../../src/raft/storage/state/checkpoint-markers.js";
 import { CHANGING_RANGES, StaleRowRepair } from "../../../../src/raft/storage/state/stale-row-repair.js";
 import {
   auditKey,
@@ -26,7 +26,7 @@ const OWN = { nodeId: 1, storeId: STORE_ID };
 function emptyNewestMarker(disk: MemoryDisk): void {
   const [key] = disk.rows(MARKER_RANGE).at(-1) ?? [];
   if (key === undefined) throw new Error("there is no checkpoint on the disk");
-  disk.apply([{ type: "put", key, value: seal(key, unsealedRow(new Uint8Array(0))) }]);
+  disk.apply([{ type: "put", key, value: seal(key, allocateRow(new Uint8Array(0))) }]);
 }
 
 async function written(disk: MemoryDisk, rows: Readonly<Record<string, string>>): Promise<void> {
@@ -87,16 +87,16 @@ t.test("a large state is written in batches, and all of it again if that was int
   const text = "x".repeat(1024 * 1024);
   await written(disk, { a: text, b: text, c: text, d: text, e: text });
   emptyNewestMarker(disk);
-  const interrupted = CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
+  const interrupted = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place);
   const renewal = new StaleRowRepair(interrupted);
   t.equal(renewal.add(disk.rows({ gte: "a", lt: "b" })), undefined);
   const batch = renewal.add(disk.rows({ gte: "b", lt: "f" })) ?? [];
   t.same(batch.map(({ key }) => key).slice(-5), ["a", "b", "c", "d", "e"]);
   disk.apply(batch);
-  const again = CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place);
-  t.equal(again.mayMislead, true);
+  const again = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place);
+  t.equal(again.mayReadStale, true);
   disk.apply(new StaleRowRepair(again).finish());
-  t.equal(CheckpointTrail.resume(disk.rows(MARKER_RANGE), disk.place).mayMislead, false);
+  t.equal(CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place).mayReadStale, false);
 });
 
 t.test("rows that change are written once more, and those that never did are not", (t) => {

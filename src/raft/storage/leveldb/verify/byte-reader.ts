@@ -1,11 +1,13 @@
-/** A file of LevelDB's is not of its form: a clause that goes on after the file's name. */
+import { crc32c } from "@node-rs/crc32";
+
+/** A LevelDB file is malformed. The message is a clause that follows the file's name. */
 export class Malformed extends Error {
   override readonly name = "Malformed";
 }
 
 const VARINT_BYTES_MAX = 10;
 
-/** LevelDB's encodings, from the front to the end. */
+/** Reads LevelDB's encodings sequentially. */
 export class ByteReader {
   readonly #bytes: Buffer;
   #at: number;
@@ -39,21 +41,29 @@ export class ByteReader {
     throw new Malformed("holds a number that cannot be read");
   }
 
-  /** @throws Malformed if there are fewer */
+  /** @throws Malformed if too few bytes are left */
   skip(length: number): void {
     this.#at += length;
     if (this.#at > this.#bytes.length) throw new Malformed("is cut short");
   }
 
-  /** @throws Malformed if there are fewer */
+  /** @throws Malformed if too few bytes are left */
   bytes(length: number): Buffer {
     const start = this.#at;
     this.skip(length);
     return this.#bytes.subarray(start, this.#at);
   }
 
-  /** With its length before it. @throws Malformed */
+  /** Reads length-prefixed bytes. @throws Malformed */
   prefixed(): Buffer {
     return this.bytes(this.varint());
   }
+}
+
+const MASK_DELTA = 0xa282ead8;
+
+/** A CRC-32C as LevelDB stores it: rotated and offset, because the checksummed data may contain checksums itself. */
+export function maskedCrc(bytes: Buffer, start: number, end: number): number {
+  const crc = crc32c(bytes.subarray(start, end));
+  return (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0;
 }

@@ -1,9 +1,9 @@
 import { ByteReader, Malformed } from "./byte-reader.js";
 import { readRecords } from "./wal.js";
 
-/** What the MANIFEST says that the directory holds. */
+/** The files that the MANIFEST lists. */
 export interface Manifest {
-  /** Size in bytes by number. */
+  /** Each table's size in bytes, by its number. */
   readonly tables: ReadonlyMap<number, number>;
   /** Write-ahead logs from this number on are not in tables yet; 0 before the first. */
   readonly logNumber: number;
@@ -26,7 +26,7 @@ export function readManifest(file: Buffer): Manifest {
   const tables = new Map<number, number>();
   const manifest = { tables, logNumber: 0 };
   const { records, tornAt } = readRecords(file);
-  // LevelDB takes a cut-off end for none, and anything else that does not verify for damage.
+  // LevelDB ignores a torn last record, and treats any other invalid one as corruption.
   if (records.length === 0) throw new Malformed(tornAt === undefined ? "is empty" : "holds nothing that can be read");
   for (const record of records) applyEdit(manifest, new ByteReader(record));
   return manifest;

@@ -4,12 +4,12 @@ import { ByteReader, Malformed } from "./byte-reader.js";
 const LENGTH_MAX = 64 * 1024 * 1024;
 
 /**
- * Snappy's raw format, as LevelDB compresses blocks: the length of the text, then literals and
- * copies of what came before (google/snappy, format_description.txt). An index has ten thousand of them, and all
- * are read at a start: no object is made for any.
+ * Decompresses Snappy's raw format: the output's length, then literals and back-references (google/snappy,
+ * format_description.txt). An index has ten thousand of these, and all are read at startup, so none allocates an
+ * object.
  * @throws Malformed
  */
-export function snappyUncompressed(bytes: Buffer): Buffer {
+export function decompressSnappy(bytes: Buffer): Buffer {
   const reader = new ByteReader(bytes);
   const textBytes = reader.varint();
   if (textBytes > LENGTH_MAX) throw new Malformed(`holds a block of ${textBytes} bytes, which was never written`);
@@ -33,7 +33,7 @@ export function snappyUncompressed(bytes: Buffer): Buffer {
   return text;
 }
 
-/** How many bytes behind the tag say how long a literal is, or how far back a copy begins. */
+/** How many bytes after the tag hold a literal's length or a copy's offset. */
 function operandBytesOf(tag: number): number {
   const kind = tag & 3;
   if (kind === 0) return Math.max(0, (tag >> 2) - 59);
@@ -58,7 +58,7 @@ function littleEndian(bytes: Buffer, at: number, length: number): number {
   return value;
 }
 
-/** Byte by byte: a copy may overlap with what it writes, and repeats it then. @returns where the text goes on */
+/** Copies byte by byte, because a copy may overlap its own output. @returns the next output position */
 function copied(source: Buffer, from: number, text: Buffer, to: number, length: number): number {
   if (from + length > source.length) throw cutShort();
   if (to + length > text.length) throw new Malformed("holds a compressed block that is longer than it says");

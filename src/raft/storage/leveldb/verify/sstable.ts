@@ -1,19 +1,17 @@
-import { ByteReader, Malformed } from "./byte-reader.js";
-import { maskedCrc } from "./masked-crc.js";
-import { snappyUncompressed } from "./snappy.js";
+import { ByteReader, Malformed, maskedCrc } from "./byte-reader.js";
+import { decompressSnappy } from "./snappy.js";
 
 /**
- * A table of LevelDB's (leveldb/doc/table_format.md): data blocks, filter blocks, the metaindex
- * that names those, the index that names the data blocks, a footer that names metaindex and index.
- * Each block is followed by its kind of compression and a masked CRC-32C, which LevelDB as bound by
- * `level` never looks at.
+ * A LevelDB table (leveldb/doc/table_format.md) has data blocks, filter blocks, a metaindex that lists the filters, an
+ * index that lists the data blocks, and a footer that locates both. Each block is followed by its compression type and
+ * a masked CRC-32C, which LevelDB never checks under `level`.
  */
 const FOOTER_BYTES = 48;
 const MAGIC_AT = 40;
 const MAGIC = Buffer.from("57fb808b247547db", "hex");
 const TRAILER_BYTES = 5;
 const COMPRESSION = { none: 0, snappy: 1 } as const;
-/** So much is checked between two pauses. */
+/** The bytes checked between two pauses. */
 const SLICE_BYTES = 512 * 1024;
 
 interface BlockPlace {
@@ -30,7 +28,7 @@ export function* checkTable(table: Buffer): Generator<void> {
   const { metaindex, index } = footerOf(table.subarray(table.length - FOOTER_BYTES));
   const dataBlocks = placesIn(blockAt(table, index));
   const filterBlocks = placesIn(blockAt(table, metaindex));
-  assertSeamless([...dataBlocks, ...filterBlocks, metaindex, index], table.length - FOOTER_BYTES);
+  assertContiguous([...dataBlocks, ...filterBlocks, metaindex, index], table.length - FOOTER_BYTES);
   let unpaused = 0;
   for (const place of [...dataBlocks, ...filterBlocks]) {
     checkSum(table, place);
@@ -55,12 +53,12 @@ function placeOf(reader: ByteReader): BlockPlace {
   return { offset: reader.varint(), size: reader.varint() };
 }
 
-/** The content of a block that verifies. */
+/** Verifies a block and returns its content. */
 function blockAt(table: Buffer, place: BlockPlace): Buffer {
   checkSum(table, place);
   const end = place.offset + place.size;
   const content = table.subarray(place.offset, end);
-  return table.readUInt8(end) === COMPRESSION.snappy ? snappyUncompressed(content) : content;
+  return table.readUInt8(end) === COMPRESSION.snappy ? decompressSnappy(content) : content;
 }
 
 function checkSum(table: Buffer, { offset, size }: BlockPlace): void {
@@ -77,7 +75,7 @@ function checkSum(table: Buffer, { offset, size }: BlockPlace): void {
   }
 }
 
-/** The values of an index block: where other blocks are. Keys share their beginnings, and are of no interest here. */
+/** The block locations that an index block lists. Its prefix-compressed keys are skipped. */
 function placesIn(block: Buffer): BlockPlace[] {
   if (block.length < 4) throw new Malformed("has an index that is cut short");
   const restartBytes = (block.readUInt32LE(block.length - 4) + 1) * 4;
@@ -96,8 +94,8 @@ function placesIn(block: Buffer): BlockPlace[] {
   return places;
 }
 
-/** No byte outside of a block: nothing is left that no checksum covers. */
-function assertSeamless(places: readonly BlockPlace[], end: number): void {
+/** Asserts that the blocks fill the file, so that a checksum covers every byte. */
+function assertContiguous(places: readonly BlockPlace[], end: number): void {
   let next = 0;
   for (const { offset, size } of [...places].sort((a, b) => a.offset - b.offset)) {
     if (offset !== next) throw new Malformed(`has no block at ${next}, or two`);

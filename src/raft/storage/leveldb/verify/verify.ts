@@ -8,12 +8,11 @@ import { checkTable } from "./sstable.js";
 import { readRecords } from "./wal.js";
 
 /**
- * LevelDB as bound by `level` looks at no checksum of a table, drops what is damaged in a
- * write-ahead log without a word, and does not miss a write-ahead log that is gone; a damaged key
- * makes a row vanish. So its files are read and checked before it gets to see them.
+ * Under `level`, LevelDB checks no table checksums, silently drops corrupt parts of a write-ahead log, and doesn't
+ * notice a missing one. A corrupt key makes a row vanish. So its files are verified before it opens them.
  */
 
-/** A directory that changes so often while it is read belongs to a process that runs. */
+/** A directory that changes this often while it is read is in use by another process. */
 const ATTEMPTS_MAX = 5;
 
 export interface Verified {
@@ -25,9 +24,9 @@ export interface Verified {
 export type Pause = () => Promise<void>;
 
 /**
- * Every file of a directory that has a CURRENT, before LevelDB opens it. A last record that is not whole is let pass: a
- * crash within an unacknowledged write leaves the same.
- * @throws StorageFailure DAMAGED, or OPEN_FAILED if another process works in it
+ * Verifies every file of a directory that has a CURRENT, before LevelDB opens it. A torn last record is accepted,
+ * because a crash during an unacknowledged write leaves one.
+ * @throws StorageFailure DAMAGED, or OPEN_FAILED if another process is using the directory
  */
 export async function verifyLevel(directory: string): Promise<Verified> {
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
@@ -36,7 +35,7 @@ export async function verifyLevel(directory: string): Promise<Verified> {
       await checkWriteAheadLogs(directory, manifest);
       return await checkTables(directory, manifest, async () => {});
     } catch (error) {
-      // LevelDB's lock is taken later: what was read while another process went on proves nothing.
+      // LevelDB's lock isn't held yet, so an error proves nothing if another process changed the files meanwhile.
       if ((await manifestOf(directory)).text === manifest.text) throw error;
     }
   }
@@ -44,8 +43,8 @@ export async function verifyLevel(directory: string): Promise<Verified> {
 }
 
 /**
- * The tables of a directory that is open and goes on meanwhile, in the background. Tables that
- * vanish while it runs are not needed any more; those that appear are the next run's.
+ * Verifies the tables of an open directory in the background. Tables that vanish meanwhile are obsolete, and new ones
+ * are left to the next run.
  * @throws StorageFailure DAMAGED
  */
 export async function verifyTables(directory: string, { pause }: { readonly pause: Pause }): Promise<Verified> {
@@ -76,7 +75,7 @@ async function checkWriteAheadLogs(directory: string, { logNumber }: Manifest): 
     const name = logName(number);
     const file = await readFile(join(directory, name));
     if (file.length === 0) continue;
-    // A log is begun after the one before it was written, and synced, to its end.
+    // LevelDB starts a new log only after the previous one is complete and synced.
     if (torn !== undefined)
       throw damaged(directory, `LevelDB's write-ahead log ${torn} ends early, though ${name} goes on`);
     if (checked(directory, name, () => readRecords(file)).tornAt !== undefined) torn = name;
@@ -121,7 +120,7 @@ async function checkAll(directory: string, name: string, table: Buffer, pause: P
   await pause();
 }
 
-/** A directory that is gone as a whole was replaced by another state, and needs nothing. */
+/** Whether the MANIFEST still lists the table. A directory that is gone was replaced by another state. */
 async function isNeeded(directory: string, table: number): Promise<boolean> {
   const current = await fileIfThere(join(directory, "CURRENT"));
   return current !== undefined && (await manifestOf(directory)).tables.has(table);
@@ -137,8 +136,8 @@ function checked<Result>(directory: string, name: string, check: () => Result): 
 }
 
 /**
- * Reads one table after the other into the same memory. They have 8 MiB each, and memory that is new costs the system about
- * as much time as the checksums over it.
+ * Reads each table into the same buffer. Tables have 8 MiB, and fresh memory costs about as much time as checksumming
+ * it.
  */
 class TableReader {
   #memory = Buffer.alloc(0);

@@ -1,5 +1,4 @@
-import { Malformed } from "./byte-reader.js";
-import { maskedCrc } from "./masked-crc.js";
+import { Malformed, maskedCrc } from "./byte-reader.js";
 
 /**
  * LevelDB's log format (leveldb/doc/log_format.md), of write-ahead logs and of the MANIFEST: blocks
@@ -18,14 +17,13 @@ interface Fragment {
 
 export interface RecordLog {
   readonly records: readonly Buffer[];
-  /** Where the records end and something else begins; undefined: they fill the file. */
+  /** The offset at which the valid records end; undefined if they fill the file. */
   readonly tornAt: number | undefined;
 }
 
 /**
- * All records up to the first place where none can be read. That is a torn tail, as a crash within
- * the last write leaves it, only if no later record begins behind that place: writes are synced one
- * by one, so that what stands behind another record proves that it was whole once.
+ * Reads records up to the first invalid one. That counts as a write torn by a crash only if no record begins after it:
+ * writes are synced one by one, so a later record proves that the earlier ones were complete.
  * @throws Malformed
  */
 export function readRecords(file: Buffer): RecordLog {
@@ -53,7 +51,7 @@ export function readRecords(file: Buffer): RecordLog {
   return { records, tornAt: begun.length > 0 ? recordAt : undefined };
 }
 
-/** Where the next fragment begins: the last bytes of a block are too few for one. */
+/** Skips a block's last bytes if they are too few for a fragment. */
 function pastTrailer(at: number): number {
   const left = BLOCK_BYTES - (at % BLOCK_BYTES);
   return left < HEADER_BYTES ? at + left : at;
@@ -63,7 +61,7 @@ function isStart({ kind }: Fragment): boolean {
   return kind === KIND.full || kind === KIND.first;
 }
 
-/** The fragment at a place, if there is one and it verifies. */
+/** The fragment at an offset, if there is a valid one. */
 function fragmentAt(file: Buffer, at: number): Fragment | undefined {
   const blockEnd = Math.min(file.length, at - (at % BLOCK_BYTES) + BLOCK_BYTES);
   const bodyAt = at + HEADER_BYTES;
@@ -75,7 +73,7 @@ function fragmentAt(file: Buffer, at: number): Fragment | undefined {
   return { kind, body: file.subarray(bodyAt, end), end };
 }
 
-/** The rest of the last record may be there in part: middles and an end, never another beginning. */
+/** Middle and last fragments of the torn record may follow, but never the start of another record. */
 function assertTornTail(file: Buffer, from: number): void {
   let at = from;
   while (at < file.length) {
