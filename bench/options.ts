@@ -61,9 +61,9 @@ Options:
   --only LIST          of rest, grpc (a call for each draw), stream (many draws on one gRPC stream) and go (Folio's and
                        etcd's own Go clients); default: all
   --kills N            kill the leader N times under 64 goroutines, and report the longest waits
-  --in-flight 1,64     requests under way (default 1,64,256)
+  --in-flight 1,64     requests in flight (default 1,64,256)
   --nodes 1|3|5        (default 3)
-  --at leader|follower which node takes the requests (default leader)
+  --at leader|follower which node gets the requests (default leader)
   --built-in           the generators in JavaScript, even where wrk and h2load are installed
   --against LIST       systems to compare with: etcd,redis,postgresql (default: all that are installed), or none
   --rates LIST         calls a second for latency at a fixed rate (default 500,2000), or none

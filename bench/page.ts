@@ -31,11 +31,11 @@ export function buildPlots({ compared, steady, spread }: Results): TitledPlot[] 
   const cost = spread.map((row) => ({ label: "Folio gRPC", x: row.sequences, y: row.processorUsPerNumber }));
   const plots = [
     plot(
-      { title: "Numbers a second", x: "requests under way", y: "numbers/s" },
+      { title: "Numbers a second", x: "requests in flight", y: "numbers/s" },
       load.map(({ row, ...point }) => ({ ...point, y: rate(row.outcome) })),
     ),
     plot(
-      { title: "Processor time for a number, all nodes together", x: "requests under way", y: "µs" },
+      { title: "Processor time for a number, all nodes together", x: "requests in flight", y: "µs" },
       load.map(({ row, ...point }) => ({ ...point, y: row.processorUsPerNumber })),
     ),
     plot({ title: "Latency at a fixed rate, waiting included", x: "calls a second", y: "ms" }, latency),

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../cluster/launcher.js";
 import type { NodePorts } from "../cluster/ports.js";
 import { httpCall } from "./chaos/http-call.js";
-import { change, getJson, until } from "./endurance/asking.js";
+import { change, getJson, until } from "./endurance/rest-calls.js";
 
 // Customers who order while things fail, and what has to hold of their orders then.
 

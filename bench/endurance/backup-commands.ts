@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { runProgram } from "../child.js";
-import { ADMIN_KEY } from "./workshop.js";
+import { ADMIN_KEY } from "./run-scenario.js";
 
 const COMMAND_MS = 300_000;
 

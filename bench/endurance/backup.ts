@@ -2,11 +2,11 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { until } from "./asking.js";
 import { type BackupReport, backupTo, restoreFrom } from "./backup-commands.js";
 import { type Callers, type Draw, faultsOf, startCallers } from "./callers.js";
+import { until } from "./rest-calls.js";
 import { compareStates } from "./same-state.js";
-import type { Findings, Parameters, Scenario, Workshop } from "./scenario.js";
+import type { Findings, Parameters, Scenario, ScenarioContext } from "./scenario.js";
 
 const PREFIX = "SG";
 const DRAWS_BETWEEN_MAX = 500;
@@ -36,18 +36,18 @@ interface Continued {
 }
 
 /** Restores the backup as a one-node cluster, draws from it, and adds two nodes. */
-async function continueElsewhere(workshop: Workshop, backup: Backup, safetyDistance: number): Promise<Continued> {
-  const dataDir = join(workshop.folder, `restored-${safetyDistance}`);
+async function continueElsewhere(context: ScenarioContext, backup: Backup, safetyDistance: number): Promise<Continued> {
+  const dataDir = join(context.folder, `restored-${safetyDistance}`);
   mkdirSync(dataDir);
-  const ports = await workshop.ports(3);
+  const ports = await context.ports(3);
   await restoreFrom(backup.file, { dataDir: join(dataDir, "node-1"), peerPort: ports(1).peer, safetyDistance });
-  const cluster = await workshop.cluster({ nodes: 1, nodesMax: 3, dataDir, ports });
-  const callers = startCallers(PREFIX, [cluster.grpc(1)], workshop.parameters);
-  await moreDraws(callers, workshop.parameters);
+  const cluster = await context.cluster({ nodes: 1, nodesMax: 3, dataDir, ports });
+  const callers = startCallers(PREFIX, [cluster.grpc(1)], context.parameters);
+  await moreDraws(callers, context.parameters);
   for (let joined = 0; joined < 2; joined++) {
     const id = await cluster.addNode();
     callers.join([cluster.grpc(id), cluster.grpc(1)], 2);
-    await moreDraws(callers, workshop.parameters);
+    await moreDraws(callers, context.parameters);
   }
   await callers.stop();
   const { faults } = await compareStates(cluster);
@@ -70,9 +70,9 @@ export const backup: Scenario = {
   name: "backup",
   about: "a backup taken under load is restored elsewhere, grown to three nodes, and goes on without a repeated number",
   defaults: { draws: 20_000 },
-  async run(workshop): Promise<Findings> {
-    const { parameters, say, folder } = workshop;
-    const cluster = await workshop.cluster({ nodes: 3 });
+  async run(context): Promise<Findings> {
+    const { parameters, say, folder } = context;
+    const cluster = await context.cluster({ nodes: 3 });
     const addresses = cluster.ids.map((id) => cluster.grpc(id));
     const callers = startCallers(PREFIX, addresses, parameters);
     await until("there is something to back up", () => callers.drawn >= parameters.draws, 1800);
@@ -90,7 +90,7 @@ export const backup: Scenario = {
     const faults = faultsOf(draws, 1);
     const rows: (string | number)[][] = [];
     for (const safetyDistance of [0, distance]) {
-      const continued = await continueElsewhere(workshop, taken, safetyDistance);
+      const continued = await continueElsewhere(context, taken, safetyDistance);
       const repeated = repeatedIn(continued.draws, safetyDistance === 0 ? inBackup : draws);
       if (repeated > 0) faults.push(`${repeated} numbers came twice, with a safety distance of ${safetyDistance}`);
       const judged = faultsOf(continued.draws, end + safetyDistance + 1);

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { agreedLeader, clusterOf, until } from "./asking.js";
 import { compareTally, drawFor, NOTHING, type Tally } from "./fill.js";
 import { type Footprint, measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";
+import { agreedLeader, clusterOf, until } from "./rest-calls.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Parameters, Scenario } from "./scenario.js";
 

@@ -3,8 +3,8 @@ import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import type { DrawAttempt } from "../history/history.js";
 import { judge } from "../history/judge.js";
-import { until } from "./asking.js";
 import { certified } from "./certified.js";
+import { until } from "./rest-calls.js";
 import type { Parameters } from "./scenario.js";
 
 const DRAWS_BETWEEN_STEPS = 20;

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { certifyNodes } from "../../src/lib/tls/issue-certificates.js";
-import { runAgain } from "./again.js";
+import { runAgain } from "./respawn.js";
 
 /** The environment variable that passes the certificates' folder to the scenarios' process. */
 const FOLDER = "FOLIO_ENDURANCE_CERTS";

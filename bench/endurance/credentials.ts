@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { connect } from "node:tls";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { change, until } from "./asking.js";
 import { type Callers, faultsOf, startCallers } from "./callers.js";
 import { certified, certify } from "./certified.js";
+import { change, until } from "./rest-calls.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Scenario } from "./scenario.js";
 

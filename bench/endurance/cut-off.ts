@@ -4,9 +4,9 @@ import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { foreignEnvironment, nodeCommand } from "../../cluster/node-process.js";
-import { until } from "./asking.js";
-import type { Findings, Scenario, Workshop } from "./scenario.js";
-import { ADMIN_KEY } from "./workshop.js";
+import { until } from "./rest-calls.js";
+import { ADMIN_KEY } from "./run-scenario.js";
+import type { Findings, Scenario, ScenarioContext } from "./scenario.js";
 
 /** The store has one link to the cluster and another for its customers. */
 const CLUSTER = { name: "folio-c", here: "10.99.1.1", there: "10.99.1.2" } as const;
@@ -59,7 +59,7 @@ interface Place {
   stop(): Promise<void>;
 }
 
-async function found({ cluster, ports: ask, folder }: Workshop): Promise<Place> {
+async function found({ cluster, ports: ask, folder }: ScenarioContext): Promise<Place> {
   const holder = await createLinks();
   const ports = await ask(FOUNDERS + 2);
   const { rest: stockPort } = ports(FOUNDERS + 1);
@@ -117,9 +117,9 @@ export const cutOff: Scenario = {
   about: "a store whose line to all others is down for a while sells its share, and settles when it is up again",
   defaults: { seconds: 60 },
   hasOwnNetwork: true,
-  async run(workshop): Promise<Findings> {
-    const { parameters, say } = workshop;
-    const place = await found(workshop);
+  async run(context): Promise<Findings> {
+    const { parameters, say } = context;
+    const place = await found(context);
     const { centre, store } = place;
     try {
       const isDone = (work: Promise<unknown>) => work.then(() => true).catch(() => false);

@@ -2,8 +2,8 @@ import type { LocalCluster } from "../../cluster/launcher.js";
 import { pidsOf } from "../measured-cluster.js";
 import { bytesWritten, processorSeconds } from "../processor-time.js";
 import { streamLoad } from "../stream-load.js";
-import { agreedLeader } from "./asking.js";
 import { compareTally } from "./fill.js";
+import { agreedLeader } from "./rest-calls.js";
 import type { Findings } from "./scenario.js";
 
 const PREFIX = "DOCUMENTS";

@@ -1,6 +1,6 @@
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { getJson, statusOf, until } from "./asking.js";
 import { faultsOf, startCallers } from "./callers.js";
+import { getJson, statusOf, until } from "./rest-calls.js";
 import type { Findings, Scenario } from "./scenario.js";
 
 const PREFIX = "SG";

@@ -3,7 +3,7 @@ import { autocannonLoad } from "../autocannon-load.js";
 import { isInstalled } from "../child.js";
 import { disagreement, type Guard } from "../load.js";
 import { wrkLoad } from "../wrk-load.js";
-import { agreedLeader, statusOf } from "./asking.js";
+import { agreedLeader, statusOf } from "./rest-calls.js";
 
 const IN_FLIGHT = 64;
 const SLICE_SECONDS = 10;

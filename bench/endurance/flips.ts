@@ -5,7 +5,7 @@ import { type Damage, inflictDamage, randomDamage } from "./damage.js";
 import { createSampleFolders, type Origin } from "./origin.js";
 import type { Facts, ProbeAnswer, ProbeQuestion } from "./probe.js";
 import { Prober } from "./prober.js";
-import type { Findings, Scenario, Table, Workshop } from "./scenario.js";
+import type { Findings, Scenario, ScenarioContext, Table } from "./scenario.js";
 
 const REPEATS = 12;
 
@@ -55,9 +55,9 @@ function judged(answer: ProbeAnswer, truth: Facts): { readonly outcome: Outcome;
 }
 
 /** Tries random damages until `flipCount` of them were bit flips. */
-async function tryOn(origin: Origin, flipCount: number, seed: number, workshop: Workshop): Promise<Trial[]> {
+async function tryOn(origin: Origin, flipCount: number, seed: number, context: ScenarioContext): Promise<Trial[]> {
   const random = seeded(seed);
-  const question = questionOf(origin, join(workshop.folder, `copy-${origin.name}`), random);
+  const question = questionOf(origin, join(context.folder, `copy-${origin.name}`), random);
   const prober = new Prober();
   const trials: Trial[] = [];
   try {
@@ -74,7 +74,7 @@ async function tryOn(origin: Origin, flipCount: number, seed: number, workshop: 
       else cpSync(dataDir, `${dataDir}-wrong-${trials.length}`, { recursive: true });
       rmSync(dataDir, { recursive: true, force: true });
       if (trials.length % 50 === 0) {
-        workshop.say(`${origin.name}: ${trials.length} damages, ${flipped} of ${flipCount} flips among them`);
+        context.say(`${origin.name}: ${trials.length} damages, ${flipped} of ${flipCount} flips among them`);
       }
     }
     return trials;
@@ -126,14 +126,14 @@ export const flips: Scenario = {
   tls: "never",
   about: "copied data files are flipped, blanked, cut and removed: a node refuses clearly, or everything is as it was",
   defaults: { count: 500 },
-  async run(workshop): Promise<Findings> {
-    const { count, seed } = workshop.parameters;
-    const origins = await createSampleFolders(workshop);
-    workshop.say(`seed ${seed}`);
+  async run(context): Promise<Findings> {
+    const { count, seed } = context.parameters;
+    const origins = await createSampleFolders(context);
+    context.say(`seed ${seed}`);
     // Each origin gets half of the damages. The two origins run in parallel.
     const half = Math.ceil(count / 2);
     const trials = (
-      await Promise.all(origins.map((origin, place) => tryOn(origin, half, seed + place, workshop)))
+      await Promise.all(origins.map((origin, place) => tryOn(origin, half, seed + place, context)))
     ).flat();
     const faults = trials
       .filter(({ outcome }) => outcome === "WRONG")

@@ -1,7 +1,7 @@
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { agreedLeader, change, clusterOf } from "./asking.js";
 import { type Callers, faultsOf, startCallers } from "./callers.js";
 import { Answers, type Stretch } from "./pauses.js";
+import { agreedLeader, change, clusterOf } from "./rest-calls.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Scenario } from "./scenario.js";
 

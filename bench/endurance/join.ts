@@ -2,10 +2,10 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { serves } from "../../cluster/readiness.js";
 import { seeded } from "../random.js";
-import { getJson, until } from "./asking.js";
 import { faultsOf, startCallers } from "./callers.js";
 import { fill } from "./fill.js";
 import { Answers, type Stretch } from "./pauses.js";
+import { getJson, until } from "./rest-calls.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Scenario } from "./scenario.js";
 

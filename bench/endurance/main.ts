@@ -16,12 +16,12 @@ import { type EnduranceOptions, enduranceHelp, parseEnduranceOptions } from "./o
 import { orders } from "./orders.js";
 import { hasOwnNetwork, runInOwnNetwork } from "./own-network.js";
 import { restart } from "./restart.js";
+import { portsFrom, runScenario } from "./run-scenario.js";
 import { scale } from "./scale.js";
 import type { Findings, Scenario } from "./scenario.js";
 import { stores } from "./stores.js";
 import { transfer } from "./transfer.js";
 import { twoFailures } from "./two-failures.js";
-import { portsFrom, runScenario } from "./workshop.js";
 
 const scenarios: readonly Scenario[] = [
   ...[draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials],
@@ -60,7 +60,7 @@ async function endure({ scenarios: chosen, parameters, portOffset }: EnduranceOp
   return isWell ? 0 : 1;
 }
 
-/** Here, or in surroundings that a process has from its start or never. @returns the exit code */
+/** Runs in this process, or in a new one if it needs certificates or a network namespace. @returns the exit code */
 function run(options: EnduranceOptions): Promise<number> {
   if (options.tls && certified() === undefined) return runCertified();
   if (options.scenarios.some((scenario) => scenario.hasOwnNetwork) && !hasOwnNetwork()) return runInOwnNetwork();

@@ -1,5 +1,5 @@
 import { Customers, judgeOrders, openShop, shopEnvironment } from "../shop.js";
-import { agreedLeader, until } from "./asking.js";
+import { agreedLeader, until } from "./rest-calls.js";
 import type { Findings, Scenario } from "./scenario.js";
 
 const NODES = 3;
@@ -9,12 +9,12 @@ export const orders: Scenario = {
   tls: "never",
   about: "customers place and cancel orders while nodes are killed: each order has its number and its pieces",
   defaults: { clients: 64, draws: 10_000, rounds: 5 },
-  async run(workshop): Promise<Findings> {
-    const { parameters, say } = workshop;
+  async run(context): Promise<Findings> {
+    const { parameters, say } = context;
     // The second half of the ports is for the shop.
-    const ports = await workshop.ports(2 * NODES);
+    const ports = await context.ports(2 * NODES);
     const more = (id: number) => ports(NODES + id);
-    const cluster = await workshop.cluster({ nodes: NODES, ports, env: (id) => shopEnvironment(more(id)) });
+    const cluster = await context.cluster({ nodes: NODES, ports, env: (id) => shopEnvironment(more(id)) });
     const shop = await openShop(cluster, more);
     const began = performance.now();
     const customers = new Customers(shop, parameters);

@@ -6,8 +6,8 @@ import { FolioClient } from "../../src/client/folio-client.js";
 import { backupTo, restoreFrom } from "./backup-commands.js";
 import { certified } from "./certified.js";
 import type { KeyedDraw } from "./probe.js";
-import type { Workshop } from "./scenario.js";
-import { ADMIN_KEY } from "./workshop.js";
+import { ADMIN_KEY } from "./run-scenario.js";
+import type { ScenarioContext } from "./scenario.js";
 
 /** The data folder of a cleanly stopped node, and its callers' records. */
 export interface Origin {
@@ -108,22 +108,22 @@ async function write(cluster: LocalCluster, firstLife: number, before: Pick<Orig
  * Creates two folders: one of a node that restarted several times and compacted its log, and one of a node that was
  * restored from its backup and used further.
  */
-export async function createSampleFolders(workshop: Workshop): Promise<readonly Origin[]> {
+export async function createSampleFolders(context: ScenarioContext): Promise<readonly Origin[]> {
   const prefixes = ["SG", "INV", "STEP", "UP", "DOWN", "BATCH", "DOC"];
-  const grownDir = join(workshop.folder, "grown");
-  const grownPorts = await workshop.ports(1);
-  const first = await workshop.cluster({ nodes: 1, dataDir: grownDir, ports: grownPorts, env: ENV });
+  const grownDir = join(context.folder, "grown");
+  const grownPorts = await context.ports(1);
+  const first = await context.cluster({ nodes: 1, dataDir: grownDir, ports: grownPorts, env: ENV });
   const grown = await write(first, 0, { keyed: [], last: new Map() });
   await first.restart(1);
-  const file = join(workshop.folder, "folio.backup");
+  const file = join(context.folder, "folio.backup");
   await backupTo(file, first.rest(1));
   await first.stop();
 
-  const restoredDir = join(workshop.folder, "restored");
+  const restoredDir = join(context.folder, "restored");
   mkdirSync(restoredDir);
-  const restoredPorts = await workshop.ports(1);
+  const restoredPorts = await context.ports(1);
   await restoreFrom(file, { dataDir: join(restoredDir, "node-1"), peerPort: restoredPorts(1).peer, safetyDistance: 0 });
-  const second = await workshop.cluster({ nodes: 1, dataDir: restoredDir, ports: restoredPorts, env: ENV });
+  const second = await context.cluster({ nodes: 1, dataDir: restoredDir, ports: restoredPorts, env: ENV });
   const restored = await write(second, LIVES, grown);
   await second.stop();
   return [

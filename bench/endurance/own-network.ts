@@ -1,17 +1,17 @@
-import { runAgain } from "./again.js";
+import { runAgain } from "./respawn.js";
 
-/** Tells the process that runs the scenarios that it has a network of its own. */
+/** Tells the scenarios' process that it has its own network namespace. */
 const MARK = "FOLIO_ENDURANCE_NETWORK";
 
-/** Whether interfaces may be made and cut here: nobody else has them. */
+/** Whether this process has its own network namespace, in which it can create and cut interfaces. */
 export function hasOwnNetwork(): boolean {
   return process.env[MARK] === "own";
 }
 
-/** How a program is run in a network namespace of its own, where it may do what else only root may. */
+/** Runs a program in its own network namespace, where it has root's network privileges. */
 const inOwnNetwork = { env: { [MARK]: "own" }, within: ["unshare", "--map-root-user", "--net"] } as const;
 
-/** Runs this very program once more, there. @returns the exit code */
+/** Runs this program again in its own network namespace. @returns the exit code */
 export function runInOwnNetwork(): Promise<number> {
   return runAgain(inOwnNetwork.env, inOwnNetwork.within);
 }

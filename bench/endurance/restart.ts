@@ -1,9 +1,9 @@
 import { readFileSync, statSync } from "node:fs";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { processorSeconds } from "../processor-time.js";
-import { agreedLeader, getJson, type StatusBody, statusOf } from "./asking.js";
 import { fill } from "./fill.js";
 import { largest, median } from "./pauses.js";
+import { agreedLeader, getJson, type StatusBody, statusOf } from "./rest-calls.js";
 import type { Findings, Scenario, Table } from "./scenario.js";
 
 const READY_TARGET_MS = 3000;

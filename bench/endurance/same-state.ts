@@ -3,8 +3,8 @@ import type { LocalCluster } from "../../cluster/launcher.js";
 import { FolioRestClient } from "../../src/client/rest/client.js";
 import { readSnapshotFile } from "../../src/raft/storage/snapshot/file.js";
 import { readMetrics } from "../metrics.js";
-import { until } from "./asking.js";
-import { ADMIN_KEY } from "./workshop.js";
+import { until } from "./rest-calls.js";
+import { ADMIN_KEY } from "./run-scenario.js";
 
 export interface Comparison {
   readonly faults: readonly string[];

@@ -5,13 +5,13 @@ import { drawFromMany } from "../many-sequences.js";
 import { pidsOf } from "../measured-cluster.js";
 import { readMetrics } from "../metrics.js";
 import { processorSeconds } from "../processor-time.js";
-import { agreedLeader, change } from "./asking.js";
 import { fillWithDocuments } from "./documents.js";
 import { measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";
+import { agreedLeader, change } from "./rest-calls.js";
+import { ADMIN_KEY } from "./run-scenario.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Scenario, Table } from "./scenario.js";
-import { ADMIN_KEY } from "./workshop.js";
 
 /** The stock API's key when no client has its own. */
 const STOCK_KEY = "demo";

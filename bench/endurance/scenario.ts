@@ -1,7 +1,7 @@
 import type { LocalCluster } from "../../cluster/launcher.js";
 import type { NodePorts } from "../../cluster/ports.js";
 
-/** What a scenario can be told; each has defaults of its own. */
+/** A scenario's parameters. Each scenario has its own defaults. */
 export interface Parameters {
   /** Callers drawing at once. */
   readonly clients: number;
@@ -28,9 +28,9 @@ export interface Table {
 
 export interface Findings {
   readonly tables: readonly Table[];
-  /** What must never be, in sentences: a failed call, a number twice, nodes that differ, a log that grows. */
+  /** A sentence for each violation, such as a failed call, a duplicate number, diverged nodes or an unbounded log. */
   readonly faults: readonly string[];
-  /** Targets of time that were missed: on a busy machine it may be the machine. */
+  /** Missed timing targets, which a busy machine can cause. */
   readonly misses: readonly string[];
 }
 
@@ -44,16 +44,16 @@ export interface ClusterShape {
   readonly ports?: (id: number) => NodePorts;
 }
 
-/** What a scenario works with; everything in it ends when the scenario has ended. */
-export interface Workshop {
+/** A scenario's resources, all released when it ends. */
+export interface ScenarioContext {
   readonly parameters: Parameters;
-  /** Progress, for whoever watches. */
+  /** Prints progress. */
   readonly say: (text: string) => void;
   /** An empty folder. */
   readonly folder: string;
   /** Ports that nobody uses, for nodes 1 to this. */
   ports(nodes: number): Promise<(id: number) => NodePorts>;
-  /** Real processes, serving; a node that ends by itself is a fault. */
+  /** Starts real processes and waits until they serve. A node that exits by itself is a violation. */
   cluster(shape: ClusterShape): Promise<LocalCluster>;
 }
 
@@ -64,7 +64,7 @@ export interface Scenario {
   readonly defaults: Partial<Parameters>;
   /** It runs in a network namespace of its own, which not every machine allows: `all` leaves it out. */
   readonly hasOwnNetwork?: true;
-  /** Whether nodes speak TLS in it. "never": it calls ports without; default: as the run is told. */
+  /** Whether the scenario needs or excludes TLS. By default it follows `--tls`. */
   readonly tls?: "always" | "never";
-  run(workshop: Workshop): Promise<Findings>;
+  run(context: ScenarioContext): Promise<Findings>;
 }

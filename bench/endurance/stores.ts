@@ -4,9 +4,9 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { LocalStores } from "../../cluster/stores.js";
 import { httpCall } from "../chaos/http-call.js";
-import { agreedLeader, until } from "./asking.js";
-import type { Findings, Scenario, Workshop } from "./scenario.js";
-import { ADMIN_KEY } from "./workshop.js";
+import { agreedLeader, until } from "./rest-calls.js";
+import { ADMIN_KEY } from "./run-scenario.js";
+import type { Findings, Scenario, ScenarioContext } from "./scenario.js";
 
 const HOST = "127.0.0.1";
 const PRODUCT = "SKU-001";
@@ -90,7 +90,7 @@ async function callAt(port: number, method: string, path: string, body?: object)
 }
 
 /** Three nodes, the stores, and as many customers at each. */
-async function found({ parameters, folder, ports: ask, cluster: startCluster, say }: Workshop): Promise<Town> {
+async function found({ parameters, folder, ports: ask, cluster: startCluster, say }: ScenarioContext): Promise<Town> {
   const { count, clients } = parameters;
   // After the founders' ports come a node for each store, and then the service ports of the stores and the centre.
   const ports = await ask(FOUNDERS + 2 * count + 1);
@@ -172,9 +172,9 @@ export const stores: Scenario = {
   about:
     "stores and their customers sell one product while nodes are killed: what was sold and what is left was delivered",
   defaults: { clients: 64, count: 4, rounds: 5 },
-  async run(workshop): Promise<Findings> {
-    const { parameters, say } = workshop;
-    const town = await found(workshop);
+  async run(context): Promise<Findings> {
+    const { parameters, say } = context;
+    const town = await found(context);
     const { buyers, call } = town;
     try {
       const began = performance.now();

@@ -1,9 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { agreedLeader, change, until } from "./asking.js";
 import { type Draw, faultsOf, startCallers } from "./callers.js";
 import { Answers, largest, median, type Stretch, stalledMs } from "./pauses.js";
-import type { Findings, Scenario, Workshop } from "./scenario.js";
+import { agreedLeader, change, until } from "./rest-calls.js";
+import type { Findings, Scenario, ScenarioContext } from "./scenario.js";
 import { watchStalls } from "./stalls.js";
 
 const PAUSE_TARGET_MS = 100;
@@ -84,7 +84,11 @@ export function figuresOf(observed: {
   };
 }
 
-async function handOvers(cluster: LocalCluster, rounds: number, say: Workshop["say"]): Promise<readonly HandOver[]> {
+async function handOvers(
+  cluster: LocalCluster,
+  rounds: number,
+  say: ScenarioContext["say"],
+): Promise<readonly HandOver[]> {
   const done: HandOver[] = [];
   for (let round = 0; round < rounds; round++) {
     done.push(await handOver(cluster, round));

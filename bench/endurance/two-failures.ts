@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { agreedLeader } from "./asking.js";
 import { faultsOf, startCallers } from "./callers.js";
 import { Answers, largest, median, type Stretch } from "./pauses.js";
+import { agreedLeader } from "./rest-calls.js";
 import { compareStates } from "./same-state.js";
 import type { Findings, Scenario } from "./scenario.js";
 

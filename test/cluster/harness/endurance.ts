@@ -1,6 +1,6 @@
 import type { Test } from "tap";
+import { anyPorts, type RunOptions, runScenario } from "../../../bench/endurance/run-scenario.js";
 import type { Parameters, Scenario } from "../../../bench/endurance/scenario.js";
-import { anyPorts, type RunOptions, runScenario } from "../../../bench/endurance/workshop.js";
 import { THINK_MS } from "./load.js";
 
 const CALLERS = { clients: 8, thinkMs: THINK_MS };

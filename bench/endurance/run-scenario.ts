@@ -7,7 +7,7 @@ import { describeExit } from "../../cluster/node-process.js";
 import type { LocalClusterOptions } from "../../cluster/options.js";
 import { localPorts, type NodePorts } from "../../cluster/ports.js";
 import { certified } from "./certified.js";
-import type { Findings, Parameters, Scenario, Workshop } from "./scenario.js";
+import type { Findings, Parameters, Scenario, ScenarioContext } from "./scenario.js";
 
 const HOST = "127.0.0.1";
 /** A node with a large state may take its time on a busy machine; how long it took is measured, not limited. */
@@ -47,7 +47,7 @@ export async function runScenario(scenario: Scenario, { parameters, ports, say, 
   const clusters: LocalCluster[] = [];
   const deaths: string[] = [];
   const security = certified();
-  const workshop: Workshop = {
+  const context: ScenarioContext = {
     parameters: { ...PRESETS, ...scenario.defaults, ...parameters },
     say,
     folder,
@@ -74,7 +74,7 @@ export async function runScenario(scenario: Scenario, { parameters, ports, say, 
   };
   let isClean = false;
   try {
-    const findings = await scenario.run(workshop);
+    const findings = await scenario.run(context);
     isClean = findings.faults.length + deaths.length === 0;
     return { ...findings, faults: [...findings.faults, ...deaths] };
   } finally {

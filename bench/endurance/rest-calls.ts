@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { ADMIN_KEY } from "./workshop.js";
+import { ADMIN_KEY } from "./run-scenario.js";
 
 const POLL_MS = 20;
 const ASK_MS = 120_000;
