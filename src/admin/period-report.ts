@@ -131,6 +131,8 @@ function numbersSection(report: PeriodReport): ReportSection {
   const { series, omitted } = report;
   const heading = "Numbers";
   const notes = omitted === 0 ? [] : [`${omitted} entries don't fit in this report. Use a shorter period to see all.`];
+  if (report.unconfirmed)
+    notes.push(`Drawn but never confirmed: ${report.unconfirmed}. Check that their documents exist.`);
   const [only] = series;
   if (only === undefined) return { heading, rows: [], notes: ["No document of this period has a number."] };
   if (series.length > 1) {

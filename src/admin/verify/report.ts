@@ -107,8 +107,8 @@ export class ReportCheck {
     return this.#faults;
   }
 
-  /** Old reports list their series in another order, and know neither epochs nor partial hard closes. */
-  #compareUnsealed({ hard_until: _, omitted: __, ...figures }: Figures, otherPeriods: object): void {
+  /** Old reports list their series in another order, and know no epochs, partial hard closes or unconfirmed numbers. */
+  #compareUnsealed({ hard_until: _, omitted: __, unconfirmed: ___, ...figures }: Figures, otherPeriods: object): void {
     const report = this.#report;
     const isCut = NUMBER_LISTS.some((list) => figures[list].length >= LISTED_MAX);
     const [expected, saved] = [{ ...figures } as Record<string, unknown>, { ...report }];
