@@ -30,7 +30,6 @@ const ELSEWHERE: readonly Elsewhere[] = [
   // Page by page, with what stands between them.
   { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/taking-over.md" },
   { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/audit.md" },
-  { page: "docs/documents.md", line: / (find|release) INV /, test: "test/docs/recipes.test.ts", word: "release INV" },
   // Without an end, or lsof, which not every system has.
   { page: "docs/api.md", line: /^curl -N /, test: "test/api/events/routes.test.ts", word: "text/event-stream" },
   { page: "docs/start.md", line: /^kill /, test: "test/cluster/launcher/command.test.ts", word: "SIGKILL" },

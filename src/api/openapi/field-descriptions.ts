@@ -37,6 +37,8 @@ export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
   message_id: "Only if the number still belongs to this draw",
   state: "Only numbers in this state",
   numbers: "The numbers that another system issued",
+  drawn_before: "Only numbers drawn before this time. Leave out the last minutes, whose documents may be committing",
+  drawn_since: "Only numbers drawn at or after this time, such as when your system began to confirm them",
   dry_run: "Report what would happen, and change nothing",
   behind: "Where the previous calls ended",
   ttl_seconds: "How long the numbers stay reserved",
