@@ -158,6 +158,7 @@ class Connections:
         connection = self._current[loop, address] = Connection(channel, address, self._draws, loop, replaces)
         self._open.add(connection)
         _fork.connections.add(connection)
+        _fork.has_connected = True
         return connection
 
 
@@ -180,13 +181,14 @@ class _ForkGuard:
 
     def __init__(self) -> None:
         self.connections: weakref.WeakSet[Connection] = weakref.WeakSet()
+        self.has_connected = False
         self.is_unsafe = False
         #: Never freed in the child: that could hang too.
         self._inherited: list[Connection] = []
 
     def before_fork(self) -> None:
-        # A closed connection may still be held by a reference cycle, such as an exception's traceback.
-        if self.connections and all(connection.is_retired for connection in self.connections):
+        # gRPC keeps running until its closed channels are freed, and reference cycles hold on to them.
+        if self.has_connected and all(connection.is_retired for connection in self.connections):
             gc.collect()
 
     def after_fork_in_child(self) -> None:
