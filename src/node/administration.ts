@@ -41,7 +41,7 @@ const SEARCH_SHARE = 0.75;
 const ADDING_MS_MAX = 120_000;
 /** Explains a failed probe: a node with JOIN has no peer listener until it has joined. */
 const HOW_TO_JOIN =
-  "a node that was started with JOIN asks to be let in by itself; one that is let in by hand must run, with PEERS that name it and the members";
+  "a node started with JOIN joins by itself; a node that you add must be running, with PEERS that name it and the members";
 const PROMOTION_PAUSE_MS = 100;
 /** Reachable followers learn of a committed change well within this time. */
 const VIEW_LAG_MS = 500;
@@ -95,7 +95,7 @@ export class NodeAdministration implements Administration {
       const ids = this.#options.node.members().map((member) => member.id);
       if (ids.length === 0 || ids.includes(id)) return undefined;
       if (performance.now() >= lookUntil) {
-        return { kind: "absent", detail: `node ${id} is no member; members are ${ids.join(", ")}` };
+        return { kind: "absent", detail: `node ${id} is not a member; members are ${ids.join(", ")}` };
       }
       await pause(VIEW_PAUSE_MS);
     }

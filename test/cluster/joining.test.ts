@@ -71,7 +71,7 @@ t.test("nodes that come to a running cluster", async (t) => {
 
     const early = await folio(`members add 4 ${address} --deadline 2000`, env);
     t.equal(early.code, 4);
-    t.match(early.stderr, /cannot be reached: .*; a node that was started with JOIN asks to be let in by itself/);
+    t.match(early.stderr, /cannot be reached: .*; a node started with JOIN joins by itself/);
     const child = await node(
       t,
       { ports: own, dataDir: join(dataDir, "by-hand") },

@@ -37,7 +37,7 @@ t.test("a node with a damaged file refuses to start; repair --rejoin lets it beg
   t.match(missing.stderr, `nothing was changed: there is no folder ${elsewhere}; check --data-dir`);
   mkdirSync(elsewhere);
   for (const id of cluster.ids) t.match(await slip(elsewhere, id), `node ${id} is up at 127.0.0.1:${ports(id).peer}`);
-  t.match(await slip(elsewhere, 9), "node 9 is no member; members are 1, 2, 3");
+  t.match(await slip(elsewhere, 9), "node 9 is not a member; members are 1, 2, 3");
 
   const running = await folio(repair);
   t.equal(running.code, 4);

@@ -42,7 +42,7 @@ t.test("a node that waits to be let in lives, says why it is not ready, and serv
       if (response.status !== 503) throw new Error(`${path} answered ${response.status}, not 503`);
       return ((await response.json()) as { readonly reason: string }).reason;
     };
-    t.match(await reasonAt("/ready"), /^Waiting until the cluster lets this node in|^Not let in yet/);
+    t.match(await reasonAt("/ready"), /^Waiting for the cluster to add this node|^Not a member yet/);
     const refusedDraw = async () => {
       const draw = await fetch(`${origin}/api/v1/next/SG`);
       t.equal(draw.status, 503);
@@ -50,8 +50,8 @@ t.test("a node that waits to be let in lives, says why it is not ready, and serv
     };
     t.match(await refusedDraw(), { code: "NOT_EXECUTED" });
     if (NODE_ID === "auto") {
-      await until(async () => (await reasonAt("/health")).startsWith("Not let in yet, asking on: "));
-      t.match(await refusedDraw(), { code: "NOT_EXECUTED", detail: /^Not let in yet/ });
+      await until(async () => (await reasonAt("/health")).startsWith("Not a member yet, retrying: "));
+      t.match(await refusedDraw(), { code: "NOT_EXECUTED", detail: /^Not a member yet/ });
       for (const id of [2, 3]) await cluster.restart(id);
       await until(async () => (await serves(origin)()) === undefined);
       t.match(await (await fetch(`${origin}/ready`)).json(), { ready: true });

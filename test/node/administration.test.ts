@@ -90,7 +90,7 @@ t.test("a follower brings the change to the leader, with the store that answers 
 
 t.test("who does not answer, has another id, or belongs elsewhere is not let in, and nobody is asked", async (t) => {
   const cases: [Description | PeerCallFailure, RegExp][] = [
-    [nobody, /cannot be reached; a node that was started with JOIN asks/],
+    [nobody, /cannot be reached; a node started with JOIN joins/],
     [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 node 5 answers, not node 4/],
     [{ ...newcomer, clusterId: "d", empty: false }, /node 4 at 10\.0\.0\.4:7070 belongs to another cluster, d/],
     [{ ...newcomer, empty: false }, /is not empty: its store may belong to another cluster/],
@@ -151,7 +151,7 @@ t.test("who is no member is neither promoted, nor removed, nor handed leadership
   const { subject, asked } = administration();
   for (const kind of ["promote", "remove", "transfer"] as const) {
     const outcome = await subject.changeMembers({ kind, id: 99 });
-    t.same(outcome, { kind: "absent", detail: "node 99 is no member; members are 1, 2" });
+    t.same(outcome, { kind: "absent", detail: "node 99 is not a member; members are 1, 2" });
   }
   t.same(asked, []);
 });

@@ -44,7 +44,7 @@ export const ADD_MEMBER = defineEndpoint({
   ...shared,
   name: "addMember",
   route: "POST /cluster/members",
-  summary: "Let a node in that runs at this address: as a learner, with voter as a voter once it has caught up",
+  summary: "Add the node at this address as a learner; with voter, promote it once it has caught up",
   request: { id: nodeIdField, address: peerAddressField, voter: Type.Optional(flagField) },
   example: { ...example, request: memberExample },
   handler: ({ id, address, voter = false }, context) =>
@@ -109,12 +109,12 @@ function messageOf(change: MembershipChange, done: Extract<MembershipOutcome, { 
     case "add":
     case "promote": {
       const kind = done.members.find(({ id }) => id === change.id)?.kind;
-      if (kind === undefined) return `node ${change.id} was let in and has been removed since`;
+      if (kind === undefined) return `node ${change.id} was added and has been removed since`;
       const pending = change.kind === "add" && change.voter && kind === "learner";
       return `node ${change.id} is a ${kind}${pending ? ", which has not caught up yet: promote it later" : ""}`;
     }
     case "remove":
-      return `node ${change.id} is no member any more`;
+      return `node ${change.id} is no longer a member`;
     case "transfer":
       return done.leaderId === undefined ? "leadership was handed over" : `node ${done.leaderId} leads`;
   }

@@ -55,7 +55,7 @@ export async function requireLost(
     if (owner === nodeId || entries.some((name) => name.startsWith(SET_ASIDE)))
       return { member: undefined, isAssigned };
     const ids = new Set(configurations.flatMap(({ members }) => members.map(({ id }) => id)));
-    throw refused(`node ${nodeId} is no member; members are ${[...ids].sort((a, b) => a - b).join(", ")}`);
+    throw refused(`node ${nodeId} is not a member; members are ${[...ids].sort((a, b) => a - b).join(", ")}`);
   }
   for (const member of known) await requireDown(member, calls);
   // A node that is behind may not have heard of a promotion yet.

@@ -170,14 +170,14 @@ export async function askToJoin(
 async function askUntilDone(
   joining: Joining,
   request: ChangeMembersRequest,
-  waiting = "Not let in yet",
+  waiting = "Not a member yet",
 ): Promise<ChangeMembersReply> {
   let reported = "";
   for (;;) {
     throwIfStopping(joining.stopping);
     const answer = await askToJoin(joining, request);
     if (typeof answer !== "string") return answer;
-    if (answer !== reported) joining.notice(`${waiting}, asking on: ${answer}`);
+    if (answer !== reported) joining.notice(`${waiting}, retrying: ${answer}`);
     reported = answer;
     await pause(RETRY_PAUSE_MS);
   }

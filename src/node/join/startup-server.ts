@@ -10,7 +10,7 @@ import { connectionsMax } from "../config/connection-limits.js";
 export class StartupServer {
   readonly #server: Server;
   readonly #secure: { close(): void } | undefined;
-  #reason = "Waiting until the cluster lets this node in.";
+  #reason = "Waiting for the cluster to add this node.";
 
   private constructor(tls: CallerSecurity | undefined) {
     this.#server = createServer((request, response) => {

@@ -30,7 +30,7 @@ t.test("promotion, removal and hand-over name the node, the last one may leave i
   const promoted = await call(app, { method: "POST", url: `${members}/4/promote`, headers: ADMIN });
   t.match(promoted, { status: 200, body: { message: "node 4 is a learner" } });
   const removed = await call(app, { method: "DELETE", url: `${members}/4`, headers: ADMIN });
-  t.match(removed, { status: 200, body: { message: "node 4 is no member any more" } });
+  t.match(removed, { status: 200, body: { message: "node 4 is no longer a member" } });
   const url = "/api/v1/cluster/leader";
   const named = await call(app, { method: "POST", url, headers: ADMIN, payload: { id: 2 } });
   t.match(named, { status: 200, body: { message: "node 3 leads", leader_id: 3 } });
@@ -76,7 +76,7 @@ t.test("a change may take as long as the caller waits", async (t) => {
 
 t.test("an id that is no member's is a 404 that names those that are", async (t) => {
   const { app, administration } = await startTestServer(t);
-  administration.outcome = async () => ({ kind: "absent", detail: "node 99 is no member; members are 1, 2, 3" });
+  administration.outcome = async () => ({ kind: "absent", detail: "node 99 is not a member; members are 1, 2, 3" });
   for (const [method, url] of [
     ["DELETE", `${members}/99`],
     ["POST", `${members}/99/promote`],
@@ -84,7 +84,7 @@ t.test("an id that is no member's is a 404 that names those that are", async (t)
     const { status, body } = await call(app, { method, url, headers: ADMIN });
     t.match(
       { status, body },
-      { status: 404, body: { code: "NOT_FOUND", detail: "node 99 is no member; members are 1, 2, 3" } },
+      { status: 404, body: { code: "NOT_FOUND", detail: "node 99 is not a member; members are 1, 2, 3" } },
     );
   }
 });
@@ -119,7 +119,7 @@ t.test("a node that is gone by the time it was let in is said to be", async (t) 
   administration.outcome = async () => ({ kind: "done", leaderId: undefined, members: [] });
   const payload = { id: 4, address: "[::1]:7070" };
   const added = await call(app, { method: "POST", url: members, headers: ADMIN, payload });
-  t.match(added.body, { message: "node 4 was let in and has been removed since", leader_id: null });
+  t.match(added.body, { message: "node 4 was added and has been removed since", leader_id: null });
   const moved = await call(app, { method: "POST", url: "/api/v1/cluster/leader", headers: ADMIN, payload: {} });
   t.equal(moved.body["message"], "leadership was handed over");
 });

@@ -148,7 +148,7 @@ t.test("a refusal is told once, and asking goes on until the cluster lets the no
   const configuration = await join(joining, { nodeId: 4, storeId: STORE });
   t.same(configuration, { clusterId: "c", members: [] });
   t.equal(cluster.asked.length, 4);
-  t.same(notices, ["Not let in yet, asking on: the cluster refuses: a change is under way"]);
+  t.same(notices, ["Not a member yet, retrying: the cluster refuses: a change is under way"]);
 });
 
 t.test("a node that is told to stop asks nobody a second time", async (t) => {

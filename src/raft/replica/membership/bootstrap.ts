@@ -103,7 +103,7 @@ export class Bootstrap {
     let reason = "The node is a member of its cluster.";
     if (state.kind === "founding") {
       reason = `The cluster is starting: ${state.waitingFor.join("; ")}.`;
-    } else if (state.kind === "joining") reason = "Waiting until the cluster lets this node in.";
+    } else if (state.kind === "joining") reason = "Waiting for the cluster to add this node.";
     else if (state.kind === "removed") {
       reason = `This node was removed from the cluster: it follows no leader and serves no calls. ${this.#options.identities.rejoinAdvice}`;
     } else if (state.kind === "foreign") reason = `This node stays out of the cluster: ${state.why}.`;

@@ -153,7 +153,7 @@ export class Identities {
   get rejoinAdvice(): string {
     return this.#autoRejoin
       ? "Stop it. It rejoins at its next start."
-      : `Stop it, or let it in again (${this.#addCommand}).`;
+      : `Stop it, or add it again (${this.#addCommand}).`;
   }
 
   get #addCommand(): string {
@@ -219,7 +219,7 @@ export class Identities {
     const { nodeId, storeId } = this.#options.self;
     const member = configuration.members.find(({ id }) => id === nodeId);
     if (member === undefined) {
-      return `node ${nodeId} is not a member of the cluster. Let it in (${this.#addCommand}), or start it with JOIN instead of PEERS`;
+      return `node ${nodeId} is not a member of the cluster. Add it (${this.#addCommand}), or start it with JOIN instead of PEERS`;
     }
     return (
       `the cluster knows node ${nodeId} by store ${member.storeId}, but this data directory holds store ` +
@@ -324,7 +324,7 @@ export class Identities {
     const level = this.#options.levelInForce();
     if (hello.level < level) return levelTooOldMessage(`node ${peer}`, hello.level, level);
     if (!isDisplaced(this.#configuration, hello)) return undefined;
-    return `node ${peer} holds store ${hello.storeId}, which is no member of this cluster`;
+    return `node ${peer} holds store ${hello.storeId}, which is not a member of this cluster`;
   }
 
   /**
@@ -386,7 +386,7 @@ export class Identities {
     if (unheard.length > 0) return `node ${founder} has not reached ${idsOf(unheard)} yet`;
     return JSON.stringify(hello.seen) === JSON.stringify(own)
       ? undefined
-      : `node ${founder} has heard of other stores than this node`;
+      : `node ${founder} has seen different stores than this node`;
   }
 
   #foundingConfiguration(): Configuration {

@@ -176,9 +176,9 @@ export class MemberChanges {
     }
     const target = wanted ?? this.#options.peers.bestSuccessor(core);
     if (target === core.id) return DONE;
-    if (target === undefined) return { outcome: "refused", reason: "No other voter is within reach." };
+    if (target === undefined) return { outcome: "refused", reason: "No other voter is reachable." };
     pending.nodeId = target;
-    if (!isVoter(core.configuration, target)) return { outcome: "refused", reason: `Node ${target} is no voter.` };
+    if (!isVoter(core.configuration, target)) return { outcome: "refused", reason: `Node ${target} is not a voter.` };
     if (!this.#options.peers.isReachable(target)) {
       return { outcome: "refused", reason: `Node ${target} cannot be reached now: start it first.` };
     }
@@ -273,7 +273,7 @@ export class MemberChanges {
   #expired({ deadline, appended, successor, why }: Pending, now: number): Outcome | undefined {
     if (now < deadline) return undefined;
     if (appended !== undefined) return { outcome: "unknown", reason: "The change has not committed yet." };
-    if (successor !== undefined) return { outcome: "unknown", reason: "No other leader was heard of yet." };
+    if (successor !== undefined) return { outcome: "unknown", reason: "No new leader is known yet." };
     return { outcome: "refused", reason: why };
   }
 

@@ -68,7 +68,7 @@ export class SnapshotFetcher {
     const transfer = this.#transfer;
     if (transfer === undefined || transfer.from === leader) return;
     if (!transfer.isSilent(now, this.#options.electionTimeoutMs)) return;
-    transfer.cancel(`nothing was heard of it for a while, and node ${leader} leads now`);
+    transfer.cancel(`the sender was silent for a while, and node ${leader} leads now`);
     // The next attempt goes to another node, so no backoff is needed.
     this.#notBefore = now;
   }

@@ -150,7 +150,7 @@ export class SnapshotTransfer implements SnapshotSink {
   }
 
   endIfStalled(now: number): void {
-    if (this.isSilent(now, LIMITS.snapshotStallMs)) this.#fail("nothing was heard of it for too long");
+    if (this.isSilent(now, LIMITS.snapshotStallMs)) this.#fail("the sender was silent for too long");
   }
 
   /** Whether the sender has sent nothing for this long. */

@@ -74,7 +74,7 @@ t.test("a wiped voter never counts, and is not heard at all before it has joined
   t.match(identitiesOf(THREE).refusal(2), undefined);
   const identities = identitiesOf(THREE);
   identities.received(wiped);
-  t.match(identities.refusal(2), /holds store empty, which is no member/);
+  t.match(identities.refusal(2), /holds store empty, which is not a member/);
 });
 
 t.test("another store under a member's id never counts, whatever it says of itself", async (t) => {

@@ -89,7 +89,7 @@ t.test("what the cluster will not have is refused in a sentence", async (t) => {
     reason: /a member already, as node \d/,
   });
   t.match(told({ kind: "promote", nodeId: 9 }), { outcome: "refused", reason: "Node 9 is not a member." });
-  t.match(told({ kind: "transfer", nodeId: 9 }), { outcome: "refused", reason: "Node 9 is no voter." });
+  t.match(told({ kind: "transfer", nodeId: 9 }), { outcome: "refused", reason: "Node 9 is not a voter." });
   t.match(told({ kind: "transfer", nodeId: leader.id }), { outcome: "done" });
   await startJoiner(cluster, 4);
   cluster.changed({ kind: "add", nodeId: 4, storeId: "never there", address: "x:1" });

@@ -155,7 +155,7 @@ t.test("silence of the sender ends it, slowness of this node does not", async (t
   t.same(receiving.outcomes, []);
   receiving.now = 29_000;
   receiving.transfer.endIfStalled(receiving.now);
-  t.match(receiving.outcomes, [/nothing was heard of it for too long/]);
+  t.match(receiving.outcomes, [/the sender was silent for too long/]);
   const busy = new Receiving();
   let finishAdding: () => void = () => undefined;
   busy.builder.add = (_rows, done) => {
