@@ -258,7 +258,7 @@
     - next: { prefix: "${prefix}", document_date: "2026-10-01" }
       gives: { counter: 1 }
     - close_period: { prefix: "${prefix}", period: "2026-10", mode: hard, reason: audited }
-      gives: { first_day: "2026-10-01", last_day: "2026-10-31", mode: hard, message: /for good/ }
+      gives: { first_day: "2026-10-01", last_day: "2026-10-31", mode: hard, message: /no longer change/ }
     - next: { prefix: "${prefix}", document_date: "2026-10-01" }
       fails: { code: CONFLICT }
     - closings: { prefix: "${prefix}" }
