@@ -34,7 +34,7 @@ function checkNode() {
   throw new PrepareError(`Folio needs Node ${leastNode.join(".")} or later; this is ${process.version}.`);
 }
 
-/** After an installation that another run of this script asked for, or that left out what it takes to build. */
+/** Whether npm called this after an install that this script started, or one without the build tools. */
 function isNeedless() {
   const { npm_lifecycle_event: script, npm_command: command, FOLIO_PREPARING: underWay } = process.env;
   if (script !== "prepare") return false;

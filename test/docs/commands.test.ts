@@ -7,19 +7,19 @@ import { difference } from "./likeness.js";
 import { type Command, commandBlocksOf, root } from "./page.js";
 import { followTutorial, TUTORIAL } from "./tutorial.js";
 
-/** Commands of the pages that are not run here, and what does instead. */
+/** A documented command that another test runs. */
 interface Elsewhere {
   readonly page: string;
   readonly line: RegExp;
-  /** The file that runs them, or takes the same steps. */
+  /** The test that runs it, or takes the same steps. */
   readonly test: string;
-  /** Stands in it. */
+  /** A word that must occur in that test. */
   readonly word: string;
 }
 
 const STEPS = { test: "test/cluster/operators-steps.test.ts", word: "members(" };
 const ELSEWHERE: readonly Elsewhere[] = [
-  // They install, need the network or take long.
+  // These install packages, need the network or take long.
   { page: "README.md", line: /^git clone /, test: "test/package/installed.ts", word: "git clone" },
   { page: "README.md", line: /^npm start /, test: "test/cluster/launcher/command.test.ts", word: "folioCluster(" },
   { page: "README.md", line: /^npm test /, test: "test/main.ts", word: "npm test" },
@@ -74,7 +74,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
     test: "test/node/tasks/time-zone-check.test.ts",
     word: "refresh-zones",
   },
-  // With a secret that all nodes know, and a key that nobody else does.
+  // These need a shared secret and a private key.
   {
     page: "docs/security.md",
     line: /\/token /,
@@ -84,7 +84,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "docs/monitoring.md", line: /^docker /, test: "test/deploy/monitoring/compose.test.ts", word: "monitoring" },
 ];
 
-/** What a page takes for granted. */
+/** Setup that a page assumes, by page. */
 const BEFORE: Readonly<Record<string, string>> = {
   "docs/api.md":
     "for prefix in INV INVV SG SG SG SG SG SG SG SG SG PO PO QUO; do curl localhost:8080/api/v1/next/$prefix; done",
@@ -97,28 +97,28 @@ const BEFORE: Readonly<Record<string, string>> = {
     curl localhost:8080/api/v1/next/BILL
     printf '%s\\n' Invoice BILL2026-0001 > invoices-2026.csv`,
 };
-/** Pages share its folder, and one shows the answer to a repeated call. */
+/** The pages share the cluster's folder, and one shows the response to a retry. */
 const BEFORE_ON_CLUSTER = `rm -f folio.backup
   curl localhost:8080/api/v1/next -H 'Content-Type: application/json' -d '{"prefix":"INV","document_ref":"invoice-4711"}'`;
-/** Replays an order in which somebody reads the pages. */
+/** Replays one order of the pages. */
 const SEED = Number(process.env["FOLIO_PAGES_SEED"] ?? randomInt(2 ** 31));
-/** Pages that are not read on the same node as the others. */
+/** Pages that need their own node. */
 const DESKS: Readonly<Record<string, (t: Test, typist: string) => Promise<Desk>>> = {
   "docs/reference/older-services.md": olderServicesDesk,
   "docs/shop/stock.md": stockDesk,
   "docs/shop/orders.md": ordersDesk,
-  // As it says, nobody gets in without a key from then on.
+  // This page makes keys mandatory.
   "docs/security.md": quietDesk,
 };
-/** What one node without a cluster cannot do. */
+/** Commands that need a cluster. */
 const OF_CLUSTER = /\bfolio-numbers (members|backup|restore|apply|checkpoints -o)\b|\/cluster\/|\bbuf\b/;
 
-/** The key and the way `folio` is called make no difference. */
+/** Matches a command, ignoring its key and how `folio` is invoked. */
 const isOf = ({ page, line }: Elsewhere, command: Command): boolean =>
   command.page.startsWith(page) &&
   line.test(command.line.replace(/^FOLIO_API_KEY=\S+ /, "").replace(/^npx folio-numbers /, "folio "));
 
-/** Of this checkout: none of a dependency, and none that was built. */
+/** The repository's Markdown pages, without dependencies and build output. */
 function pages(): readonly string[] {
   const folders = ["docs", "src", "cluster", "clients", "bench", "test", "proto"];
   const inFolders = folders.flatMap((folder) =>
@@ -143,7 +143,7 @@ t.test("what is run elsewhere is on a page, and there", async (t) => {
   }
 });
 
-/** Types them, and compares what comes with what the page shows. */
+/** Runs a page's commands, and compares their output with what the page shows. */
 async function follow(t: Test, desk: Desk, commands: readonly Command[], before = ""): Promise<void> {
   const outcomes = await typed(desk, commands, desk.own(before));
   commands.forEach(({ page, line, shown }, place) => {
@@ -156,7 +156,7 @@ async function follow(t: Test, desk: Desk, commands: readonly Command[], before 
 
 const isOfCluster = (block: readonly Command[]): boolean => block.some(({ line }) => OF_CLUSTER.test(line));
 
-/** Page by page, each as a whole. */
+/** Shuffles the pages, keeping each page's commands in order. */
 function inOrderOf(seed: number, all: readonly (readonly Command[])[]): readonly (readonly Command[])[] {
   const rank = ([command]: readonly Command[]) => createHash("sha256").update(`${seed} ${command?.page}`).digest("hex");
   return all.toSorted((one, other) => rank(one).localeCompare(rank(other)));

@@ -9,13 +9,13 @@ import { bundles, compiles, TOOLS } from "./build-tools.js";
 import { type Guide, OwnProject } from "./own-project.js";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
-/** npm installs everything that builds Folio once more, which takes minutes: a job of its own does. */
+/** Installing from git builds Folio again, which takes minutes, so a separate job does it. */
 const isLong = process.env["FOLIO_TEST_PACKAGE"] === "long";
-/** In `dist`, while they run. */
+/** Folders in `dist` that running tests write to. */
 const WRITTEN_BY_TESTS: ReadonlySet<string> = new Set(["earlier", "docs"]);
 const aNumber = /^INV\d{4}-0001\n$/;
 
-/** The three commands of the page, and its program. */
+/** Reads a page's three commands and its program. */
 async function guideIn(path: string): Promise<Guide> {
   const page = await readFile(join(root, path), "utf8");
   const block = /^```\n([^`]*npm install folio-numbers[^`]*)^```$/m.exec(page)?.[1] ?? "";
@@ -52,9 +52,9 @@ t.test("Folio runs in a project of one's own", async (t) => {
   await t.test("from the tarball of a fresh clone", async (t) => {
     const packer = await project("clone");
     await packer.output(`git clone --quiet "${pathToFileURL(root)}" .`);
-    // Those that the checkout has just installed; what installs them anew is tried from git.
+    // Reuses the checkout's packages. The install from git tests a fresh installation.
     await packer.output(`cp -RPl "${join(root, "node_modules")}" . || cp -RP "${join(root, "node_modules")}" .`);
-    // And what it has built of the same sources, so that npm finds nothing left to compile.
+    // Reuses the checkout's build, so that npm has nothing left to compile.
     const built = (await readdir(join(root, "dist"))).filter((name) => !WRITTEN_BY_TESTS.has(name));
     await packer.output(`mkdir dist && cp -R ${built.map((name) => `"${join(root, "dist", name)}"`).join(" ")} dist`);
     await packer.output("npm pack");
@@ -114,7 +114,7 @@ t.test("Folio runs in a project of one's own", async (t) => {
     await t.test(`with Node ${version}`, async (t) => {
       const home = await project(`node-${version}`);
       await home.output(`npm install --silent node@${version}`);
-      // The installed package again: its compiled libraries suit every Node.
+      // Reuses the installed package: its native libraries work with every Node.
       await rm(join(installed, "data"), { recursive: true });
       const own = new OwnProject(installed, guide, join(home.folder, "node_modules/node/bin/node"));
       t.match(await own.output("node --version"), `v${version}.`);

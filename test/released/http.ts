@@ -33,12 +33,12 @@ export interface OpenApiDocument {
 
 const LIMITS = ["minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern"];
 
-/** What an OpenAPI document promises. */
+/** The surface that an OpenAPI document describes. */
 export function httpSurface(port: string, { paths }: OpenApiDocument): Surface {
   const surface = new Map<string, readonly Trait[]>([[port, []]]);
   for (const [path, methods] of Object.entries(paths)) {
     for (const [method, { operationId, parameters = [], requestBody, responses }] of Object.entries(methods)) {
-      // Blanks and dots divide names.
+      // Spaces and dots separate the parts of a name.
       const operation = `${port} ${method.toUpperCase()}:${path}`;
       surface.set(operation, operationId === undefined ? [] : [`operationId=${operationId}`]);
       for (const { name, in: place, required = false, schema } of parameters) {

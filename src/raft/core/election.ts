@@ -164,8 +164,13 @@ export function suspectLeader(state: CoreState): void {
  * Restarts the election timer after a local stall. A stall explains the leader's silence, but not a broken connection.
  */
 export function excuseSilence(state: CoreState): void {
-  const isSuspected = leaderOf(state) !== undefined && state.leaderHeardAt === Number.NEGATIVE_INFINITY;
-  if (!isSuspected) restartElectionTimer(state);
+  if (!suspectsLeader(state)) restartElectionTimer(state);
+}
+
+function suspectsLeader(state: CoreState): boolean {
+  return (
+    state.role.name === "follower" && leaderOf(state) !== undefined && state.leaderHeardAt === Number.NEGATIVE_INFINITY
+  );
 }
 
 /**
@@ -178,6 +183,8 @@ export function receivePreVote(state: CoreState, request: VoteRequest): void {
   const candidateLast = { index: request.lastLogIndex, term: request.lastLogTerm };
   const granted = request.term > term && log.isUpToDate(candidateLast) && !trustsItsLeader(state);
   if (granted) giveWay(state, request);
+  // A spare peer's log is usually behind. It can't win, so this node stands now instead of waiting for its own timer.
+  else if (request.term > term && suspectsLeader(state)) state.electionDeadline = state.now;
   state.effects.send.push({
     type: "voteReply",
     from: options.id,

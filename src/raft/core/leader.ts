@@ -4,6 +4,7 @@ import { changeCommitted, dismissDeparted, hasDeparted } from "./peers.js";
 import type { Progress } from "./progress.js";
 import { isVoter, majorityReached } from "./quorum.js";
 import { becomeFollower } from "./roles.js";
+import { holdsBack } from "./spare-peers.js";
 import { type CoreState, type Leader, quietHeartbeatMs, report } from "./state.js";
 import { type AppendReply, type LogIndex, NO_ROUND, type NodeId, type ReadRequest, type Term } from "./types.js";
 
@@ -177,6 +178,7 @@ export function replicate(state: CoreState, leader: Leader): void {
 
 function replicateTo(state: CoreState, leader: Leader, peer: NodeId, progress: Progress): void {
   const { log, options } = state;
+  if (holdsBack(state, leader, peer, progress)) return;
   if (leader.heartbeatDue) progress.probeOutstanding = false;
   if (progress.nextIndex <= log.base.index || progress.nextIndex <= progress.joinedIndex) {
     sendInstallSnapshot(state, leader, peer, progress);

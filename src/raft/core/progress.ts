@@ -35,6 +35,8 @@ export class Progress {
   hasAnswered = false;
   /** The newest entry that a caller at the peer waits for. Its commit is announced at once. */
   awaitedIndex: LogIndex = 0;
+  /** When the entries that are held back for the peer must be sent, monotonic ms (spare-peers.ts). */
+  heldUntil = Number.POSITIVE_INFINITY;
   /** The commit index and the round of the newest request sent to it. */
   commitSent: LogIndex = 0;
   roundSent = 0;

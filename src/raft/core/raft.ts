@@ -30,6 +30,7 @@ import { changeMembers, votersBehind } from "./membership.js";
 import { forgetAnswers, isStillTrue, takeWrite } from "./persistence.js";
 import { adoptTerm, appendToLog } from "./roles.js";
 import { compactLog, installSnapshot, receiveInstallSnapshot } from "./snapshots.js";
+import { heldDeadline } from "./spare-peers.js";
 import {
   type CoreOptions,
   type CoreState,
@@ -138,8 +139,8 @@ export class RaftCore {
   get nextDeadline(): number {
     const { role, electionDeadline } = this.#state;
     if (role.name !== "leader") return electionDeadline;
-    const heartbeat = heartbeatDeadline(this.#state, role);
-    return Math.min(heartbeat, role.quorumDeadline, role.transfer?.deadline ?? Number.POSITIVE_INFINITY);
+    const nextSend = Math.min(heartbeatDeadline(this.#state, role), heldDeadline(role));
+    return Math.min(nextSend, role.quorumDeadline, role.transfer?.deadline ?? Number.POSITIVE_INFINITY);
   }
 
   /** Whether the leader may append: it leads and is not handing over. */

@@ -23,6 +23,8 @@ export interface CoreOptions {
   /** The limits of one request. A single larger entry is sent alone. */
   readonly appendBytesMax: number;
   readonly appendEntriesMax: number;
+  /** How long entries may be held back for a peer that no majority needs; default 0. */
+  readonly spareDelayMs?: number;
   /** Reads waiting for a round at the leader; further ones are refused. */
   readonly readsMax: number;
   /** Seeds the election timeouts: the core's only randomness. Unsigned 32 bits. */

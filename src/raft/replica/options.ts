@@ -88,6 +88,8 @@ export const LIMITS = {
   appendsInFlightMax: 8,
   appendBytesMax: 1_048_576,
   appendEntriesMax: 256,
+  /** How long entries are batched for a follower that no majority needs. Callers wait this long if a needed one stalls. */
+  spareDelayMs: 10,
   /** Forwarded commands waiting at the leader to be packed. */
   forwardedMax: 65_536,
   /** Entries of the leader that are not committed yet; beyond it, packing waits. */

@@ -19,14 +19,14 @@ export const FOUNDERS: Configuration = {
   members: [1, 2, 3].map((id) => ({ id, kind: "voter", storeId: `store-${id}`, address: `node-${id}:7070` })),
 };
 
-/** Tagged: (session, request). */
+/** A command with its tag. */
 export interface Tagged {
   readonly session: number;
   readonly request: number;
   readonly command: Command;
 }
 
-/** Writes a log, entry by entry, behind what is there. */
+/** Builds a log, entry by entry. */
 export class LogWriter {
   readonly entries: Entry[] = [];
   readonly #after: LogIndex;
@@ -53,12 +53,12 @@ export class LogWriter {
     return this.#command([registrationOf(nodeId, nonce, storeId)]);
   }
 
-  /** Of a leader: the cluster goes by another level. */
+  /** Appends a leader's entry that raises the level. */
   raise(group: Uint8Array): Entry {
     return this.#command([group]);
   }
 
-  /** One entry, a group for each. */
+  /** Appends one entry with a group for each command. */
   run(tagged: readonly Tagged[], lowWater = 1): Entry {
     return this.#command(
       tagged.map(({ session, request, command }) => {
@@ -68,7 +68,7 @@ export class LogWriter {
     );
   }
 
-  /** One command of a session. */
+  /** Appends an entry with one command. */
   one(session: number, request: number, command: Command): Entry {
     return this.run([{ session, request, command }]);
   }
@@ -78,7 +78,7 @@ export class LogWriter {
   }
 }
 
-/** The replicated state of numbers, on a disk in memory. */
+/** A replicated state with the sequence machine, on an in-memory disk. */
 export class SequenceNode {
   readonly disk: MemoryDisk;
   readonly state: StateStore;
@@ -94,7 +94,7 @@ export class SequenceNode {
     this.replicated = new ReplicatedState(this.state, [this.machine, ...plugins(this.state)]);
   }
 
-  /** What the commands of a session came to, by request. */
+  /** Applies an entry, and returns one session's results by request. */
   apply(entry: Entry, session = 0): Map<number, CommandResult> {
     const results = new Map<number, CommandResult>();
     this.replicated.apply(entry, {
@@ -118,9 +118,9 @@ export class SequenceNode {
     for (const run of this.#deferred.splice(0)) run();
   }
 
-  /** The other's newest checkpoint takes the place of all that this node had; the node lives on. */
+  /** Replaces this node's state with another's newest checkpoint, without a restart. */
   install(other: SequenceNode): void {
-    // What was only in memory goes with the rest.
+    // The checkpoint moves cached rows to the disk, where they are deleted too.
     this.checkpoint();
     // Through the store, whose key filter must see every row.
     for (const [key] of this.rows()) this.state.delete(key);
@@ -135,10 +135,10 @@ export class SequenceNode {
   }
 }
 
-/** All but what the store keeps for itself. */
+/** All rows except the store's own. */
 const EVERY_ROW = { gte: '"', lt: "\x7f" };
 
-/** A node that was made of another one's newest checkpoint, and of nothing else. */
+/** Creates a node from nothing but another's newest checkpoint. */
 export function madeOf(node: SequenceNode): SequenceNode {
   const fresh = new SequenceNode();
   fresh.disk.crash("lost");

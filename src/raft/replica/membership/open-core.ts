@@ -18,6 +18,7 @@ export function openCore(
       inFlightMax: LIMITS.appendsInFlightMax,
       appendBytesMax: LIMITS.appendBytesMax,
       appendEntriesMax: LIMITS.appendEntriesMax,
+      spareDelayMs: LIMITS.spareDelayMs,
       readsMax: LIMITS.readsMax,
       seed: randomness.uint32(),
       foundingClusterId: randomness.id(),

@@ -77,6 +77,7 @@ export class RandomRun {
         inFlightMax: 1 + this.#dice.below(4),
         appendEntriesMax: 1 + this.#dice.below(4),
         appendBytesMax: this.#dice.chance(300) ? 50 : 1_000,
+        spareDelayMs: 10 * (seed % 2),
         readsMax: 2 + this.#dice.below(8),
       },
     });

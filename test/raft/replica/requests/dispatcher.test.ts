@@ -126,7 +126,8 @@ t.test("a refusal that was meant for a node's former life refuses nothing of its
   // The leader's disk is slow, so what the node forwards waits there; then the leader stands still.
   old.syncMs = 2000;
   const busy = old.propose("keeps the disk busy");
-  cluster.time.advance(1);
+  // Long enough for the spare follower to get the entry, too.
+  cluster.time.advance(11);
   node.propose("of the former life");
   cluster.time.advance(1);
   old.time.pause();

@@ -1,0 +1,71 @@
+import t from "tap";
+import { CoreCluster } from "./harness/cluster.js";
+
+const AT_LEADER = new Set([1]);
+
+function started(voters: number) {
+  const cluster = new CoreCluster({ voters, learners: 0, seed: 1, clusterId: "c", core: { spareDelayMs: 10 } });
+  const leader = cluster.node(1);
+  cluster.timeOut(leader);
+  cluster.settle();
+  return { cluster, leader, lastIndexes: () => cluster.nodes.map(({ core }) => core.state.log.lastIndex) };
+}
+
+for (const [voters, atOnce] of [
+  [3, [3, 3, 1]],
+  [5, [3, 3, 3, 1, 1]],
+] as const) {
+  t.test(`of ${voters} voters, a majority gets each entry at once, and the others a batch 10 ms later`, async (t) => {
+    const { cluster, leader, lastIndexes } = started(voters);
+    const startedAt = cluster.now;
+    for (const payload of ["a", "b"]) {
+      cluster.propose(leader, payload, AT_LEADER);
+      cluster.settle();
+    }
+    t.same([leader.core.commitIndex, lastIndexes()], [3, atOnce]);
+    cluster.timeOut(leader);
+    t.equal(cluster.now - startedAt, 10);
+    t.match(
+      cluster.mail.filter(({ to }) => to === voters),
+      [{ entries: { length: 2 } }],
+    );
+  });
+}
+
+t.test("a stalled follower delays one entry by 10 ms, and the spare one takes its place", async (t) => {
+  const { cluster, leader } = started(3);
+  const startedAt = cluster.now;
+  cluster.propose(leader, "a", AT_LEADER);
+  cluster.settle([1, 3]);
+  t.equal(leader.core.commitIndex, 1);
+  cluster.timeOut(leader);
+  cluster.settle([1, 3]);
+  cluster.propose(leader, "b", AT_LEADER);
+  cluster.settle([1, 3]);
+  t.same([leader.core.commitIndex, cluster.now - startedAt], [3, 10]);
+});
+
+t.test("nothing is held back from a follower whose caller waits for the entry or reads", async (t) => {
+  const { cluster, leader, lastIndexes } = started(3);
+  cluster.propose(leader, "a", new Set([3]));
+  cluster.settle();
+  t.same([cluster.node(3).core.commitIndex, lastIndexes()], [2, [2, 1, 2]]);
+  const read = cluster.read(cluster.node(2));
+  cluster.settle();
+  t.same([read.outcome, lastIndexes()], [2, [2, 2, 2]]);
+});
+
+t.test("if the spare follower is the first to miss the leader, the other one stands at once", async (t) => {
+  const { cluster, leader } = started(3);
+  cluster.propose(leader, "a", AT_LEADER);
+  cluster.settle();
+  cluster.crash(leader, "durable");
+  cluster.node(3).core.peerUnreachable(1, cluster.now);
+  cluster.timeOut(cluster.node(3));
+  const firstTimeout = cluster.now;
+  cluster.node(2).core.peerUnreachable(1, cluster.now);
+  cluster.settle([2, 3]);
+  cluster.timeOut(cluster.node(2));
+  cluster.settle([2, 3]);
+  t.same([cluster.leader?.id, cluster.now], [2, firstTimeout]);
+});
